@@ -37,7 +37,7 @@ export default defineConfig({
   plugins: [ownPackage],
   test: {
     include: ["test/**/*.test.ts"],
-    // a claim that is written against the rules of `src/protocol/rules/transitions.ts` ends the test
+    // a claim that is written against the rules of `src/protocol/rules/claimTransitions.ts` ends the test
     env: { SWORM_STRICT: "1" },
     // Bun cannot run vitest's forks, Deno cannot run its threads
     pool: "Bun" in globalThis ? "threads" : "forks",

@@ -2,7 +2,7 @@
 import { Effect, type Scope } from "effect"
 import process from "node:process"
 import { connectToServer } from "../adapters/postgres/connections.ts"
-import { openStore } from "../adapters/postgres/opening.ts"
+import { openStore } from "../adapters/postgres/openStore.ts"
 import { harnessOn } from "../test/postgres/nodes.ts"
 import { type Server, startServer, withPostgres } from "../test/postgres/servers.ts"
 import { Counter, type Hosting, hosting, namesOf, printed, timed } from "./etcd.ts"

@@ -44,23 +44,23 @@
  * @module
  */
 import { Effect, Option, type Schema } from "effect"
+import { internalsOf } from "./model/hosted/selfInternals.ts"
 import { InvalidInput } from "./SwormError.ts"
 import {
-  type CollectingInternals,
+  type CollectionInternals,
   collectionsOf,
   type DeclaredCollection,
   type EntryAccess,
   type EntryScan
 } from "./model/hosted/collections.ts"
-import { internalsOf } from "./model/hosted/ownCode.ts"
 import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
 import { EntryCoder, InvalidEntryError } from "./model/schemas/entryCoder.ts"
 import { versionedCodec } from "./model/schemas/versionedCodec.ts"
-import { errorForMistakes, reportOptions } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
 import type { VersionList } from "./Versions.ts"
 import type * as Process from "./Process.ts"
 import * as Known from "./util/knownOptions.ts"
+import { errorForMistakes, reportOptions } from "./util/setupMistakes.ts"
 
 /** The `self` of a handler or of `run`. */
 export type CollectionOwner<State> = Pick<Process.Self<State>, "name" | "state" | "stop">
@@ -182,7 +182,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
    * turn back.
    */
   const withEntries = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A>): Effect.Effect<A> => {
-    const { entries } = internalsOf(self) as CollectingInternals
+    const { entries } = internalsOf(self) as CollectionInternals
     return Effect.catchDefect(
       Effect.suspend(() =>
         entries.declared.get(name) === declared

@@ -12,17 +12,17 @@ import {
   type Scope,
   Stream
 } from "effect"
+import type { ErasedImplementation } from "./model/hosted/hostedSworm.ts"
 import { Node } from "./Node.ts"
 import * as Placement from "./Placement.ts"
 import * as Process from "./Process.ts"
+import { compileType } from "./process/compileType.ts"
 import { Registry } from "./Registry.ts"
-import type { ErasedImplementation } from "./model/hosted/hosted.ts"
-import { compileType } from "./process/compile.ts"
 import { checkOptions, resolveOptions } from "./process/options.ts"
 import { Supervisor } from "./Supervisor.ts"
 import { warn } from "./util/log.ts"
 import * as Known from "./util/knownOptions.ts"
-import { reportOptions, warnOfMistake } from "./util/mistakes.ts"
+import { reportOptions, warnOfMistake } from "./util/setupMistakes.ts"
 
 /** The options of `Sworm.singleton`. */
 export interface DaemonOptions {

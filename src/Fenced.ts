@@ -40,11 +40,11 @@
  */
 import { Context, Effect, Function, Layer, Schema, Semaphore } from "effect"
 import { KeyValueStore } from "effect/persistence"
-import { textOf } from "./protocol/wire/failures.ts"
 import type { FencingToken } from "./Process.ts"
 import { plainSchema } from "./model/schemas/plainSchema.ts"
+import { textOf } from "./protocol/wire/failureText.ts"
 import { holderOf } from "./util/continuityOf.ts"
-import { SeenTokens } from "./util/seenTokens.ts"
+import { SeenFencingTokens } from "./util/seenFencingTokens.ts"
 import { storageKey } from "./util/storageKey.ts"
 import { FencedStoreError, StaleToken } from "./SwormError.ts"
 import { sharedByCopies } from "./util/sharedByCopies.ts"
@@ -112,7 +112,7 @@ export interface Fenced<A> {
 /** Returns the cache of the fencing tokens that a process has last read from or written to the store, by key. */
 const seenTokensOf = /* @__PURE__ */ sharedByCopies(
   "seenTokensOf",
-  () => Function.memoize((_holder: object) => new SeenTokens<FencingToken | undefined>())
+  () => Function.memoize((_holder: object) => new SeenFencingTokens<FencingToken | undefined>())
 )
 
 const toStoreError = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>

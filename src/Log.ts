@@ -39,7 +39,7 @@
  * @module
  */
 import { Effect, Ref, Schema } from "effect"
-import { internalsOf, type LogParts, typesWithLogs } from "./model/hosted/ownCode.ts"
+import { internalsOf, type LogParts, typesWithLogs } from "./model/hosted/selfInternals.ts"
 import * as Process from "./Process.ts"
 import {
   clearedLog,
@@ -52,7 +52,7 @@ import {
 } from "./protocol/rules/logs.ts"
 import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
 import { readPart } from "./model/rows/logParts.ts"
-import { inGroups } from "./util/slices.ts"
+import { inGroups } from "./util/timeSlicing.ts"
 
 /** A log within a state. Its fields are internal, so use the functions that `Log.of` returns. */
 export interface Log {

@@ -24,8 +24,8 @@
 import { Context, Effect, type Stream } from "effect"
 import type { Status } from "./protocol/rules/members.ts"
 import { backendServiceKey } from "./util/serviceKeys.ts"
-import { differencesOf } from "./util/differencesOf.ts"
 import type { InvalidInput, Unavailable } from "./SwormError.ts"
+import { differencesOf } from "./util/settingDifferences.ts"
 
 export type { Status } from "./protocol/rules/members.ts"
 

@@ -7,8 +7,8 @@ import { Clock, Context, Effect, Layer, Random } from "effect"
 import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
-import { reportOptions } from "./util/mistakes.ts"
 import { transportServiceKey } from "./util/serviceKeys.ts"
+import { reportOptions } from "./util/setupMistakes.ts"
 
 /** The identity of a running node. */
 export interface Node {

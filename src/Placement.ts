@@ -33,9 +33,9 @@
 import { Function } from "effect"
 import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
 import { compareText } from "./protocol/rules/ids.ts"
-import { gatedPick, ungatedPickFunction } from "./util/withoutQuorum.ts"
 import * as Known from "./util/knownOptions.ts"
-import { reportOptions } from "./util/mistakes.ts"
+import { reportOptions } from "./util/setupMistakes.ts"
+import { gatedPick, ungatedPickFunction } from "./util/ungatedPick.ts"
 
 /** A node that a placement can select. It is alive and synced, and hosts the sworm and the process type. */
 export interface Candidate {

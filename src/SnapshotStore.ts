@@ -28,9 +28,9 @@ import { KeyValueStore } from "effect/persistence"
 import { storageKey } from "./util/storageKey.ts"
 import { markInMemory } from "./util/storesInMemory.ts"
 import { SnapshotStoreError } from "./SwormError.ts"
-import { reportOptions } from "./util/mistakes.ts"
 import { MemoryRows } from "./model/rows/memoryRows.ts"
 import { withTransactions } from "./model/rows/transactions.ts"
+import { reportOptions } from "./util/setupMistakes.ts"
 
 /** The operations that a store of states implements. */
 export interface SnapshotStore {

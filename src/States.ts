@@ -28,13 +28,14 @@
 import type * as Process from "./Process.ts"
 import * as Known from "./util/knownOptions.ts"
 import { Effect, Option, Result, Stream } from "effect"
+import type { HostedType } from "./model/hosted/hostedSworm.ts"
 import { SnapshotStore } from "./SnapshotStore.ts"
 import type { Collection, CollectionEntry } from "./Collection.ts"
 import { InvalidInput, SnapshotStoreError } from "./SwormError.ts"
-import type { HostedType } from "./model/hosted/hosted.ts"
 import { collectionsOf, declaredSworms, forwardingSworms } from "./model/hosted/collections.ts"
 import { decodeKey } from "./protocol/rules/collections.ts"
 import { EntryCoder } from "./model/schemas/entryCoder.ts"
+import { unreadableInRecords, unreadableInRow } from "./services/inspection/undecodableData.ts"
 import {
   collectionNamesInRow,
   findRow,
@@ -44,9 +45,8 @@ import {
   scanSworms,
   stateIn
 } from "./storage/snapshots/storeScan.ts"
-import { unreadableInRecords, unreadableInRow } from "./services/inspection/unreadableParts.ts"
 import { logWarning } from "./util/log.ts"
-import { reportOptions } from "./util/mistakes.ts"
+import { reportOptions } from "./util/setupMistakes.ts"
 
 /** The class of a sworm. */
 export interface SwormClass {

@@ -7,8 +7,8 @@
 import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
 import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./util/mayHaveRun.ts"
-import { type ErrorClass, TaggedError } from "./util/readable.ts"
 import { isInstanceOf, registerClass } from "./util/registeredClasses.ts"
+import { type ErrorClass, TaggedError } from "./util/taggedError.ts"
 
 /** A reference to a process. It records the node and the epoch that the process had at the time of the lookup. */
 export interface ProcessRef {

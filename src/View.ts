@@ -8,8 +8,8 @@ import type { RpcMiddleware } from "effect/rpc"
 import type * as Process from "./Process.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
-import { reportOptions } from "./util/mistakes.ts"
 import { millisOfOption } from "./util/durations.ts"
+import { reportOptions } from "./util/setupMistakes.ts"
 
 /** A view of the states of a process type; its values have the schema `V`, and `M` is its middleware. */
 export interface ViewOf<

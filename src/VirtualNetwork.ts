@@ -12,8 +12,8 @@ import { attach } from "./messaging/transport/virtualTransport.ts"
 import { Transport } from "./Transport.ts"
 import { always, atLeast, type Rules, usableOptions } from "./util/numericOptions.ts"
 import * as Known from "./util/knownOptions.ts"
-import { reportOptions } from "./util/mistakes.ts"
 import { later } from "./util/alarms.ts"
+import { reportOptions } from "./util/setupMistakes.ts"
 
 export type { Delivery, Pace, Weather }
 

@@ -3,11 +3,11 @@ import { Console, Effect, Option, Stream } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
 import type { DrainProgress } from "../../src/Handoff.ts"
-import { whyTooDeep } from "../observe/nesting.ts"
-import { CommandError, ExitCode, post, streamLines } from "./request.ts"
+import { whyTooDeep } from "../observe/depthLimit.ts"
+import { CommandError, ExitCode, post, streamLines } from "./httpClient.ts"
 import { commonFlags, type Output, printingOutput, processArguments, swormOf, withTarget } from "./options.ts"
 import { green } from "./output.ts"
-import { stdout } from "./writing.ts"
+import { stdout } from "./stdio.ts"
 
 const successOutput = (message: string): Output => ({ json: { done: true }, text: green(message) })
 

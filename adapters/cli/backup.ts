@@ -3,8 +3,8 @@ import { Console, Effect } from "effect"
 import { Argument, Command } from "effect/cli"
 import { backup, type BackupOptions } from "../sql/backup.ts"
 import { mayBeAddress, pathIn } from "../sql/location.ts"
+import { CommandError, ExitCode } from "./httpClient.ts"
 import { green } from "./output.ts"
-import { CommandError, ExitCode } from "./request.ts"
 
 const file = Argument.String("file").pipe(Argument.withDescription("The SQLite file"))
 const copy = Argument.String("copy").pipe(Argument.withDescription("The path of the backup, which must not exist yet"))

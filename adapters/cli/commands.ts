@@ -12,7 +12,7 @@ import { events, explain, find, ls, members, top } from "./queries.ts"
 import { doctor, status } from "./status.ts"
 import { projection } from "./projections.ts"
 import { run } from "./run.ts"
-import { stored } from "./stored.ts"
+import { stored } from "./storedNames.ts"
 import { interrupt, resume, workflows } from "./workflows.ts"
 import { exportStates, reset, state } from "./states.ts"
 

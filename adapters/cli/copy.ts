@@ -2,11 +2,11 @@
 import { Console, Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
-import { asLine } from "../../src/protocol/wire/text.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import { type CopyProgress, copyStore } from "../sql/copy/copy.ts"
+import { CommandError, ExitCode } from "./httpClient.ts"
 import { faint, green } from "./output.ts"
 import { isAddress, isAmbiguous, openDatabaseSession, withoutPassword } from "./postgres.ts"
-import { CommandError, ExitCode } from "./request.ts"
 import { mayBeAddress, pathIn } from "../sql/location.ts"
 
 const PROGRESS_EVERY_MS = 1000

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs"
 import { createRequire, isBuiltin } from "node:module"
 import { dirname, isAbsolute, resolve } from "node:path"
-import { isInstalled, isPath, ownFilesOf } from "./packages.ts"
+import { isInstalled, isPath, ownFilesOf } from "./ownPackages.ts"
 
 /**
  * Matches `import "x"`, `from "x"`, `import("x")` and `require("x")`. A false match in a comment only adds a watched

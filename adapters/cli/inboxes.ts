@@ -1,12 +1,12 @@
 /** Implements `sworm inboxes`, which shows inboxes and dead letters, and `sworm retry` and `sworm discard`. */
 import { Effect, Option, Stream } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
-import { asLine } from "../../src/protocol/wire/text.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import type { DeadLetterLine } from "../observe/inboxes.ts"
 import type { InboxSummary } from "../observe/inboxScan.ts"
+import { CommandError, ExitCode, get, post, streamLines, type Target } from "./httpClient.ts"
 import { type CommandBody, commonFlags, printingOutput } from "./options.ts"
 import { green, table } from "./output.ts"
-import { CommandError, ExitCode, get, post, streamLines, type Target } from "./request.ts"
 
 const inboxArgument = Argument.String("inbox").pipe(
   Argument.withDescription("The sworm and the process type, such as Billing/Account")

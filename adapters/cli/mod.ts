@@ -7,10 +7,10 @@ import { Cause, Console, Effect, Exit, FileSystem, Layer, Path, Stdio, Terminal 
 import { CliConfig, Command, GlobalFlag } from "effect/cli"
 import { ChildProcessSpawner } from "effect/process"
 import process from "node:process"
-import { CommandError, ExitCode } from "./request.ts"
 import { sworm } from "./commands.ts"
+import { CommandError, ExitCode } from "./httpClient.ts"
 import { red } from "./output.ts"
-import { commandConsole, stderr, stdout } from "./writing.ts"
+import { commandConsole, stderr, stdout } from "./stdio.ts"
 
 /** A placeholder for the services that Effect's CLI requires, but that this command never calls. */
 const placeholderService = Effect.die("The command asks for nothing")

@@ -5,7 +5,7 @@ import process from "node:process"
 import type { Explanation } from "../../src/Supervisor.ts"
 import { inboxOfSworm } from "../inbox/names.ts"
 import type { SwormsResponse } from "../observe/responses.ts"
-import { CommandError, ExitCode, get, Target } from "./request.ts"
+import { CommandError, ExitCode, get, Target } from "./httpClient.ts"
 
 const { SWORM_TOKEN, SWORM_URL = "http://127.0.0.1:4180" } = process.env
 

@@ -1,6 +1,6 @@
 /** Formats output for the terminal: aligned columns, colours, and escaped control characters. */
 import process from "node:process"
-import { asLine } from "../../src/protocol/wire/text.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 
 export type Row = ReadonlyArray<string | number | undefined>
 

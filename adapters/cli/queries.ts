@@ -3,19 +3,19 @@ import { Console, Effect, Option, Stream } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
 import type { Member } from "../../src/Membership.ts"
-import { asLine } from "../../src/protocol/wire/text.ts"
-import { ownId } from "../../src/protocol/rules/timers.ts"
+import { userTimerId } from "../../src/protocol/rules/timers.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import type { Conditions } from "../../src/services/inspection/conditions.ts"
-import type { Details } from "../../src/services/inspection/details.ts"
 import type { SendsSummary } from "../../src/services/inspection/pendingSends.ts"
+import type { ProcessDetails } from "../../src/services/inspection/processDetails.ts"
 import type { Explanation } from "../../src/Supervisor.ts"
 import type { ObservedEvent } from "../observe/events.ts"
 import type { MembersResponse, NamesResponse, StoredResponse, SwormsResponse } from "../observe/responses.ts"
-import { get, streamWithReconnect } from "./request.ts"
+import { get, streamWithReconnect } from "./httpClient.ts"
 import { commonFlags, printingOutput, processArguments, swormFlag, swormOf, withTarget } from "./options.ts"
 import { faint, red, table } from "./output.ts"
+import { untilOutputCloses } from "./stdio.ts"
 import { CLEAR_SCREEN, formatLoad, type LoadSample } from "./top.ts"
-import { untilOutputCloses } from "./writing.ts"
 
 // ---- nodes
 
@@ -123,7 +123,7 @@ interface FoundName {
  * Finds sleeping processes whose names begin with `prefix`. If the store doesn't respond, prints the error and returns
  * no names, so that the other results are still shown.
  */
-const findAsleep = Effect.fnUntraced(function* (sworm: string, prefix: string, limit: number) {
+const findSleepingName = Effect.fnUntraced(function* (sworm: string, prefix: string, limit: number) {
   const found: Array<FoundName> = []
   let after: string | undefined = ""
   while (after !== undefined && found.length < limit) {
@@ -156,7 +156,7 @@ export const find = Command.make(
         for (const entry of page.names) names.push({ ...entry, sworm })
         from = page.next
       }
-      if (isStored) names.push(...yield* findAsleep(sworm, options.text, options.limit - names.length))
+      if (isStored) names.push(...yield* findSleepingName(sworm, options.text, options.limit - names.length))
     }
     return {
       json: names,
@@ -197,7 +197,7 @@ export const explain = Command.make(
   { ...commonFlags, ...processArguments },
   printingOutput(function* (options) {
     const sworm = yield* swormOf(options.sworm, options.name)
-    const found = yield* get<Explanation & Partial<Details>>("/why", { sworm, name: options.name })
+    const found = yield* get<Explanation & Partial<ProcessDetails>>("/why", { sworm, name: options.name })
     const { aliveSince, aliases, groups, history, holder, keptBy, metadata, pendingMove, status, timers, why } = found
     const lines = [
       ["status", status === "passive" && holder === undefined ? ASLEEP : status],
@@ -215,7 +215,7 @@ export const explain = Command.make(
       ...(timers ?? []).map(({ atMs, everyMs, id, message }) =>
         [
           "timer",
-          `"${ownId({ id })}": ${message} ${everyMs === undefined ? "" : `every ${everyMs} ms, next `}${
+          `"${userTimerId({ id })}": ${message} ${everyMs === undefined ? "" : `every ${everyMs} ms, next `}${
             formatIsoTime(atMs)
           }`
         ] as const

@@ -7,13 +7,13 @@ import { closeSync, openSync } from "node:fs"
 import { relative } from "node:path"
 import process from "node:process"
 import { EnvFiles } from "./envFiles.ts"
+import { CommandError, ExitCode } from "./httpClient.ts"
 import { fileOfProgram } from "./imports.ts"
-import { LocalNodes, log, type NodesOptions, portAdvice } from "./nodes.ts"
+import { LocalNodes, log, type NodesOptions, portAdvice } from "./localNodes.ts"
 import { red } from "./output.ts"
-import { renew } from "./renewal.ts"
-import { CommandError, ExitCode } from "./request.ts"
-import { ProgramFiles } from "./watch.ts"
-import { stdout, untilOutputCloses } from "./writing.ts"
+import { ProgramFiles } from "./programFiles.ts"
+import { rollingRestart } from "./rollingRestart.ts"
+import { stdout, untilOutputCloses } from "./stdio.ts"
 
 export interface RunOptions extends NodesOptions {
   /** Whether saving a file of the program starts a rolling restart. */
@@ -108,7 +108,7 @@ export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
     yield* start(nodes, options)
     const rollingRestartLoop = Effect.forever(Effect.flatMap(Queue.takeAll(restartRequests), (pendingRequests) => {
       const files = new Set(pendingRequests.flat().map((file) => relative("", file)))
-      const restartNodes = nodes.areAllDown ? start(nodes, options) : renew(nodes, options.nodes, [...files])
+      const restartNodes = nodes.areAllDown ? start(nodes, options) : rollingRestart(nodes, options.nodes, [...files])
       return Effect.andThen(openWebPorts, restartNodes)
     }))
     yield* untilOutputCloses(Effect.raceFirst(Deferred.await(stopRequested), rollingRestartLoop))

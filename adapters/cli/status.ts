@@ -1,11 +1,11 @@
 /** Implements `sworm status` and `sworm doctor`. */
 import { Command } from "effect/cli"
-import { asLine } from "../../src/protocol/wire/text.ts"
-import type { Finding } from "../observe/finding.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
+import type { Finding } from "../observe/doctorFinding.ts"
 import type { MembersResponse, SwormsResponse } from "../observe/responses.ts"
+import { get } from "./httpClient.ts"
 import { commonFlags, type Output, printingOutput } from "./options.ts"
 import { green, red } from "./output.ts"
-import { get } from "./request.ts"
 
 interface ReadyResponse {
   readonly ok: boolean

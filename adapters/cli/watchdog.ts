@@ -2,7 +2,7 @@
 import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import process from "node:process"
-import { stderr } from "./writing.ts"
+import { stderr } from "./stdio.ts"
 
 /**
  * A shell script that reads the process ids of the running nodes, one line per change. When the command exits, the

@@ -10,9 +10,9 @@
 import { Effect, FiberSet, Schedule, type Scope } from "effect"
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net"
 import type { TransportError } from "../../src/SwormError.ts"
-import { openPort } from "../websocket/listening.ts"
+import { openPort } from "../websocket/openPort.ts"
 import { red } from "./output.ts"
-import { stdout } from "./writing.ts"
+import { stdout } from "./stdio.ts"
 
 /** How long a connection waits for a node to accept it. */
 const ACCEPT_TIMEOUT = "30 seconds"

@@ -3,11 +3,11 @@
  */
 import { Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
-import { asLine } from "../../src/protocol/wire/text.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import type { ExecutionResponse, ExecutionsResponse } from "../observe/responses.ts"
+import { CommandError, ExitCode, get, post } from "./httpClient.ts"
 import { type CommandBody, commonFlags, type CommonOptions, optionalFlag, printingOutput } from "./options.ts"
 import { faint, green, table } from "./output.ts"
-import { CommandError, ExitCode, get, post } from "./request.ts"
 
 interface WorkflowsOptions extends CommonOptions {
   readonly workflow: Option.Option<string>

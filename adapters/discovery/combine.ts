@@ -1,7 +1,7 @@
 /** Combines several sources into one `Discovery`. If a source fails, its last addresses stay in use. */
 import { Cause, Effect, Exit, Latch, type Scope, Stream } from "effect"
 import type { Discovery } from "../../src/Discovery.ts"
-import { asLine } from "../../src/protocol/wire/text.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import { backOffMs } from "../../src/util/backOff.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { type Source, SourceError } from "./Source.ts"

@@ -3,9 +3,9 @@
  * header of an overloaded server.
  */
 import { Clock, Effect, Random, type Scope, Stream } from "effect"
-import { steadyMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/clocks.ts"
 import { fetchPastProxies, makeFetch } from "../internal/httpClient/fetch.ts"
-import { describe, linesOf, textOf } from "../internal/httpClient/reading.ts"
+import { describe, linesOf, textOf } from "../internal/httpClient/responseBody.ts"
 import { SourceError } from "./Source.ts"
 
 export interface GetRequest {
@@ -66,7 +66,7 @@ const retryAfterMs = ({ headers, status }: GetResponse): Effect.Effect<number | 
 export const makeGet = (): (request: GetRequest) => Effect.Effect<GetResponse, SourceError, Scope.Scope> => {
   let pausedUntilMs = -Infinity
   return Effect.fnUntraced(function* (request) {
-    const now = steadyMs(yield* Clock.Clock)
+    const now = monotonicMs(yield* Clock.Clock)
     const deadlineMs = now() + MAX_RETRY_WAIT_MS
     while (true) {
       if (pausedUntilMs > deadlineMs) {

@@ -3,14 +3,14 @@ import { Clock, Effect, Exit, Latch, Option, Schema, Stream } from "effect"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 import process from "node:process"
-import { steadyMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/clocks.ts"
+import { reportOptions } from "../../src/util/setupMistakes.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { hostsOf, Resource, ResourceEvent, ResourceList } from "./kubernetesResponses.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { reportOptions } from "../../src/util/mistakes.ts"
 
 /**
  * Selects pods by labels or by a service. The pod's service account needs the `list` and `watch` permissions for the
@@ -148,7 +148,7 @@ export const kubernetes = (options: KubernetesOptions): Source => {
   }))
 
   const lookUpAddresses = Effect.gen(function* () {
-    const now = steadyMs(yield* Clock.Clock)
+    const now = monotonicMs(yield* Clock.Clock)
     if (now() >= watchedUntilMs) yield* listResources
     const port = (yield* validatedPort) ?? DEFAULT_PORT
     return [...new Set([...hostsByResource.values()].flat())].map((host) => formatAddress({ host, port }))
@@ -210,7 +210,7 @@ export const kubernetes = (options: KubernetesOptions): Source => {
         Effect.clockWith((clock) =>
           Effect.sync(() => {
             const hasEndedNormally = Exit.isSuccess(exit) && watchedUntilMs === Infinity
-            watchedUntilMs = hasEndedNormally ? steadyMs(clock)() + WATCH_GAP_MS : -Infinity
+            watchedUntilMs = hasEndedNormally ? monotonicMs(clock)() + WATCH_GAP_MS : -Infinity
           })
         )
       ),

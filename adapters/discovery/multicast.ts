@@ -6,7 +6,8 @@ import type { RemoteInfo } from "node:dgram"
 import { networkInterfaces } from "node:os"
 import { Self } from "../../src/Discovery.ts"
 import { TransportError } from "../../src/SwormError.ts"
-import { steadyMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/clocks.ts"
+import { reportOptions } from "../../src/util/setupMistakes.ts"
 import { DEFAULT_PORT, formatAddress, isLoopback, isWildcard, parseAddress } from "../websocket/address.ts"
 import { decode, encode, NONCE_BYTES } from "./lan/datagram.ts"
 import { chooseInterfaces, type Interface } from "./lan/interfaces.ts"
@@ -16,7 +17,6 @@ import { open, type Sockets } from "./lan/sockets.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { reportOptions } from "../../src/util/mistakes.ts"
 
 /** The options of `Discover.multicast`. */
 export interface MulticastOptions {
@@ -53,7 +53,7 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
     reportOptions("Discover.multicast", Known.multicast, options)
     const self = yield* Self
     const clock = yield* Clock.Clock
-    const now = steadyMs(clock)
+    const now = monotonicMs(clock)
     const { broadcast = false, group = "239.255.41.1" } = options
     const port = (yield* checkedPort(broadcast ? "broadcast" : "multicast", options.port)) ?? DEFAULT_PORT
     const name = `${broadcast ? "Broadcast" : "Multicast"} on UDP port ${port}`

@@ -7,9 +7,9 @@ import {
   HttpClientRequest,
   type HttpClientResponse
 } from "effect/http"
-import { describe, isRecord, linesOf, textOf } from "../internal/httpClient/reading.ts"
+import { describe, isRecord, linesOf, textOf } from "../internal/httpClient/responseBody.ts"
+import { NO_CODE } from "./errorMapping.ts"
 import type { EtcdReason } from "./EtcdError.ts"
-import { NO_CODE } from "./failures.ts"
 import type { Call, Gateway, GatewayFailure } from "./gateway.ts"
 
 const MAX_DETAIL_LENGTH = 300

@@ -4,7 +4,7 @@
  * @module
  */
 import { Clock, Context, Duration, Effect, Latch, Layer, Queue, type Scope, Stream } from "effect"
-import { steadyMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/clocks.ts"
 import { type EtcdLimits, type EtcdOptions, makeClientOnGateway } from "./client.ts"
 import { EtcdClient } from "./EtcdClient.ts"
 import type { EtcdError } from "./EtcdError.ts"
@@ -80,7 +80,7 @@ export const EtcdMemory: Context.Service<EtcdMemory, EtcdMemory> = Context.Servi
 
 /** Creates a separate store. Leases expire by Effect's clock, as long as the scope is open. */
 export const make: Effect.Effect<EtcdMemory, never, Scope.Scope> = Effect.gen(function* () {
-  const server = new MemoryServer(steadyMs(yield* Clock.Clock), yield* Effect.scope)
+  const server = new MemoryServer(monotonicMs(yield* Clock.Clock), yield* Effect.scope)
   return {
     client: ({ endpoints = ["http://memory"], name = "client", ...limits } = {}) =>
       makeClientOnGateway(server.gateway(name), { endpoints, ...limits }),

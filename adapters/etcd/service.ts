@@ -6,7 +6,7 @@ import { describeKeys } from "./keys.ts"
 import * as M from "./messages.ts"
 import type { Request, Session } from "./session.ts"
 import type * as T from "./types.ts"
-import { watch, type WatchLimits } from "./watching.ts"
+import { watch, type WatchLimits } from "./watch.ts"
 
 export const makeService = (session: Session, limits: WatchLimits): EtcdClient => {
   const idempotent = { isRepeatable: true } as const

@@ -5,12 +5,11 @@
  * token is renewed once per attempt.
  */
 import { Clock, Deferred, Effect, Metric, Option, Redacted, Semaphore, Stream } from "effect"
-import { steadyMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/clocks.ts"
 import { warn, withSuppressedCount } from "../../src/util/log.ts"
 import { RateLimit } from "../../src/util/rateLimit.ts"
 import { backOffMs } from "../../src/util/backOff.ts"
 import type { Endpoints } from "./endpoints.ts"
-import { EtcdError } from "./EtcdError.ts"
 import {
   isAuthDisabled,
   isLoginNeeded,
@@ -19,7 +18,8 @@ import {
   isWrongPassword,
   type RequestInfo,
   toError
-} from "./failures.ts"
+} from "./errorMapping.ts"
+import { EtcdError } from "./EtcdError.ts"
 import type { Gateway, GatewayFailure } from "./gateway.ts"
 import { type Decode, decodeToken } from "./messages.ts"
 
@@ -81,7 +81,7 @@ export class Session {
     this.#gateway = gateway
     this.#endpoints = endpoints
     this.#options = options
-    this.#nowMs = steadyMs(clock)
+    this.#nowMs = monotonicMs(clock)
     this.#logLimit = new RateLimit(LOG_EVERY_MS, this.#nowMs)
   }
 

@@ -4,6 +4,7 @@
  */
 import { decodeValue, encodeValue } from "../../src/protocol/wire/entries.ts"
 import type { Status, Update } from "../../src/protocol/rules/members.ts"
+import type { AnyDelta, Delta } from "../../src/protocol/rules/deltas.ts"
 import {
   asArray,
   asCount,
@@ -13,8 +14,7 @@ import {
   asText,
   asTexts,
   fail
-} from "../../src/protocol/wire/reading.ts"
-import type { AnyDelta, Delta } from "../../src/protocol/rules/deltas.ts"
+} from "../../src/protocol/wire/decoders.ts"
 import type { SwimMessage } from "./swim/messages.ts"
 
 // ---- replication

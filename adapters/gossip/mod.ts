@@ -6,18 +6,18 @@
  * @module gossip
  */
 import { Effect, Layer } from "effect"
-import { warnOfStrictOptions } from "../../src/membership/foreignOptions.ts"
 import type { Discovery } from "../../src/Discovery.ts"
+import { warnOfStrictOptions } from "../../src/membership/inapplicableOptions.ts"
 import type { Node } from "../../src/Node.ts"
-import { noticeRebuilding } from "../../src/util/rebuilding.ts"
 import type { Transport } from "../../src/Transport.ts"
 import { usableOptions } from "../../src/util/numericOptions.ts"
 import * as Engine from "../../src/services/layers.ts"
+import { makeRebuildWarning } from "../../src/util/rebuildWarning.ts"
+import { reportOptions } from "../../src/util/setupMistakes.ts"
 import { makeBackend } from "./backend.ts"
 import { engineOptions, type GossipOptions, gossipRules } from "./Options.ts"
 import type { Services } from "../../src/services/services.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { reportOptions } from "../../src/util/mistakes.ts"
 
 export type { GossipOptions, Preset } from "./Options.ts"
 export type { Services } from "../../src/services/services.ts"
@@ -46,7 +46,7 @@ export const layer = (
   options: GossipOptions = {}
 ): Layer.Layer<Services, never, Node | Transport | Discovery> =>
   Layer.unwrap(Effect.gen(function* () {
-    yield* noticeRebuilding("Gossip.layer()")
+    yield* makeRebuildWarning("Gossip.layer()")
     reportOptions("Gossip.layer", Known.backend, options)
     const validOptions = yield* Effect.orDie(usableOptions("Gossip.layer", options, gossipRules))
     yield* warnOfStrictOptions(validOptions)

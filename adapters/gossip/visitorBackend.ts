@@ -4,9 +4,9 @@
  */
 import { Clock, Effect, PubSub, type Scope, Stream } from "effect"
 import type { Backend, EngineEvents } from "../../src/membership/backend.ts"
-import { publicMember, Views } from "../../src/membership/views.ts"
 import { Discovery } from "../../src/Discovery.ts"
 import type { MemberChange } from "../../src/Membership.ts"
+import { MemberViews, publicMember } from "../../src/membership/memberViews.ts"
 import { Node } from "../../src/Node.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { hash32 } from "../../src/protocol/rules/hash.ts"
@@ -16,9 +16,9 @@ import { Channel } from "../../src/protocol/wire/wire.ts"
 import { Dialler } from "../../src/messaging/transport/dialler.ts"
 import { Transport } from "../../src/Transport.ts"
 import { later } from "../../src/util/alarms.ts"
-import { steadyMs } from "../../src/util/clocks.ts"
-import { Ticker } from "../../src/util/ticking.ts"
+import { monotonicMs } from "../../src/util/clocks.ts"
 import { publish } from "../../src/util/publish.ts"
+import { Ticker } from "../../src/util/ticker.ts"
 import { makeDial } from "./membership/dialling.ts"
 import { runAntiEntropy } from "./replication/antiEntropy.ts"
 import { decodeSwim } from "./frames.ts"
@@ -53,7 +53,7 @@ export const makeVisitorBackend = Effect.fnUntraced(function* (
       isAccepted: () => true
     },
     options.deltaBytes,
-    steadyMs(yield* Clock.Clock),
+    monotonicMs(yield* Clock.Clock),
     (millis, run) => events.fork(later(millis, run)),
     {
       onChange: (section, key, _before, value) => events.onEntry(section, key, value),
@@ -83,11 +83,11 @@ const makeMembers = Effect.fnUntraced(function* (
   options: ResolvedGossipOptions,
   { onChange }: Pick<EngineEvents, "onChange">
 ): Effect.fn.Return<GossipMembers, never, Scope.Scope> {
-  const now = steadyMs(yield* Clock.Clock)
+  const now = monotonicMs(yield* Clock.Clock)
   const changes = yield* PubSub.sliding<MemberChange>(1024)
   const knownMembers = new Map<string, MemberRecord>()
   const listedAtMs = new Map<string, number>()
-  const views = new Views([], options.joinGraceMs, now)
+  const views = new MemberViews([], options.joinGraceMs, now)
   let self: MemberRecord = {
     id,
     boot,
@@ -154,7 +154,7 @@ const makeMembers = Effect.fnUntraced(function* (
     retainedIds: () => [],
     isKnown: () => true,
     isAccepted: () => true,
-    isOutside: () => false,
+    isWithdrawn: () => false,
     withdrawnAsDuplicate: Effect.never,
     renew: () => {},
     isForgotten: () => false,

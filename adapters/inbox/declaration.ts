@@ -64,12 +64,12 @@ export type InboxState = typeof State.Type
 
 /** The slots of dead letters that a listing has yet to read. */
 const SlotRange = Schema.Struct({ after: Schema.String, before: Schema.String })
-export type DeadRange = typeof SlotRange.Type
+export type DeadLetterRange = typeof SlotRange.Type
 const Page = Schema.Struct({
   letters: Schema.Array(Schema.Struct({ id: Id, message: Encoded, failure: Failure })),
   next: Schema.NullOr(SlotRange)
 })
-export type DeadPage = typeof Page.Type
+export type DeadLetterPage = typeof Page.Type
 
 const makeType = () =>
   Process.make("Inbox", {

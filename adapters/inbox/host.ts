@@ -1,10 +1,10 @@
 /** Builds the layer that runs the processes of an inbox. */
 import { Clock, Effect, Layer } from "effect"
 import { Sends, type Sworm } from "../../mod.ts"
-import { exactMs, forkLogInScope, hash32, rareWarnings } from "../../src/services/extensionPoints.ts"
+import { exactMs, forkLogInScope, hash32, throttledWarnings } from "../../src/services/extensionPoints.ts"
 import type { InboxState, InboxSworm } from "./declaration.ts"
+import { type HostedInbox, type InboxSelf, InboxTurn, type ReturnedToInbox } from "./inboxTurn.ts"
 import { StoredMessages } from "./storedMessages.ts"
-import { type HostedInbox, type InboxSelf, InboxTurn, type ReturnedToInbox } from "./turn.ts"
 
 /** The first tick deletes an inbox whose caller has failed between the registration and the first message. */
 const FIRST_TICK_MS = 2000
@@ -23,7 +23,7 @@ const emptyState = (name: string): InboxState => ({
 })
 
 const implement = Effect.fnUntraced(function* (declared: Omit<HostedInbox, "warnOfRetry">) {
-  const warnOfRetry = rareWarnings(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* forkLogInScope)
+  const warnOfRetry = throttledWarnings(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* forkLogInScope)
   const parts: HostedInbox = { ...declared, warnOfRetry }
   const { forwarding, inbox } = parts
   const inTurn = <A, E>(self: object, step: (turn: InboxTurn) => Effect.Effect<A, E>): Effect.Effect<A, E> =>

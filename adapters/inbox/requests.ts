@@ -2,13 +2,13 @@
 import { Effect, Option, Schedule, Stream } from "effect"
 import { Index, type Sworm, SwormError } from "../../mod.ts"
 import type { ForwardedMessage } from "../../src/services/extensionPoints.ts"
-import type { DeadPage, DeadRange, DeclaredInbox, InboxSworm } from "./declaration.ts"
+import type { DeadLetterPage, DeadLetterRange, DeclaredInbox, InboxSworm } from "./declaration.ts"
 import type { InboxFull } from "./InboxFull.ts"
 
 /** With pauses that double from 20 ms, these retries take about five seconds. */
 const RETRIES_DURING_DELETION = 8
 
-export type StoredDeadLetter = DeadPage["letters"][number] & { readonly name: string }
+export type StoredDeadLetter = DeadLetterPage["letters"][number] & { readonly name: string }
 
 const hasReason = (reason: SwormError.CallError["reason"]) => (error: unknown): boolean =>
   error instanceof SwormError.CallError && error.reason === reason
@@ -65,7 +65,7 @@ export const deadLettersOf = (
   { sworm, type }: DeclaredInbox,
   name: string
 ): Stream.Stream<StoredDeadLetter, SwormError.CallError, InboxSworm> =>
-  Stream.paginate(null, (range: DeadRange | null) =>
+  Stream.paginate(null, (range: DeadLetterRange | null) =>
     Effect.map(
       orIfAbsent(sworm.use((inboxes) => inboxes.client(type, name).ListDead({ range })), { letters: [], next: null }),
       ({ letters, next }) => [letters.map((letter) => ({ ...letter, name })), Option.fromNullOr(next)] as const

@@ -1,7 +1,14 @@
 /** Stores the waiting, dead and finished messages of one receiver, and maintains their counts and times in the state. */
 import { Effect, Option, Ref } from "effect"
 import type { Collection, Sworm } from "../../mod.ts"
-import type { DeadPage, DeadRange, DeclaredInbox, InboxEntry, InboxState, InboxType } from "./declaration.ts"
+import type {
+  DeadLetterPage,
+  DeadLetterRange,
+  DeclaredInbox,
+  InboxEntry,
+  InboxState,
+  InboxType
+} from "./declaration.ts"
 
 /** The most finished ids in the state, which every commit writes. */
 const MAX_FINISHED_IN_STATE = 16
@@ -51,7 +58,7 @@ export class StoredMessages {
     })
   }
 
-  #firstSlots(list: AgendaList, limit: number, range?: DeadRange): Effect.Effect<AgendaSlots> {
+  #firstSlots(list: AgendaList, limit: number, range?: DeadLetterRange): Effect.Effect<AgendaSlots> {
     return Effect.map(this.#inbox.agenda.list(this.#self, { prefix: list, limit, ...range }), ({ entries }) => entries)
   }
 
@@ -115,7 +122,7 @@ export class StoredMessages {
    * Reads a page of dead letters. The first page fixes the end of the listing. Otherwise, a caller who retries each
    * letter would never finish while the letters fail again.
    */
-  deadPage(range: DeadRange | null): Effect.Effect<DeadPage> {
+  deadPage(range: DeadLetterRange | null): Effect.Effect<DeadLetterPage> {
     return Effect.gen({ self: this }, function* () {
       const { after, before } = range ?? { after: "", before: slotOf("dead", 0, this.state.nextSlot) }
       const slots = yield* this.#firstSlots("dead", DEAD_LETTERS_PER_PAGE, { after, before })

@@ -6,19 +6,19 @@
  */
 import { Effect, Layer, Option } from "effect"
 import * as Discovery from "../../src/Discovery.ts"
+import { LocalMessages } from "../../src/messaging/calls/localMessageChecks.ts"
 import * as NameStore from "../../src/NameStore.ts"
 import * as Node from "../../src/Node.ts"
-import { LocalMessages } from "../../src/messaging/calls/localMessages.ts"
-import { noticeRebuilding } from "../../src/util/rebuilding.ts"
+import { IsInMemoryCluster } from "../../src/node/coreParts.ts"
+import { IsAnnounced } from "../../src/services/lifecycleLog.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
-import { IsAnnounced } from "../../src/services/announcing.ts"
-import { IsOneProgram } from "../../src/node/parts.ts"
 import { IsOnlyNode } from "../../src/services/unmetOptions.ts"
 import * as Gossip from "../gossip/mod.ts"
 import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { reportOptions } from "../../src/util/mistakes.ts"
+import { makeRebuildWarning } from "../../src/util/rebuildWarning.ts"
+import { reportOptions } from "../../src/util/setupMistakes.ts"
 import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 /** The options of `Memory.layerNode`. */
@@ -73,7 +73,7 @@ export const layerNode = (
     Layer.provide([
       Layer.succeed(LocalMessages)(options.localMessages ?? "checked"),
       Layer.succeed(IsAnnounced)(false),
-      Layer.succeed(IsOneProgram)(true)
+      Layer.succeed(IsInMemoryCluster)(true)
     ]),
     Layer.provideMerge(Node.layer(pickKnownOptions(Known.node, options)))
   )
@@ -99,7 +99,7 @@ export const layerNode = (
  */
 export const layer: Layer.Layer<Services> = Layer.unwrap(
   Effect.map(
-    noticeRebuilding("Memory.layer"),
+    makeRebuildWarning("Memory.layer"),
     () => Layer.provide(layerSingleNode({}), Layer.succeed(IsOnlyNode)(true))
   )
 )

@@ -6,13 +6,17 @@ import { Cause, Duration, Effect, Exit, Layer, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerRequest, type HttpServerResponse } from "effect/http"
 import { DEFAULT_TIMEOUT_MS, Dispatch } from "../../src/Dispatch.ts"
 import { Handoff } from "../../src/Handoff.ts"
-import type { Message } from "../../src/model/hosted/hosted.ts"
+import type { Message } from "../../src/model/hosted/hostedSworm.ts"
 import { whyPayloadIsAltered } from "../../src/model/schemas/masking.ts"
 import { Registry } from "../../src/Registry.ts"
-import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import {
+  inspectedMembership,
+  type NodeInternals,
+  nodeInternalsOf
+} from "../../src/services/inspection/nodeInternals.ts"
 import { inboxOfSworm } from "../inbox/names.ts"
-import { SWORM_PREFIX } from "../workflow/sworms.ts"
-import { whyTooDeep } from "./nesting.ts"
+import { SWORM_PREFIX } from "../workflow/workflowSworms.ts"
+import { whyTooDeep } from "./depthLimit.ts"
 import { errorResponse, json, streamResponse, toJsonText } from "./routes.ts"
 
 const ShortText = Schema.String.check(Schema.isMaxLength(512))
@@ -49,7 +53,7 @@ const respondWithOutcome = <A>(action: Effect.Effect<A, unknown>): ResponseEffec
 
 const CallBody = Schema.Struct({ ...processFields, message: ShortText, payload: Schema.optionalKey(Schema.Unknown) })
 
-const callHandler = (nodeInternals: Inside | undefined, dispatch: Dispatch) =>
+const callHandler = (nodeInternals: NodeInternals | undefined, dispatch: Dispatch) =>
   withBody(CallBody, (body) =>
     Effect.matchEffect(
       nodeInternals?.message(body.sworm, body.name, body.message) ??
@@ -107,7 +111,7 @@ const drainHandler = ({ drain: drainHandler }: Handoff) =>
 export const actionRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [handoff, registry, dispatch] = [yield* Handoff, yield* Registry, yield* Dispatch]
-  const nodeInternals = lookInside(yield* inspectedMembership)
+  const nodeInternals = nodeInternalsOf(yield* inspectedMembership)
   yield* add(
     "POST",
     "/move",

@@ -1,6 +1,6 @@
 /** Metrics of the time that this node's processes need for calls. */
 import { Effect, Metric } from "effect"
-import type { Inside } from "../../src/services/inspection/inside.ts"
+import type { NodeInternals } from "../../src/services/inspection/nodeInternals.ts"
 
 const handledCalls = Metric.counter("sworm_handled_calls", {
   description:
@@ -13,7 +13,7 @@ const handledCallSeconds = Metric.counter("sworm_handled_call_seconds", {
 })
 
 /** Creates an effect that increases the call counters to the totals that this node has measured since it started. */
-export const makeTimesMetrics = ({ totalTimes }: Pick<Inside, "totalTimes">) => {
+export const makeTimesMetrics = ({ totalTimes }: Pick<NodeInternals, "totalTimes">) => {
   const publishedTotals = new Map<string, number>()
   const raiseTo = (counter: Metric.Counter<number>, labels: Readonly<Record<string, string>>, value: number) => {
     const key = `${counter.id}${JSON.stringify(labels)}`

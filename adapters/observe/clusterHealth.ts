@@ -1,5 +1,5 @@
 /** Summarizes the findings of `/doctor` as one line about the health of the cluster. */
-import type { Finding } from "./finding.ts"
+import type { Finding } from "./doctorFinding.ts"
 import type { ClusterHealth } from "./responses.ts"
 
 /** The subjects of findings in order of importance. Problems that stop processes come first. */

@@ -5,7 +5,7 @@
 import { UNKNOWN_ROWS_ADVICE } from "../../src/protocol/rules/projections.ts"
 import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
 import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"
-import type { Finding } from "./finding.ts"
+import type { Finding } from "./doctorFinding.ts"
 
 /** The kinds of problems that this adapter detects itself. */
 type ObservedKind = "failing calls" | "stuck execution" | "dead letter" | "failing message" | "late message"

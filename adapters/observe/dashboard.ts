@@ -5,10 +5,10 @@
 import { Clock, Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import type { ClusterRecord } from "../../src/services/inspection/clusterRecord.ts"
-import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { clusterHealthOf } from "./clusterHealth.ts"
 import { makeDiagnosis } from "./diagnosis.ts"
-import { mergeEvents, pageOf } from "./happened.ts"
+import { mergeEvents, pageOf } from "./eventHistory.ts"
 import { messagesOf } from "./messageTimes.ts"
 import { MetricsRefresh } from "./metrics.ts"
 import { ChartCache, emptySeries } from "./overview.ts"
@@ -58,7 +58,7 @@ const cachedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) =
 export const dashboardRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [membership, metricsRefresh] = [yield* inspectedMembership, yield* MetricsRefresh]
-  const nodeInternals = lookInside(membership)
+  const nodeInternals = nodeInternalsOf(membership)
   const clusterMeasurements = nodeInternals?.record ?? EMPTY_RECORD
   const runDoctorChecks = makeDiagnosis(membership, metricsRefresh)
 

@@ -1,9 +1,9 @@
 /** The texts with which the dashboard describes events. */
-import type { HappenedEvent } from "./responses.ts"
+import type { HistoryEventGroup } from "./responses.ts"
 
 /** The level and the wording of one kind of event. */
 export interface EventWording {
-  readonly level: HappenedEvent["level"]
+  readonly level: HistoryEventGroup["level"]
   /** The text that follows the name of a single process or node. */
   readonly singular: string
   /** The text for several processes. Default: `singular`. */

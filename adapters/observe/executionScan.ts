@@ -6,11 +6,11 @@
 import { Duration, Effect, FiberMap, Latch, Option, Schedule, Schema, type Scope, Stream } from "effect"
 import { Membership } from "../../src/Membership.ts"
 import { type DurableEntry, type Entry, Registry, type StoredNames, type WatchEvent } from "../../src/Registry.ts"
-import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 import { type ExecutionStatus, ListedExecution } from "../workflow/execution.ts"
 import { type ExecutionEntry, executionEntryOf } from "../workflow/Executions.ts"
-import { SWORM_PREFIX, workflowNamesOfSworms } from "../workflow/sworms.ts"
+import { SWORM_PREFIX, workflowNamesOfSworms } from "../workflow/workflowSworms.ts"
 import { ExecutionTally, type StatusCounts } from "./executionTally.ts"
 
 /** The scan of the stored executions pauses this long for each execution, so that it reads at most 2,000 per second. */
@@ -170,7 +170,7 @@ class WorkflowScan {
 /** Scans the executions of every workflow in the cluster, until the scope closes. */
 export const makeExecutionScan: Effect.Effect<ExecutionScan, never, Membership | Registry | Scope.Scope> = Effect.gen(
   function* () {
-    const [nodeInternals, registry] = [lookInside(yield* inspectedMembership), yield* Registry]
+    const [nodeInternals, registry] = [nodeInternalsOf(yield* inspectedMembership), yield* Registry]
     const scans = new Map<string, WorkflowScan>()
     const fibers = yield* FiberMap.make<string>()
     const fork = yield* FiberMap.runtime(fibers)()

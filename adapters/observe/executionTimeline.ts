@@ -2,8 +2,8 @@
 import { Clock, Effect } from "effect"
 import { Execution } from "../workflow/execution.ts"
 import type { ExecutionEntry } from "../workflow/Executions.ts"
-import type { WorkflowClient } from "../workflow/sworms.ts"
 import { STEPS_PER_PAGE, type TimelineQuery } from "../workflow/timelineSchema.ts"
+import type { WorkflowClient } from "../workflow/workflowSworms.ts"
 import type { TimelineResponse } from "./responses.ts"
 
 /** Calls the execution's process, and builds the response of `/timeline`. */

@@ -1,6 +1,6 @@
 /** Decides whether too many of the calls that this node makes fail. */
 import type { Obstacle } from "../../src/services/inspection/problems.ts"
-import type { MessageTotals } from "./calls.ts"
+import type { MessageTotals } from "./callCounter.ts"
 
 /**
  * A message is considered failing if at least this fraction of its calls fail. Each message is judged separately, so

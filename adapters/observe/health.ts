@@ -3,7 +3,7 @@
  */
 import { Effect, Stream } from "effect"
 import { type Member, Membership } from "../../src/Membership.ts"
-import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 
 /** The result of a health check, with its reason. */
 export interface Health {
@@ -23,7 +23,7 @@ export const live: Effect.Effect<Health> = Effect.succeed(healthy("the node answ
 
 const checkStartup = (membership: Membership, { synced }: Member): Health => {
   if (synced) return healthy("the node knows the cluster")
-  const reasonNotJoined = lookInside(membership)?.outside()
+  const reasonNotJoined = nodeInternalsOf(membership)?.outside()
   return unhealthy(reasonNotJoined ?? "the node is still joining its cluster")
 }
 
@@ -46,10 +46,10 @@ const checkReadiness = (membership: Membership): Effect.Effect<Health> =>
     if (self.status === "leaving" || self.status === "left") return unhealthy("the node is leaving the cluster")
     if (self.cordoned) return unhealthy("the node is cordoned, or was drained")
     // This route needs no token, so it doesn't reveal the cause. `sworm doctor` shows the cause.
-    if (lookInside(membership)?.whyFailing() !== undefined) {
+    if (nodeInternalsOf(membership)?.whyFailing() !== undefined) {
       return unhealthy("no process starts on the node; see sworm doctor")
     }
-    return self.synced && lookInside(membership)?.isReady() === false
+    return self.synced && nodeInternalsOf(membership)?.isReady() === false
       ? UNANNOUNCED_HEALTH
       : checkStartup(membership, self)
   })
@@ -76,6 +76,6 @@ export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
  * start the announcement, and an unresponsive member could delay it beyond the check's timeout.
  */
 export const announceOnEachJoin = (membership: Membership): Effect.Effect<void> => {
-  const announce = Effect.sync(() => void lookInside(membership)?.isReady())
+  const announce = Effect.sync(() => void nodeInternalsOf(membership)?.isReady())
   return Effect.andThen(announce, Stream.runForEach(membership.changes, () => announce))
 }

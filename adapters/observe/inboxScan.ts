@@ -1,7 +1,7 @@
 /** Maintains a summary of each inbox in the cluster. The summaries come from indexes, so no process is woken. */
 import { Clock, type Context, Effect, Layer, Option, Schedule, type Scope, Stream } from "effect"
 import * as Index from "../../src/Index.ts"
-import type { Inside } from "../../src/services/inspection/inside.ts"
+import type { NodeInternals } from "../../src/services/inspection/nodeInternals.ts"
 import type { Obstacle } from "../../src/services/inspection/problems.ts"
 import type { Backend } from "../../src/Sworm.ts"
 import type { Notice } from "../../src/util/log.ts"
@@ -50,7 +50,7 @@ const readSummary = Effect.fnUntraced(function* ({ byDueTime, sworm, withFailure
 
 /** Scans the inboxes until the scope closes. A cluster without inboxes makes no request. */
 export const makeInboxScan = Effect.fnUntraced(
-  function* (nodeInternals: Inside | undefined): Effect.fn.Return<InboxScan, never, Backend | Scope.Scope> {
+  function* (nodeInternals: NodeInternals | undefined): Effect.fn.Return<InboxScan, never, Backend | Scope.Scope> {
     const services = yield* Effect.context<Backend | Scope.Scope>()
     const connections = new Map<string, ConnectedInbox>()
     let summaries: ReadonlyArray<InboxSummary> = []

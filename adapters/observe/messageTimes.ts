@@ -1,7 +1,7 @@
 /** Merges the call durations of all nodes by message, for `/messages`. */
-import { noParts, PARTS } from "../../src/services/inspection/callTimes.ts"
+import { CALL_PHASES, zeroPhaseTimes } from "../../src/services/inspection/callTimes.ts"
 import type { NodeMessages, RecordedMessage } from "../../src/services/inspection/clusterRecord.ts"
-import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
+import { addSparse, makeLatencies, percentile } from "../../src/util/latencyHistogram.ts"
 import type { MessagesResponse, MessageTimes } from "./responses.ts"
 
 const MAX_MESSAGES = 500
@@ -10,22 +10,22 @@ const roundToMicroseconds = (ms: number): number => Math.round(ms * 1000) / 1000
 
 const timesOf = (recordedTimes: ReadonlyArray<RecordedMessage>): MessageTimes => {
   const latencies = makeLatencies()
-  const parts = noParts()
+  const parts = zeroPhaseTimes()
   let [calls, errors] = [0, 0]
   for (const record of recordedTimes) {
     calls += record.calls
     errors += record.errors
     addSparse(latencies, record.latencies)
-    for (const part of PARTS) parts[part] += record.parts[part]
+    for (const part of CALL_PHASES) parts[part] += record.parts[part]
   }
-  for (const part of PARTS) parts[part] = roundToMicroseconds(parts[part] / Math.max(1, calls))
+  for (const part of CALL_PHASES) parts[part] = roundToMicroseconds(parts[part] / Math.max(1, calls))
   return {
     calls,
     errors,
-    mean: roundToMicroseconds(PARTS.reduce((sum, part) => sum + parts[part], 0)),
+    mean: roundToMicroseconds(CALL_PHASES.reduce((sum, part) => sum + parts[part], 0)),
     p99: roundToMicroseconds(percentile(latencies, 0.99) ?? 0),
     parts,
-    mostly: PARTS.reduce((most, part) => parts[part] > parts[most] ? part : most)
+    mostly: CALL_PHASES.reduce((most, part) => parts[part] > parts[most] ? part : most)
   }
 }
 

@@ -9,7 +9,11 @@ import { Registry } from "../../src/Registry.ts"
 import type { Reason } from "../../src/Sends.ts"
 import type { Conditions as NodeReports } from "../../src/services/inspection/conditions.ts"
 import { counters } from "../../src/services/inspection/counters.ts"
-import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import {
+  inspectedMembership,
+  type NodeInternals,
+  nodeInternalsOf
+} from "../../src/services/inspection/nodeInternals.ts"
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
 import type { Backend } from "../../src/Sworm.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
@@ -18,8 +22,8 @@ import type { ExecutionScan } from "./executionScan.ts"
 import type { InboxScan } from "./inboxScan.ts"
 import { announceOnEachJoin } from "./health.ts"
 import { MissingNodes } from "./missingNodes.ts"
-import { watchNode } from "./nodeWatch.ts"
-import { countSleepers, type Sleepers } from "./sleepers.ts"
+import { monitorNode } from "./nodeMonitor.ts"
+import { countSleepers, type SleepingCounts } from "./sleepingCounts.ts"
 
 /** The interval at which the gauges are refreshed for other exporters. A request for `/metrics` also refreshes them. */
 const REFRESH_EVERY_MS = 10_000
@@ -200,7 +204,7 @@ const makeRefresh = (
   { inboxes, membership, missingNodeIds, obstacles, registry, sleepers }: ObservedServices,
   gauges: Effect.Success<typeof makeGauges>
 ) => {
-  const nodeInternals: Inside | undefined = lookInside(membership)
+  const nodeInternals: NodeInternals | undefined = nodeInternalsOf(membership)
   const initializedSworms = new Set<string>()
   const updateCallTimes = nodeInternals === undefined ? Effect.void : makeTimesMetrics(nodeInternals)
   return Effect.gen(function* () {
@@ -313,7 +317,7 @@ export interface MetricsRefresh {
    * request.
    */
   readonly obstacles: () => ReadonlyArray<NodeObstacles>
-  readonly sleepers: Sleepers
+  readonly sleepers: SleepingCounts
   readonly executions: ExecutionScan
   readonly inboxes: InboxScan
   /** Ids of dead members that have been replaced by other nodes. */
@@ -329,11 +333,11 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Backend | Ha
 )(
   Effect.gen(function* () {
     const membership = yield* inspectedMembership
-    const nodeInternals = lookInside(membership)
+    const nodeInternals = nodeInternalsOf(membership)
     const [registry, { id }, { calls, executions, inboxes, ownObstacles }] = [
       yield* Registry,
       yield* membership.self,
-      yield* watchNode
+      yield* monitorNode
     ]
     calls.context = yield* Effect.context<never>()
     let peerObstacles: ReadonlyArray<NodeObstacles> = []

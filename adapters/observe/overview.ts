@@ -2,8 +2,8 @@
  * Turns the measurements that the nodes have recorded into the time series of `/overview`. Each node records one
  * _point_ of measurements for each period of `POINT_MS`, and `slot` is the number of a period.
  */
-import { type NodeRecord, type Point, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
-import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
+import { type MetricsPoint, type NodeRecord, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
+import { addSparse, makeLatencies, percentile } from "../../src/util/latencyHistogram.ts"
 import type { Series } from "./responses.ts"
 
 /**
@@ -27,7 +27,7 @@ export interface Charts {
  * nodes.
  */
 interface Bucket {
-  readonly points: Array<Point>
+  readonly points: Array<MetricsPoint>
   /** The number of recording periods that the points cover. */
   periodCount: number
 }
@@ -36,18 +36,18 @@ const roundToHundredths = (value: number): number => Math.round(value * 100) / 1
 const roundMs = (value: number | undefined): number | null =>
   value === undefined ? null : value < 1 ? Math.round(value * 1000) / 1000 : roundToHundredths(value)
 
-const sum = (points: ReadonlyArray<Point>, value: (point: Point) => number): number => {
+const sum = (points: ReadonlyArray<MetricsPoint>, value: (point: MetricsPoint) => number): number => {
   let total = 0
   for (const point of points) total += value(point)
   return total
 }
 
-const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: Point) => number): Series => {
+const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: MetricsPoint) => number): Series => {
   const column = (value: (bucket: Bucket) => number | null): ReadonlyArray<number | null> =>
     buckets.map((bucket) => bucket.points.length === 0 ? null : value(bucket))
-  const perSecond = (value: (point: Point) => number) =>
+  const perSecond = (value: (point: MetricsPoint) => number) =>
     column(({ points, periodCount }) => roundToHundredths(sum(points, value) * 1000 / (periodCount * POINT_MS)))
-  const mean = (value: (point: Point) => number) =>
+  const mean = (value: (point: MetricsPoint) => number) =>
     column(({ points, periodCount }) => Math.round(sum(points, value) / periodCount))
   const ifRoomsAreUsed = (values: ReadonlyArray<number | null>): ReadonlyArray<number | null> =>
     values.map((value, at) => buckets[at]!.points.some((point) => point.roomConnections !== undefined) ? value : null)

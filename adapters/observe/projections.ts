@@ -2,7 +2,7 @@
 import { Effect, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
 import type { NodeProjections } from "../../src/model/hosted/projections.ts"
-import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import { withBody } from "./actions.ts"
 import { errorResponse, json, ShortText } from "./routes.ts"
@@ -12,7 +12,7 @@ const RebuildBody = Schema.Struct({ ...PurgeBody.fields, deleteUnknown: Schema.o
 
 export const projectionRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const nodeInternals = lookInside(yield* inspectedMembership)
+  const nodeInternals = nodeInternalsOf(yield* inspectedMembership)
   const respond = (use: (projections: NodeProjections) => Effect.Effect<unknown, Unavailable>) =>
     nodeInternals === undefined
       ? Effect.succeed(errorResponse("this backend does not support projections", 501))

@@ -3,11 +3,11 @@
  * may omit the optional fields.
  */
 import type { Difference, Member } from "../../src/Membership.ts"
-import type { Parts } from "../../src/services/inspection/callTimes.ts"
+import type { PhaseTimes } from "../../src/services/inspection/callTimes.ts"
 import type { ExecutionDetails, ExecutionEntry } from "../workflow/Executions.ts"
 import type { TimelinePage } from "../workflow/timelineSchema.ts"
+import type { Finding } from "./doctorFinding.ts"
 import type { StatusCounts } from "./executionTally.ts"
-import type { Finding } from "./finding.ts"
 
 export interface MembersResponse {
   /** Id of the node that responds. */
@@ -162,9 +162,9 @@ export interface MessageTimes {
   readonly mean: number
   readonly p99: number
   /** The breakdown of `mean` into the phases of a call. */
-  readonly parts: Parts
+  readonly parts: PhaseTimes
   /** The phase that takes the most time. */
-  readonly mostly: keyof Parts
+  readonly mostly: keyof PhaseTimes
 }
 
 export interface MessagesResponse {
@@ -183,7 +183,7 @@ export interface MessagesResponse {
 }
 
 /** A group of similar events that occurred on one node in close succession. */
-export interface HappenedEvent {
+export interface HistoryEventGroup {
   /** Time of the first and of the last event. */
   readonly atMs: number
   readonly untilMs: number
@@ -198,9 +198,9 @@ export interface HappenedEvent {
   readonly names: ReadonlyArray<string>
 }
 
-export interface HappenedResponse {
+export interface EventHistoryResponse {
   /** The events, newest first. */
-  readonly events: ReadonlyArray<HappenedEvent>
+  readonly events: ReadonlyArray<HistoryEventGroup>
   /** The value of `before` that requests the next page. It is absent on the last page. */
   readonly next?: number | undefined
 }

@@ -5,7 +5,11 @@ import { differences, Membership } from "../../src/Membership.ts"
 import { toTaggedJson } from "../../src/model/schemas/taggedJson.ts"
 import type { Entry } from "../../src/Registry.ts"
 import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
-import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import {
+  inspectedMembership,
+  type NodeInternals,
+  nodeInternalsOf
+} from "../../src/services/inspection/nodeInternals.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { openStream } from "../../src/util/openStream.ts"
 import { STREAM_HEADERS } from "../internal/httpServer/streamHeaders.ts"
@@ -85,7 +89,7 @@ const entryOf = ({ groups, metadata, names, ref: { epoch, name, node }, type }: 
   metadata
 })
 
-const searchHandler = (nodeInternals: Inside | undefined) =>
+const searchHandler = (nodeInternals: NodeInternals | undefined) =>
   withQuery(
     Schema.Struct({
       sworm: ShortText,
@@ -150,7 +154,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
     yield* Supervisor,
     yield* MetricsRefresh
   ]
-  const nodeInternals = lookInside(membership)
+  const nodeInternals = nodeInternalsOf(membership)
   const withMembership = Effect.provideService(Membership, membership)
   for (const [path, contentType, body] of pageFiles) {
     yield* add("GET", path, HttpServerResponse.text(body, { contentType, headers: PAGE_HEADERS }))

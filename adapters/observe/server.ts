@@ -170,7 +170,7 @@ export const serve = Effect.fnUntraced(function* (
     maxConnections: MAX_CONNECTIONS,
     idleMs: IDLE_MS,
     receiveMs: { head: REQUEST_TIMEOUT_MS, all: REQUEST_TIMEOUT_MS },
-    screen: (request) => screenRequest(request, token)
+    intercept: (request) => screenRequest(request, token)
   })
   yield* withoutProgramServices(server.serve(app))
   const boundAddress = formatAddress({ host: address.host, port })

@@ -1,9 +1,9 @@
 /** The checks of `sworm doctor` for slow calls. */
-import type { CallTimes, Parts } from "../../src/services/inspection/callTimes.ts"
+import type { CallTimes, PhaseTimes } from "../../src/services/inspection/callTimes.ts"
 import type { Condition } from "../../src/services/inspection/conditions.ts"
-import { SWORM_PREFIX } from "../workflow/sworms.ts"
+import { SWORM_PREFIX } from "../workflow/workflowSworms.ts"
 import { hasFailingStore, obstaclesInReports } from "./conditions.ts"
-import type { Finding } from "./finding.ts"
+import type { Finding } from "./doctorFinding.ts"
 
 /** Calls are reported as slow if their average duration is at least this long. */
 const SLOW_MS = 200
@@ -17,7 +17,7 @@ const MAX_FINDINGS = 5
 const SLOW_PART_MS = 20
 
 /** The description and the advice for each phase of a call. */
-const adviceByPhase: Readonly<Record<keyof Parts, readonly [of: string, advice: string]>> = {
+const adviceByPhase: Readonly<Record<keyof PhaseTimes, readonly [of: string, advice: string]>> = {
   waiting: [
     "waiting for their turn",
     "a process handles one message at a time: shorten its handlers, or share its work among several; if its whole node is busy, add nodes"
@@ -70,7 +70,7 @@ const queueAdvice = (
   messages: ReadonlyArray<NodeCallTimes>
 ): string | undefined => {
   const messagesOfType = messages.filter((other) => other.node === node && other.sworm === sworm && other.type === type)
-  const total = (part: keyof Parts): number =>
+  const total = (part: keyof PhaseTimes): number =>
     messagesOfType.reduce((sum, { calls, parts }) => sum + calls * parts[part], 0)
   const bottleneck = total("busy") > total("store") ? "busy" : "store"
   if (total(bottleneck) <= total("handler")) return undefined

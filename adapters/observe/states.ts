@@ -5,10 +5,10 @@
 import { Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
-import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { withBody } from "./actions.ts"
-import { contentsHandler } from "./contents.ts"
+import { contentsHandler } from "./processContents.ts"
 import { errorResponse, json, ShortText, streamResponse, withQuery } from "./routes.ts"
 
 const DISABLED_MESSAGE = "states are private: give Observe.layer the options states: true and token"
@@ -26,7 +26,7 @@ export const stateRoutes = (
 ): Layer.Layer<never, never, HttpRouter.HttpRouter | Membership | Supervisor> =>
   Layer.effectDiscard(Effect.gen(function* () {
     const { add } = yield* HttpRouter.HttpRouter
-    const [nodeInternals, supervisor] = [lookInside(yield* inspectedMembership), yield* Supervisor]
+    const [nodeInternals, supervisor] = [nodeInternalsOf(yield* inspectedMembership), yield* Supervisor]
     if (!isEnabled || nodeInternals === undefined) {
       for (const path of ["/state", "/export", "/reset"] as const) {
         yield* add("*", path, errorResponse(DISABLED_MESSAGE, 403))

@@ -6,7 +6,7 @@ import { Cause, Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { applyFrame } from "../../src/model/schemas/viewFrame.ts"
-import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { errorResponse, ShortText, streamResponse, withQuery } from "./routes.ts"
 
 const UPDATE_EVERY_MS = 1000
@@ -33,7 +33,7 @@ const reasonOf = (cause: Cause.Cause<unknown>): string => {
 export const viewRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const dispatch = yield* Dispatch
-  const nodeInternals = lookInside(yield* inspectedMembership)
+  const nodeInternals = nodeInternalsOf(yield* inspectedMembership)
   let readerCount = 0
   yield* add(
     "GET",

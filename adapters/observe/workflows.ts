@@ -2,20 +2,20 @@
 import { Effect, Layer, Option, Schema, Stream } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
-import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import type { Backend } from "../../src/Sworm.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import { Execution, type ExecutionStatus, hasEnded, statuses } from "../workflow/execution.ts"
 import { type ExecutionEntry, makeExecutions } from "../workflow/Executions.ts"
-import { makeClients, type WorkflowClient, workflowNamesOfSworms } from "../workflow/sworms.ts"
+import { makeClients, type WorkflowClient, workflowNamesOfSworms } from "../workflow/workflowSworms.ts"
 import { withBody } from "./actions.ts"
-import { findExecution } from "./executionKeys.ts"
 import type { ExecutionScan } from "./executionScan.ts"
 import { requestTimeline } from "./executionTimeline.ts"
+import { findExecution } from "./findExecution.ts"
 import { MetricsRefresh } from "./metrics.ts"
 import type { ExecutionsResponse, NewestResponse } from "./responses.ts"
 import { CountParameter, errorResponse, json, ShortText, withQuery } from "./routes.ts"
-import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
+import { MAX_EXAMINED, MAX_LISTED } from "./storedNames.ts"
 
 const NEWEST_PER_PAGE = 50
 /**
@@ -93,7 +93,7 @@ const listNewestExecutions = (
 
 const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   const { add } = yield* HttpRouter.HttpRouter
-  const nodeInternals = lookInside(yield* inspectedMembership)
+  const nodeInternals = nodeInternalsOf(yield* inspectedMembership)
   const clients = makeClients(yield* Effect.context<Backend>())
   const { describe, list } = makeExecutions(clients)
   const knownWorkflows = (): ReadonlyArray<string> => workflowNamesOfSworms(nodeInternals?.sworms() ?? [])

@@ -9,10 +9,10 @@
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/signal.ts"
 import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
-import { findOrphans, queryWithTimeout, retag, terminateAbandoned } from "./orphans.ts"
+import { findOrphans, queryWithTimeout, retag, terminateAbandoned } from "./orphanedSessions.ts"
+import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./planCaching.ts"
 import { PostgresError } from "./PostgresError.ts"
 import { type Login, newTag } from "./TaggedSession.ts"
-import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./plans.ts"
 
 const CONNECT_MS_MAX = 5000
 /**

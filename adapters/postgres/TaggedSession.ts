@@ -6,7 +6,7 @@
 import { Effect, Exit, Fiber, type Queue, Scope } from "effect"
 import type { SqlError } from "effect/sql"
 import type { DriverSession } from "./dialling.ts"
-import { PlanExpiry } from "./plans.ts"
+import { PlanExpiry } from "./planCaching.ts"
 
 /** A row of a query's result, by column name. */
 export type PgRow = Readonly<Record<string, unknown>>
@@ -17,7 +17,7 @@ export type Notifications = Queue.Dequeue<{ readonly payload: string; readonly p
 /** The result of a login: a connection that stays open until `close` runs. */
 export interface Login {
   readonly driver: DriverSession
-  /** Whether the connection leads to the server without a pooler, and has the settings of `plans.ts`. */
+  /** Whether the connection leads to the server without a pooler, and has the settings of `planCaching.ts`. */
   readonly isDirect: boolean
   readonly close: Effect.Effect<void>
 }

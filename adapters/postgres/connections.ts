@@ -14,7 +14,7 @@
 import { Clock, Context, Effect, Fiber, type Scope } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { InvalidInput } from "../../src/SwormError.ts"
-import { steadyMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/clocks.ts"
 import { Congestion } from "./Congestion.ts"
 import { type PgConfig, resolveServers } from "./dialling.ts"
 import { Logins } from "./Logins.ts"
@@ -208,7 +208,7 @@ const withFallback = (
 
 const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const congestion = new Congestion(steadyMs(yield* Clock.Clock))
+    const congestion = new Congestion(monotonicMs(yield* Clock.Clock))
     // After a lost connection has been replaced, the node's other connections are checked too. The connection for
     // writes doesn't trigger this check, because a write may time out on a lock while all connections are healthy.
     const onReplaced = (lostSinceMs: number): void => {

@@ -4,7 +4,7 @@
  */
 import { Clock, Effect, Option, Queue } from "effect"
 import { backOffMs } from "../../src/util/backOff.ts"
-import { steadyMs, wallMs } from "../../src/util/clocks.ts"
+import { monotonicMs, wallMs } from "../../src/util/clocks.ts"
 import { warn } from "../../src/util/log.ts"
 import type { Notifications, ServerConnections } from "./connections.ts"
 import { numberColumn } from "./encoding.ts"
@@ -68,7 +68,7 @@ class Maintenance {
     this.#store = store
     this.#connections = connections
     this.#settings = settings
-    this.#nowMs = steadyMs(clock)
+    this.#nowMs = monotonicMs(clock)
     this.#wallMs = wallMs(clock)
   }
 

@@ -14,15 +14,15 @@ import type { Services } from "../../src/services/services.ts"
 import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import type { Transport } from "../../src/Transport.ts"
+import { reportOptions } from "../../src/util/setupMistakes.ts"
 import { connectionsOf, connectToServer, type ServerConnections } from "./connections.ts"
 import { makeFencedStore } from "./fencedStore.ts"
+import { openPassiveStore, openStore, requireUsable, warnAboutServer } from "./openStore.ts"
 import type { ClientBackendOptions, PostgresBackendOptions, SqlClientOptions, StoreClientOptions } from "./Options.ts"
-import { openPassiveStore, openStore, requireUsable, warnAboutServer } from "./opening.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import { makeSqlClient } from "./sqlClient.ts"
 import { nameInMark, rightsOfFencedStore } from "./tables.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { reportOptions } from "../../src/util/mistakes.ts"
 
 export type {
   ClientBackendOptions,

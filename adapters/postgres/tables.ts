@@ -14,7 +14,7 @@
  * that write are volatile PL/pgSQL: each of their statements sees everything that was committed before the statement
  * began, even after a wait for the lock on `revision`.
  */
-import { type NeededRights, READ_WRITE } from "../sql/rights.ts"
+import { type NeededRights, READ_WRITE } from "../sql/privileges.ts"
 
 /** The SQLSTATE code that the functions raise for a lease that has ended. */
 export const LEASE_ENDED = "SW001"

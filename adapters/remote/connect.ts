@@ -2,6 +2,7 @@
 import { type Cause, Effect, Queue, type Schema, type Scope, Stream } from "effect"
 import type * as Process from "../../src/Process.ts"
 import type { AnyView, ViewError } from "../../src/View.ts"
+import { type ConnectOptions, makeLink } from "./clientLink.ts"
 import {
   clientsOf,
   everyMsOf,
@@ -23,9 +24,8 @@ import type {
   RemoteClient,
   RemoteFailure
 } from "./exposed.ts"
-import { type ConnectOptions, makeLink } from "./link.ts"
-import type { SendMessage } from "./sending.ts"
 import { shareUnchanged } from "../../src/model/schemas/structuralSharing.ts"
+import type { SendMessage } from "./sender.ts"
 
 /** The errors that can end a remote client's subscription to a view. */
 export type FollowFailure<W extends AnyView> =

@@ -1,7 +1,7 @@
 /** The errors that occur between a web client and the cluster. Errors from inside the cluster are `CallError`s. */
 import { Schema } from "effect"
-import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 import { withMayHaveRun } from "../../src/util/mayHaveRun.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/taggedError.ts"
 
 export { type ErrorClass, TaggedError }
 

@@ -7,8 +7,8 @@ import { CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView, ViewOf } from "../../src/View.ts"
 import { NotAllowed, Unreachable } from "./errors.ts"
 import { CREATE, LIST } from "./frames.ts"
-import { warnAboutOptions } from "./mistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
+import { warnAboutOptions } from "./optionWarnings.ts"
 
 /** The errors with which any remote call can fail, in addition to those that its message declares. */
 export type RemoteFailure = CallError | NotAllowed | Unreachable

@@ -10,7 +10,7 @@ import { type AnyHooks, RoomHost } from "./host.ts"
 import { serveRooms } from "./hub.ts"
 import { ConnectionSecret, withMemberCheck } from "./middleware.ts"
 import { type AnyStruct, type RoomLimits, type RoomSchemas, type RoomSettings, settingsOf } from "./options.ts"
-import { isSizeLimitDetail } from "./outputs.ts"
+import { isSizeLimitDetail } from "./outputEncoding.ts"
 import {
   type Audience,
   type CloseReason,

@@ -4,12 +4,12 @@
  */
 import { Cause, Context, Effect, Function, HashMap, Option, Schedule, Stream } from "effect"
 import { Process, SwormError } from "../../mod.ts"
-import { conversionOf } from "../remote/sending.ts"
-import { type CloseHook, Closer, type ClosingSelf, scheduleSweepWithinMs } from "./closer.ts"
+import { conversionOf } from "../remote/sender.ts"
+import { type CloseHook, type ClosingSelf, ConnectionCloser, scheduleSweepWithinMs } from "./connectionCloser.ts"
 import { NotConnected, RoomFull } from "./errors.ts"
 import { Feed, Feeds } from "./feeds.ts"
 import type { AnyStruct, RoomSettings } from "./options.ts"
-import { checkAudience, encoderOf, type OutputEncoder } from "./outputs.ts"
+import { checkAudience, encoderOf, type OutputEncoder } from "./outputEncoding.ts"
 import * as Protocol from "./protocol.ts"
 import {
   connectionOf,
@@ -86,7 +86,7 @@ export class RoomHost {
   readonly #encodeSnapshot: OutputEncoder
   readonly #encodePresence: ReturnType<typeof conversionOf>
   readonly #encodeOwnPresence: ReturnType<typeof conversionOf>
-  readonly #closerOf: (feeds: Feeds) => Closer
+  readonly #closerOf: (feeds: Feeds) => ConnectionCloser
 
   constructor(type: Process.Any, settings: RoomSettings, { ownPresence }: Protocol.RoomMessages) {
     const records = this.#records = new RoomRecords(type, settings)
@@ -98,7 +98,7 @@ export class RoomHost {
     this.#encodeSnapshot = encoderOf("snapshot", settings.join.successSchema)
     this.#encodePresence = conversionOf("encode", settings.presence ?? ownPresence, "presence: ")
     this.#encodeOwnPresence = conversionOf("encode", ownPresence, "presence: ")
-    this.#closerOf = Function.memoize((feeds: Feeds) => new Closer(records, feeds, settings.graceMs))
+    this.#closerOf = Function.memoize((feeds: Feeds) => new ConnectionCloser(records, feeds, settings.graceMs))
   }
 
   // ---- operations
@@ -158,7 +158,7 @@ export class RoomHost {
     )
   }
 
-  #closer(self: RoomSelf): Effect.Effect<Closer> {
+  #closer(self: RoomSelf): Effect.Effect<ConnectionCloser> {
     return Effect.map(Feeds.of(self), this.#closerOf)
   }
 

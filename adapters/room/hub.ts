@@ -1,15 +1,16 @@
 /**
  * A hub serves the clients of one room on one web server, and runs for as long as it has a client. This file lets clients
- * join. `hubFeed.ts` reads the room's events, `hubMembers.ts` delivers them, and `hubRechecks.ts` checks access again.
+ * join. `hubFeed.ts` reads the room's events, `hubMembers.ts` delivers them, and `hubAccessChecks.ts` checks access
+ * again.
  */
 import { Deferred, type Duration, Effect, type Fiber } from "effect"
 import { SwormError } from "../../mod.ts"
 import type { ExtensionHandlers, ExtensionHost, PushedStream } from "../web/extensions.ts"
-import { resumeError, type RoomClient } from "./hubBasics.ts"
+import { recheckMembers } from "./hubAccessChecks.ts"
+import { resumeError, type RoomClient } from "./hubCommon.ts"
 import { HubFeed } from "./hubFeed.ts"
 import { HubMember, type JoinedClient } from "./hubMember.ts"
 import { HubMembers } from "./hubMembers.ts"
-import { recheckMembers } from "./hubRechecks.ts"
 import type { RoomSettings } from "./options.ts"
 import type * as Protocol from "./protocol.ts"
 

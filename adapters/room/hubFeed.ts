@@ -4,11 +4,11 @@
  */
 import { Cause, Deferred, Effect, Exit, Latch, Random, Stream } from "effect"
 import { SwormError } from "../../mod.ts"
-import { resumeError, type RoomClient, runWhenOpened } from "./hubBasics.ts"
+import { resumeError, type RoomClient, runWhenOpened } from "./hubCommon.ts"
 import type { HubMembers } from "./hubMembers.ts"
 import { HubPresence } from "./hubPresence.ts"
 import type { RoomSettings } from "./options.ts"
-import { POSITION_INTERVAL_MS, PositionLag } from "./positions.ts"
+import { POSITION_INTERVAL_MS, PositionLag } from "./positionLag.ts"
 import * as Protocol from "./protocol.ts"
 
 /** The minimum time between two reports that tell the room which sockets this server has. */

@@ -5,7 +5,7 @@
  */
 import { type Context, Latch } from "effect"
 import type { SharedBacklog } from "../web/extensions.ts"
-import { resumeError } from "./hubBasics.ts"
+import { resumeError } from "./hubCommon.ts"
 import { type HubFrame, type HubMember, NO_FRAME } from "./hubMember.ts"
 import { NO_SIGNAL, type SignalFrame, type SignalLink } from "./hubSignals.ts"
 import { countDroppedSignals, roomConnections, slowClients } from "./metrics.ts"

@@ -1,6 +1,6 @@
 /** Keeps a hub's copy of the presence of all connections, and sends its changes to the clients in batches. */
 import { Effect, Latch } from "effect"
-import { runWhenOpened } from "./hubBasics.ts"
+import { runWhenOpened } from "./hubCommon.ts"
 import type { HubMembers } from "./hubMembers.ts"
 
 /** The minimum time between two presence updates to the clients. */

@@ -1,9 +1,9 @@
 /** Composes the public layers into a node, in dependency order. `docs/service-layers.md` shows the result. */
 import { Effect, Layer } from "effect"
 import type { SqlClient } from "effect/sql"
-import { MarksAtStart } from "../../src/storage/snapshots/oneBackend.ts"
 import * as SnapshotStore from "../../src/SnapshotStore.ts"
 import { ttlSeconds } from "../../src/membership/strict/options.ts"
+import { HeartbeatAtStart } from "../../src/storage/snapshots/requireOneBackend.ts"
 import { InvalidInput, type SnapshotStoreError, type TransportError } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/knownOptions.ts"
@@ -16,15 +16,15 @@ import * as Gossip from "../gossip/mod.ts"
 import * as Memory from "../memory/mod.ts"
 import * as Postgres from "../postgres/mod.ts"
 import * as Sql from "../sql/mod.ts"
-import { makeReadMemory } from "../websocket/memory.ts"
+import { makeReadMemory } from "../websocket/memoryUsage.ts"
 import * as WebSocketTransport from "../websocket/mod.ts"
-import type { BackendChoice } from "./choice.ts"
+import type { BackendChoice } from "./backendChoice.ts"
+import { timeoutsForLease, TIMINGS } from "./defaultTimings.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { discoveryOf, isStringArray } from "./peers.ts"
-import { schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
-import { timeoutsForLease, TIMINGS } from "./timings.ts"
-import { layerSqliteOfNode } from "./loneNode.ts"
 import type { DatabaseLocation } from "../sql/location.ts"
+import { schemaOfBackend, schemaOfStores, storesDatabase } from "./postgresSchema.ts"
+import { layerSqliteOfNode } from "./sharedSqliteCheck.ts"
 
 /** The services of a node: those of its backend, and its identity. */
 export type SetupServices = Memory.Services
@@ -123,7 +123,7 @@ const layerWithSqliteStores = ({ backend }: BackendChoice, options: SetupOptions
  */
 const withStoreCheck = <R>(node: NodeLayer<R>): NodeLayer<R> =>
   Layer.effectContext(
-    Layer.build(Layer.fresh(Layer.provide(node, Layer.succeed(MarksAtStart)(true)))).pipe(
+    Layer.build(Layer.fresh(Layer.provide(node, Layer.succeed(HeartbeatAtStart)(true)))).pipe(
       Effect.catchDefect((defect) => defect instanceof InvalidInput ? Effect.fail(defect) : Effect.die(defect))
     )
   )

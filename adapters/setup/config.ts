@@ -1,9 +1,9 @@
 /** Reads the options of the setup from environment variables. */
 import { Config, Effect, type Redacted, Schema } from "effect"
-import { warnOfMistake } from "../../src/util/mistakes.ts"
+import { warnOfMistake } from "../../src/util/setupMistakes.ts"
 import { tlsFiles } from "../websocket/mod.ts"
+import * as Values from "./envParsers.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
-import * as Values from "./values.ts"
 
 const optional = <A>(config: Config.Config<A>): Config.Config<A | undefined> => Config.withDefault(config, undefined)
 

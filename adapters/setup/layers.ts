@@ -6,19 +6,19 @@ import { InvalidInput } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { info } from "../../src/util/log.ts"
-import { errorForMistakes, warnOfMistake } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { isInRealTime } from "../../src/util/scheduler.ts"
-import { listenToCommand } from "../internal/run/channel.ts"
+import { errorForMistakes, warnOfMistake } from "../../src/util/setupMistakes.ts"
+import { listenToCommand } from "../internal/run/ipcChannel.ts"
 import * as Observe from "../observe/mod.ts"
-import { watchNode } from "../observe/nodeWatch.ts"
+import { monitorNode } from "../observe/nodeMonitor.ts"
 import { parseAddress } from "../postgres/address.ts"
 import * as Postgres from "../postgres/mod.ts"
 import { shownFile } from "../sql/location.ts"
 import * as Sql from "../sql/mod.ts"
 import { MustExist } from "../sql/tables.ts"
+import { type BackendChoice, choose, chooseWithoutDatabase, databaseOf, isOnThisMachine } from "./backendChoice.ts"
 import { backendOf, backendWithoutDatabase, type SetupError, type SetupServices } from "./backends.ts"
-import { type BackendChoice, choose, chooseWithoutDatabase, databaseOf, isOnThisMachine } from "./choice.ts"
 import { config, configWithoutDatabase } from "./config.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { unusedOptionWarnings } from "./unusedOptions.ts"
@@ -62,7 +62,7 @@ const summaryOf = (
  * Logs the node's conditions when the option `observe` is off. This is skipped in virtual time, where it would slow
  * down tests that simulate months.
  */
-const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(), isInRealTime))
+const logConditions = Effect.when(monitorNode, Effect.map(Effect.context<never>(), isInRealTime))
 
 /**
  * Validates the options when the layer is built, and returns the chosen backend with the dashboard and a log line about

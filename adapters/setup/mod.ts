@@ -43,5 +43,5 @@ export {
 } from "./layers.ts"
 export { config, configWithoutDatabase } from "./config.ts"
 export type { ClusterOptions, ClusterStartOptions, SetupOptions, SetupStartOptions } from "./options.ts"
-export type { PromisedProcess, PromisedSworm } from "./promised.ts"
+export type { PromisedProcess, PromisedSworm } from "./promiseTypes.ts"
 export { type SetupNode, start, startWithoutDatabase } from "./start.ts"

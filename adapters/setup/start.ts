@@ -6,18 +6,18 @@ import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { errorForMistakes } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
+import { errorForMistakes } from "../../src/util/setupMistakes.ts"
 import {
   type AbortOptions,
   type CallPromise,
   iterableOf,
   makeRunAsPromise,
   type RunAsPromise
-} from "../remote/promising.ts"
+} from "../remote/promiseRunner.ts"
 import { layer, layerWithoutDatabase, type SetupError, type SetupServices } from "./layers.ts"
 import type { ClusterStartOptions, SetupStartOptions } from "./options.ts"
-import type { PromisedSworm } from "./promised.ts"
+import type { PromisedSworm } from "./promiseTypes.ts"
 import { awaitShutdown, closeOnSignals } from "./signals.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 

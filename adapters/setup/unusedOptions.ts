@@ -1,6 +1,6 @@
 /** Finds the options that have no effect with the chosen database and backend. */
 import * as Known from "../../src/util/knownOptions.ts"
-import type { BackendChoice } from "./choice.ts"
+import type { BackendChoice } from "./backendChoice.ts"
 import type { ClusterOptions } from "./options.ts"
 
 const TRANSPORT_OPTIONS = Object.keys(Known.webSockets).filter((name) => !(name in Known.node))

@@ -8,17 +8,17 @@
  */
 import { Cause, Effect, type Scope, Semaphore } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
+import * as Plain from "../../src/util/fiberless.ts"
 import { BatchSize } from "./BatchSize.ts"
 import { type Database, SHARED_LOCK_MS, type SqlRows, type Statement } from "./database.ts"
 import { isLocked, isRowError, isTimedOut } from "./errors.ts"
-import * as Plain from "../../src/util/plain.ts"
 
 /** Describes how to write rows of one kind, such as snapshots or name records. */
 export interface WriteKind<In, Out> {
   /**
    * Returns a key for the database row that a write changes. A transaction never contains two writes with the same key.
    */
-  readonly placeOf: (row: In) => string
+  readonly rowKeyOf: (row: In) => string
   readonly bytesOf: (row: In) => number
   readonly plan: (rows: ReadonlyArray<In>) => PlannedWrites<Out>
   /** Whether the write is conditional, so that a late or repeated attempt does no harm. */
@@ -171,7 +171,7 @@ export class GroupCommit {
       const row = rows[at]
       const bytes = rows.length === 1 ? largestRowBytes : kind.bytesOf(row)
       this.#queuedBytes += bytes
-      const place = kind.placeOf(row)
+      const place = kind.rowKeyOf(row)
       this.#queuedWrites.push({ kind, row, place, bytes, call, at })
       if (!this.#isWakingWriter && this.#isRowAvailable(place)) this.#wakeWriter()
     }

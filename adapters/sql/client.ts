@@ -7,12 +7,12 @@ import { failureOf, noResponse, SQLITE_BUSY, storeError } from "./errors.ts"
 import {
   hasLimitClause,
   hasLostConnection,
-  numbered,
+  numberPlaceholders,
   readInPostgres,
   sendToPostgres,
   writeInPostgres
 } from "./postgresSessions.ts"
-import { type StoreConnections, storeConnectionsOf } from "./reserving.ts"
+import { type StoreConnections, storeConnectionsOf } from "./storeConnections.ts"
 
 export const RESPONSE_MS_MAX = 15_000
 const LIMITS = { lockMs: 2000, statementMs: RESPONSE_MS_MAX, idleMs: 5000 }
@@ -73,7 +73,7 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
       send: (statement) => queryOrReserve(queryIfFree, statement, () => withTimeout(sendToPostgres(reserve, statement)))
     }))
   }
-  // Drivers on Node 22 bind an empty byte array as NULL, so an empty string is passed instead, as in thread.ts.
+  // Drivers on Node 22 bind an empty byte array as NULL, so an empty string is passed instead, as in sqliteThread.ts.
   const run = ({ params, sql: text }: Statement) =>
     sql.unsafe<SqlRows[number]>(
       text,
@@ -102,7 +102,7 @@ const queryOrReserve = (
   withReservation: () => Effect.Effect<SqlRows, SnapshotStoreError>,
   isRepeatable?: (error: SqlError.SqlError) => boolean
 ): Effect.Effect<SqlRows, SnapshotStoreError> =>
-  Effect.matchEffect(queryIfFree(numbered(sql), params), {
+  Effect.matchEffect(queryIfFree(numberPlaceholders(sql), params), {
     onSuccess: (rows) => rows === undefined ? withReservation() : Effect.succeed(rows),
     onFailure: (error) => {
       if (error === "no response") return Effect.fail(noResponse(RESPONSE_MS_MAX))

@@ -14,9 +14,9 @@ import {
   type Value,
   valuesOf
 } from "./database.ts"
-import { planNames } from "./names.ts"
+import { ROW_KEY_SQL, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./nameEncoding.ts"
+import { planNames } from "./nameStore.ts"
 import type { Tables } from "./tables.ts"
-import { PLACE, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./text.ts"
 import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
 import { type EncodedCommit, IS_CURRENT_WRITER_SQL, lastCommitIdSql, newWriter } from "./encodedRows.ts"
 import { commitStatements, singleStatementShortcut } from "./singleStatements.ts"
@@ -64,7 +64,7 @@ const upsertRows = (
     }
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
       WHERE ${IS_CURRENT_WRITER_SQL}
-      RETURNING ${PLACE[dialect]}`,
+      RETURNING ${ROW_KEY_SQL[dialect]}`,
     params
   }
 }
@@ -172,7 +172,7 @@ const addItemBytes = (sum: number, [key, value]: ItemWrite): number => sum + 100
 
 export const commits = (tables: Tables, { canRepeat, dialect, send }: Database): WriteKind<EncodedCommit, boolean> => ({
   isConditional: true,
-  placeOf: ({ key }) => key,
+  rowKeyOf: ({ key }) => key,
   bytesOf: ({ commit: { data, items }, name }) => items.reduce(addItemBytes, 200 + name.length + data.length),
   shortcut: singleStatementShortcut(send, commitStatements(tables)),
   plan: (rows) => {

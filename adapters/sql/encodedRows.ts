@@ -4,8 +4,8 @@
  */
 import type { RowCommit } from "../../src/model/rows/transactions.ts"
 import type { StoredName, WrittenName } from "../../src/NameStore.ts"
+import { toAsciiJson } from "./nameEncoding.ts"
 import type { Tables } from "./tables.ts"
-import { toAsciiJson } from "./text.ts"
 
 export interface EncodedCommit {
   readonly sworm: Uint8Array

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import type { SqlError } from "effect/sql"
 import type { SqlRows, Statement } from "./database.ts"
 import { failureOf, isConnectionLost } from "./errors.ts"
-import type { Reserve, StoreConnection } from "./reserving.ts"
+import type { Reserve, StoreConnection } from "./storeConnections.ts"
 
 /**
  * The retry limit for lost connections. The server may have closed every idle connection of a pool, and
@@ -141,16 +141,16 @@ const onLiveConnection = <A>(
 const run = (
   connection: StoreConnection,
   { params, sql }: Statement
-): Effect.Effect<SqlRows, SqlError.SqlError> => connection.query(numbered(sql), params)
+): Effect.Effect<SqlRows, SqlError.SqlError> => connection.query(numberPlaceholders(sql), params)
 
 const runAll = (
   connection: StoreConnection,
   statements: ReadonlyArray<Statement>
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
-  connection.batch(statements.map(({ params, sql }) => [numbered(sql), params]))
+  connection.batch(statements.map(({ params, sql }) => [numberPlaceholders(sql), params]))
 
 /** Replaces each `?` with PostgreSQL's numbered placeholders `$1`, `$2` and so on. */
-export const numbered = (text: string): string => {
+export const numberPlaceholders = (text: string): string => {
   let paramCount = 0
   return text.replaceAll("?", () => `$${++paramCount}`)
 }

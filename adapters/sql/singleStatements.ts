@@ -1,7 +1,7 @@
 /**
  * The frequent writes to PostgreSQL, each as one statement that commits by itself. The text of a statement does not
  * depend on the number of its rows, so a session plans it once. A batch that does not fit these statements, or whose
- * statement fails, is written by a transaction (`commits.ts`, `names.ts`), which has the same conditions.
+ * statement fails, is written by a transaction (`commits.ts`, `nameStore.ts`), which has the same conditions.
  */
 import { Effect } from "effect"
 import type { WrittenName } from "../../src/NameStore.ts"
@@ -17,10 +17,10 @@ import {
   newWriter
 } from "./encodedRows.ts"
 import type { WriteKind } from "./GroupCommit.ts"
+import { ROW_KEY_SQL, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./nameEncoding.ts"
 import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
 import { WAIT_FOR_DISK } from "./postgresSessions.ts"
 import type { Tables } from "./tables.ts"
-import { PLACE, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./text.ts"
 
 /** This condition is always true. Its side effect limits how long the statement waits for locked rows. */
 const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
@@ -102,7 +102,7 @@ const commitSql = (tables: Tables, hasRecords: boolean, hasItems: boolean): stri
     SELECT '', v.column3, v.column4 FROM ${packedTable(ITEM_TYPES)} WHERE ${HAS_WRITTEN_ROW}
     ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data)`
   return `WITH ${rows}${hasRecords ? records : ""}${hasItems ? items : ""}
-    SELECT ${PLACE.pg} FROM written WHERE (SELECT coalesce(${WAIT_FOR_DISK}, '') IS NOT NULL)`
+    SELECT ${ROW_KEY_SQL.pg} FROM written WHERE (SELECT coalesce(${WAIT_FOR_DISK}, '') IS NOT NULL)`
 }
 
 /**
@@ -154,7 +154,7 @@ export const recordStatements = (tables: Tables): (rows: ReadonlyArray<EncodedNa
       `(SELECT ${SET_LOCK_TIMEOUT}) AND (v.column3 = 1 OR ${recordExistsSql})`
     )
   }
-    ${OR_REPLACE_RECORD} RETURNING ${PLACE.pg}, ${WAIT_FOR_DISK}`
+    ${OR_REPLACE_RECORD} RETURNING ${ROW_KEY_SQL.pg}, ${WAIT_FOR_DISK}`
   return (batch) =>
     batch.every(({ record }) => isRecordSimple(record))
       ? { sql, params: packedParams(RECORD_TYPES.length, sortedByPrimaryKey(batch).flatMap(cellsOfRecord)) }

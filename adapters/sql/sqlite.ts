@@ -8,7 +8,7 @@ import { Worker } from "node:worker_threads"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, SqlRows } from "./database.ts"
 import { type Failure, storeError } from "./errors.ts"
-import { type PackedStatements, packStatements, program } from "./thread.ts"
+import { type PackedStatements, packStatements, program } from "./sqliteThread.ts"
 
 const RESPONSE_MS_MAX = 15_000
 

@@ -16,7 +16,7 @@ import {
   NEEDS_USAGE,
   READ_WRITE,
   rightsParam
-} from "./rights.ts"
+} from "./privileges.ts"
 
 const VERSION = 1
 

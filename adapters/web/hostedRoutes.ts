@@ -1,17 +1,17 @@
 /** Serves routes inside a server that the program already has, and drains their requests when the scope closes. */
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
 import { HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { makeAppRunner, type RequestHost } from "../internal/httpServer/serving.ts"
-import { ActiveRequests } from "../internal/httpServer/underWay.ts"
+import { withShutdownClock } from "../../src/util/shutdownClock.ts"
+import { ActiveRequests } from "../internal/httpServer/activeRequests.ts"
+import { makeAppRunner, type RequestHost } from "../internal/httpServer/appRunner.ts"
 import { encodedCallError } from "../remote/frames.ts"
-import { type HttpResponse, mapStreamedBody, notServingResponse } from "./access.ts"
-import { applyFilters, CurrentFilters, type RequestFilter } from "./guard.ts"
-import { CurrentLeaving, Leaving } from "./leaving.ts"
+import { type HttpResponse, mapStreamedBody, notServingResponse } from "./httpHelpers.ts"
+import { statusByReason } from "./httpStatuses.ts"
+import { loggingDefects } from "./logDefects.ts"
+import { applyFilters, CurrentFilters, type RequestFilter } from "./requestGuard.ts"
+import { CurrentShutdown, ServerShutdown } from "./serverShutdown.ts"
 import type { ServerSockets } from "./sockets.ts"
-import { statusByReason } from "./statuses.ts"
 import { CurrentUnsentBudget, makeUnsentBudget } from "./unsentBudget.ts"
-import { withClosingClock } from "../../src/util/closingClock.ts"
-import { loggingDefects } from "./defects.ts"
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 5000
 
@@ -48,10 +48,10 @@ export const hostRoutes = <E, R>(
   { filters, leaveMs = DEFAULT_LEAVE_TIMEOUT_MS, sockets }: HostingOptions = {}
 ): Effect.Effect<HostedRoutes, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
   Effect.gen(function* () {
-    const [leaving, requests, closeLatch] = [new Leaving(), new ActiveRequests(), Latch.makeUnsafe()]
+    const [leaving, requests, closeLatch] = [new ServerShutdown(), new ActiveRequests(), Latch.makeUnsafe()]
     const app = yield* HttpRouter.toHttpEffect(routes as Layer.Layer<never>).pipe(
       Effect.provideService(CurrentFilters, filters),
-      Effect.provideService(CurrentLeaving, leaving),
+      Effect.provideService(CurrentShutdown, leaving),
       Effect.provideService(CurrentUnsentBudget, sockets?.budget ?? (yield* makeUnsentBudget()))
     )
 
@@ -81,7 +81,7 @@ export const hostRoutes = <E, R>(
       yield* interruptAll
       sockets.terminateAll()
     })
-    yield* Effect.addFinalizer(() => withClosingClock(shutDown))
+    yield* Effect.addFinalizer(() => withShutdownClock(shutDown))
 
     // The scope of a request lasts until its body has been sent, so a streamed response counts as in flight.
     const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(

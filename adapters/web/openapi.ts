@@ -1,4 +1,4 @@
-/** The OpenAPI document of the routes in `plain.ts`. */
+/** The OpenAPI document of the routes in `plainHttp.ts`. */
 import { Schema } from "effect"
 import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 import type { Rpc } from "effect/rpc"
@@ -8,9 +8,9 @@ import { CallError } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
 import { NotAllowed } from "../remote/errors.ts"
 import { declaredErrorsOf, type Exposed, isList, messagesOf, streamSchemaOf } from "../remote/exposed.ts"
-import { hasGetRoute, isVoid } from "./plain.ts"
-import { fitsQuery } from "./queries.ts"
-import { CONFLICT_STATUS, DECLARED_ERROR_STATUS, NOT_ALLOWED_STATUS, statusByReason } from "./statuses.ts"
+import { CONFLICT_STATUS, DECLARED_ERROR_STATUS, NOT_ALLOWED_STATUS, statusByReason } from "./httpStatuses.ts"
+import { hasGetRoute, isVoid } from "./plainHttp.ts"
+import { fitsQuery } from "./queryPayload.ts"
 
 const params = { name: Schema.String }
 
@@ -69,7 +69,8 @@ const eventSchema = (kind: string | undefined, data: object): object => ({
 })
 
 /**
- * Rewrites an operation so that it describes the events of `events.ts`, instead of the events of Effect's own servers.
+ * Rewrites an operation so that it describes the events of `serverSentEvents.ts`, instead of the events of Effect's own
+ * servers.
  */
 const withLastEvents = (operation: object): object => {
   const { responses } = operation as StreamOperation

@@ -2,7 +2,7 @@
  * Decides which pages may call, from the option `origins` and the headers with which a browser identifies the calling
  * page.
  */
-import type { RequestHeaders } from "./access.ts"
+import type { RequestHeaders } from "./httpHelpers.ts"
 
 /** The parsed option `origins`. */
 export interface Origins {

@@ -16,7 +16,7 @@ import {
 import type { Headers } from "effect/http"
 import { type RpcMessage, RpcSchema } from "effect/rpc"
 import type { EncodedExit, FromServer, RequestId } from "../remote/frames.ts"
-import { logDefects } from "./defects.ts"
+import { logDefects } from "./logDefects.ts"
 import type { UnsentData } from "./unsentData.ts"
 
 /** Handles the requests for one tag. */

@@ -2,26 +2,26 @@
  * The web server, which uses `ws` for WebSockets. It shuts down gracefully, in three steps:
  *
  * 1. `/ready` fails, so that a load balancer sends new clients elsewhere, and responses ask clients to reconnect.
- * 2. After the notice period, each connection is closed once its requests have their responses (`Leaving`).
+ * 2. After the notice period, each connection is closed once its requests have their responses (`ServerShutdown`).
  * 3. The server stops. Connections that are still open after `leaveTimeout` are closed by force.
  */
 import { Context, type Duration, Effect, Layer, Option } from "effect"
 import { HttpServer, HttpServerResponse } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
+import { reportOptions } from "../../src/util/setupMistakes.ts"
+import { withShutdownClock } from "../../src/util/shutdownClock.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
-import { type HttpRequest, type HttpResponse, notServingResponse, rejectionResponse } from "./access.ts"
-import { applyFilters, CurrentFilters, type RequestFilter } from "./guard.ts"
-import { CurrentLeaving, Leaving } from "./leaving.ts"
-import { CurrentNodes, ServedNodes } from "./readiness.ts"
 import { ServerSockets } from "./sockets.ts"
 import { CurrentUnsentBudget, makeUnsentBudget } from "./unsentBudget.ts"
 import { always, atLeast, usableOptions } from "../../src/util/numericOptions.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { reportOptions } from "../../src/util/mistakes.ts"
-import { withClosingClock } from "../../src/util/closingClock.ts"
 import { millisOfOption } from "../../src/util/durations.ts"
+import { type HttpRequest, type HttpResponse, notServingResponse, rejectionResponse } from "./httpHelpers.ts"
+import { applyFilters, CurrentFilters, type RequestFilter } from "./requestGuard.ts"
+import { CurrentNodes, ServedNodes } from "./servedNodes.ts"
+import { CurrentShutdown, ServerShutdown } from "./serverShutdown.ts"
 
 /** The options of `Web.layerServer`. */
 export interface ServerOptions {
@@ -84,7 +84,7 @@ const makeServer = Effect.fnUntraced(function* (
     ServerOptions,
   address: Address
 ) {
-  const leaving = new Leaving()
+  const leaving = new ServerShutdown()
   const filters = new Set<RequestFilter>()
   const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(millisOfOption("idleTimeout", options.idleTimeout ?? IDLE_MS)))
   const silenceMs = silenceMsOf("Web.layerServer", options)
@@ -116,7 +116,7 @@ const makeServer = Effect.fnUntraced(function* (
     // The timeout for headers is at least the idle timeout, because it starts with the connection, and load balancers
     // open connections in advance.
     receiveMs: { head: Math.max(IDLE_MS, idleMs), all: Math.max(RECEIVE_TIMEOUT_MS, idleMs) },
-    screen: screenRequest,
+    intercept: screenRequest,
     isLeaving: () => leaving.isLeaving,
     webSockets: new ServerSockets(options.maxMessageBytes, silenceMs, budget)
   })
@@ -138,10 +138,10 @@ const makeServer = Effect.fnUntraced(function* (
   })
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>
-    Effect.andThen(server.serve(app, middleware as never), Effect.addFinalizer(() => withClosingClock(shutDown)))
+    Effect.andThen(server.serve(app, middleware as never), Effect.addFinalizer(() => withShutdownClock(shutDown)))
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(
-    Context.add(CurrentLeaving, leaving),
+    Context.add(CurrentShutdown, leaving),
     Context.add(CurrentUnsentBudget, budget),
     Context.add(CurrentNodes, nodes),
     Context.add(CurrentFilters, filters)

@@ -7,8 +7,8 @@
 import { Context, Effect, Metric, type Scope } from "effect"
 import { exactMs } from "../../src/util/clocks.ts"
 import { forkInScope } from "../../src/util/forkInScope.ts"
-import { rareWarnings } from "../../src/util/log.ts"
-import { makeReadMemory } from "../websocket/memory.ts"
+import { throttledWarnings } from "../../src/util/log.ts"
+import { makeReadMemory } from "../websocket/memoryUsage.ts"
 import type { UnsentData } from "./unsentData.ts"
 
 const CHECK_INTERVAL_MS = 250
@@ -144,7 +144,7 @@ export const makeUnsentBudget = (
 ): Effect.Effect<UnsentBudget, never, Scope.Scope> =>
   Effect.gen(function* () {
     const services = yield* Effect.context<never>()
-    const warnRarely = rareWarnings(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* forkInScope)
+    const warnRarely = throttledWarnings(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* forkInScope)
     return new UnsentBudget(maxBytes, () => {
       stalledClients.updateUnsafe(1, services)
       warnRarely(

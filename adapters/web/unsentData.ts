@@ -1,6 +1,6 @@
 /** Measures the data that waits in the server's memory until one client reads it. */
 import { Effect } from "effect"
-import { weigh } from "../../src/protocol/wire/weigh.ts"
+import { estimateBytes } from "../../src/protocol/wire/estimateBytes.ts"
 import { orUndefined } from "../../src/util/orUndefined.ts"
 import type { SharedBacklog } from "./extensions.ts"
 
@@ -15,7 +15,7 @@ export interface OutputChannel {
 }
 
 /** Estimates the size of a response that is not JSON yet. A cyclic response counts as empty, because it is never sent. */
-export const estimatedBytes = (response: unknown): number => orUndefined(() => weigh(response)) ?? 0
+export const estimatedBytes = (response: unknown): number => orUndefined(() => estimateBytes(response)) ?? 0
 
 /** The unsent data of one client, and how long that data has been waiting. Time is counted in calls of `check`. */
 export class UnsentData {

@@ -14,8 +14,8 @@ import process from "node:process"
 import type { DeathProofs } from "../../src/Transport.ts"
 import { orUndefined } from "../../src/util/orUndefined.ts"
 import { type Address, formatAddress } from "./address.ts"
-import { canBind, sharesPorts } from "./listening.ts"
 import { hasAllPermissions } from "../../src/util/environment.ts"
+import { canBind, sharesPorts } from "./openPort.ts"
 
 interface DescribedPort extends Address {
   readonly namespace: string

@@ -4,7 +4,7 @@
  */
 import { clearInterval, setInterval } from "node:timers"
 import type { Connection } from "./connection.ts"
-import { Pulse } from "./pulse.ts"
+import { LivenessCheck } from "./livenessCheck.ts"
 
 const TICKS_PER_TIMEOUT = 16
 
@@ -28,8 +28,8 @@ export class Heartbeats {
     this.#timer = setInterval(() => {
       const now = performance.now()
       for (const connection of [...connections()]) {
-        const verdict = connection.pulse.tick(now)
-        if (verdict === "ping") connection.socket.ping(connection.pulse.ping())
+        const verdict = connection.liveness.tick(now)
+        if (verdict === "ping") connection.socket.ping(connection.liveness.ping())
         if (verdict === "doubted") onDoubt(connection)
         if (verdict === "silent") onSilence(connection)
       }
@@ -38,11 +38,11 @@ export class Heartbeats {
   }
 
   /** Starts to monitor a new connection. On an idle connection, the side that has dialled pings first. */
-  begin(socket: Connection["socket"], isOutgoing: boolean): Pulse {
-    const pulse = new Pulse(this.#timeoutMs, this.#intervalMs, performance.now(), isOutgoing)
-    socket.on("ping", (data) => pulse.onPing(String(data)))
-    socket.on("pong", (data) => pulse.onPong(String(data)))
-    return pulse
+  begin(socket: Connection["socket"], isOutgoing: boolean): LivenessCheck {
+    const liveness = new LivenessCheck(this.#timeoutMs, this.#intervalMs, performance.now(), isOutgoing)
+    socket.on("ping", (data) => liveness.onPing(String(data)))
+    socket.on("pong", (data) => liveness.onPong(String(data)))
+    return liveness
   }
 
   stop(): void {

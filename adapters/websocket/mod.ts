@@ -15,9 +15,11 @@ import { info, warn } from "../../src/util/log.ts"
 import { always, atLeast, type Rules, timer, unlessNaN, usableOptions } from "../../src/util/numericOptions.ts"
 import * as Relaying from "../../src/messaging/transport/relaying.ts"
 import { ProgramMemory } from "../../src/util/memory.ts"
-import { listenToCommand } from "../internal/run/channel.ts"
-import { makeReadMemory } from "./memory.ts"
+import { reportOptions } from "../../src/util/setupMistakes.ts"
+import { withShutdownClock } from "../../src/util/shutdownClock.ts"
+import { listenToCommand } from "../internal/run/ipcChannel.ts"
 import { type Address, advertised, DEFAULT_PORT, formatAddress, isLoopback, parseAddress } from "./address.ts"
+import { makeReadMemory } from "./memoryUsage.ts"
 import { isBlank, type Secret, secretsOf } from "./secrets.ts"
 import { listen } from "./server.ts"
 import { signing } from "./signing.ts"
@@ -25,8 +27,6 @@ import { type Tls, watchTls } from "./tls.ts"
 import { resolveVisitorKinds, type VisitorOptions } from "./visitors.ts"
 import { WebSockets } from "./WebSockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { reportOptions } from "../../src/util/mistakes.ts"
-import { withClosingClock } from "../../src/util/closingClock.ts"
 import { makeDeathProofs } from "./deathProofs.ts"
 
 export type { Secret } from "./secrets.ts"
@@ -167,7 +167,7 @@ const make = Effect.fnUntraced(function* (
     limits,
     yield* Effect.context<never>()
   )
-  yield* Effect.addFinalizer(() => withClosingClock(sockets.close))
+  yield* Effect.addFinalizer(() => withShutdownClock(sockets.close))
   const transport = { ...yield* Relaying.make(node.id, sockets), deathProofs }
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {

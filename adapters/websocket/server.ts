@@ -4,13 +4,13 @@ import { createServer } from "node:http"
 import type { AddressInfo, Server as NetServer, Socket } from "node:net"
 import { type WebSocket, WebSocketServer } from "ws"
 import type { TransportError } from "../../src/SwormError.ts"
+import { withShutdownClock } from "../../src/util/shutdownClock.ts"
 import type { Address } from "./address.ts"
 import { BATCH_BYTES } from "./connection.ts"
-import { makeTlsTerminator } from "./tlsFront.ts"
-import { openPort } from "./listening.ts"
+import { openPort } from "./openPort.ts"
 import { startTimeout } from "./timers.ts"
 import type { GetTls } from "./tls.ts"
-import { withClosingClock } from "../../src/util/closingClock.ts"
+import { makeTlsTerminator } from "./tlsTerminator.ts"
 
 export interface Server {
   /** The listening address, with the actual port. */
@@ -50,7 +50,7 @@ export const listen = (
       server.close(() => resume(Effect.void))
     }).pipe(Effect.timeoutOrElse({ duration: 500, orElse: () => Effect.sync(() => httpServer.closeAllConnections()) }))
     return Effect.map(
-      Effect.acquireRelease(openPort(server, { host, port }), () => withClosingClock(closeServer)),
+      Effect.acquireRelease(openPort(server, { host, port }), () => withShutdownClock(closeServer)),
       (): Server => {
         server.on("error", () => {})
         const markUpgraded = closeIdleConnections(server, limits)

@@ -4,7 +4,7 @@ import type { Workflow } from "effect/workflow"
 import { SwormError } from "../../mod.ts"
 import { Execution, type ExecutionStatus, type ListedExecution, statuses } from "./execution.ts"
 import { orElseIfNotRegistered } from "./retry.ts"
-import type { Clients } from "./sworms.ts"
+import type { Clients } from "./workflowSworms.ts"
 
 /** An execution in a list. Times are in ms since 1970. */
 export interface ExecutionEntry {

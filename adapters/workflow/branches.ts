@@ -4,14 +4,14 @@
  * - Results are delivered one at a time, in the order of the journal, so a race has the same winner in every replay.
  * - A branch whose result is missing waits in memory while any step is running. Effect would suspend the branch, but a
  *   suspended branch continues only through a replay, which interrupts the activities of the other branches.
- * - An interrupted branch still receives the results of its successful activities (see `owedResults.ts`). All other
- *   branches wait until then.
+ * - An interrupted branch still receives the results of its successful activities (see `undeliveredResults.ts`). All
+ *   other branches wait until then.
  * - When no step is running, the pass is idle, and `Pass` decides what happens to the waiting branches.
  */
 import { Clock, Context, Duration, Effect, Fiber, Scheduler } from "effect"
 import { WebCrypto } from "effect/crypto"
-import { AWAITS_RESULT_LABEL, type BranchFiber, FiberTree } from "./fibers.ts"
-import { OwedResults } from "./owedResults.ts"
+import { AWAITS_RESULT_LABEL, type BranchFiber, FiberTree } from "./fiberTree.ts"
+import { UndeliveredResults } from "./undeliveredResults.ts"
 
 /** The maximum number of results that are delivered before the scheduler yields to other work. */
 const MAX_RESULTS_PER_SLICE = 200
@@ -71,7 +71,7 @@ export interface BranchesParts {
  */
 export class Branches {
   readonly fibers: FiberTree = new FiberTree()
-  readonly owedResults: OwedResults = new OwedResults(this.fibers, () => this.#scheduleDelivery())
+  readonly undeliveredResults: UndeliveredResults = new UndeliveredResults(this.fibers, () => this.#scheduleDelivery())
   readonly #callbacks: BranchesParts
   readonly #waitersByKey = new Map<string, Set<WaitingBranch>>()
   /** The waiting branches whose results will never come, each with the reason. */
@@ -145,7 +145,7 @@ export class Branches {
             shouldYield: (fiber) => {
               if (!scheduler.shouldYield(fiber)) return false
               this.#hasYielded ||= fiber.getRef(CurrentStep) === undefined ||
-                (this.owedResults.isPostponing && this.owedResults.isGuarded(fiber))
+                (this.undeliveredResults.isPostponing && this.undeliveredResults.isGuarded(fiber))
               return true
             }
           })
@@ -160,7 +160,7 @@ export class Branches {
    * against an activity that has succeeded, and interrupt the branch before the result arrives.
    */
   readonly awaitOwedResults: Effect.Effect<void> = Effect.withFiber((fiber) => {
-    const waits = this.owedResults.resultWaitsFor(fiber)
+    const waits = this.undeliveredResults.resultWaitsFor(fiber)
     if (waits.length === 0) return Effect.void
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#overdueSleepCount++),
@@ -195,7 +195,7 @@ export class Branches {
       step.outer = Context.get(context, CurrentStep)
       return Context.add(context, CurrentStep, this.#updateWorkingSteps(step))
     }
-    const workAfterInterruptions = Effect.andThen(this.owedResults.untilInterruptsDelivered, work)
+    const workAfterInterruptions = Effect.andThen(this.undeliveredResults.untilInterruptsDelivered, work)
     return Effect.onExit(Effect.updateContext(workAfterInterruptions, enterStep), () => {
       step.isOver = true
       this.#updateWorkingSteps(step)
@@ -283,7 +283,7 @@ export class Branches {
     this.#hasChanged = true
     if (
       this.#isDeliveryScheduled ||
-      (this.#readyBranches.length + this.#waitersByKey.size === 0 && !this.owedResults.isPostponing)
+      (this.#readyBranches.length + this.#waitersByKey.size === 0 && !this.undeliveredResults.isPostponing)
     ) return
     this.#isDeliveryScheduled = true
     const deliverAfterYield = Effect.map(Effect.yieldNow, () => this.#isDeliveryScheduled = this.#deliverOrReportIdle())
@@ -301,12 +301,12 @@ export class Branches {
     if (this.#deliveryHoldCount > 0) return false
     const hasProgressed = this.#hasYielded || (this.#hasChanged && this.#readyBranches.length === 0)
     this.#hasYielded = this.#hasChanged = false
-    this.#busyIterations = hasProgressed && (this.owedResults.isPostponing || this.#overdueSleepCount > 0)
+    this.#busyIterations = hasProgressed && (this.undeliveredResults.isPostponing || this.#overdueSleepCount > 0)
       ? this.#busyIterations + 1
       : 0
     if (hasProgressed && this.#busyIterations < MAX_BUSY_ITERATIONS) return true
-    if (this.owedResults.isPostponing) {
-      return this.#hasChanged = this.#deliverUrgentResults() || this.owedResults.deliver()
+    if (this.undeliveredResults.isPostponing) {
+      return this.#hasChanged = this.#deliverUrgentResults() || this.undeliveredResults.deliver()
     }
     if (this.#readyBranches.length > 0) return this.#deliverResults(this.#firstUnawaitedIndex(this.#workingSteps))
     if (this.#workingSteps.size > 0 || this.#waitersByKey.size === 0) return false
@@ -332,11 +332,11 @@ export class Branches {
    */
   #deliverUrgentResults(): boolean {
     const maxIndex = this.#firstUnawaitedIndex(
-      [...this.#workingSteps].filter(({ fiber }) => this.owedResults.delaysInterruption(fiber))
+      [...this.#workingSteps].filter(({ fiber }) => this.undeliveredResults.delaysInterruption(fiber))
     )
     const urgentBranches = new Set(
       this.#readyBranches.filter(([index, { fiber }]) =>
-        index <= maxIndex && this.owedResults.delaysInterruption(fiber)
+        index <= maxIndex && this.undeliveredResults.delaysInterruption(fiber)
       )
     )
     this.#readyBranches = this.#readyBranches.filter((branch) => !urgentBranches.has(branch))
@@ -348,7 +348,7 @@ export class Branches {
     this.#hasChanged = true
     for (
       let remaining = MAX_RESULTS_PER_SLICE;
-      remaining > 0 && this.#deliveryHoldCount === 0 && !this.#hasYielded && !this.owedResults.isPostponing;
+      remaining > 0 && this.#deliveryHoldCount === 0 && !this.#hasYielded && !this.undeliveredResults.isPostponing;
       remaining--
     ) {
       if (!this.#isSorted) this.#readyBranches.sort(([a], [b]) => b - a)

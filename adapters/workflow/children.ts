@@ -3,13 +3,13 @@
  */
 import { Cause, Clock, Effect } from "effect"
 import { Workflow } from "effect/workflow"
-import { childKey, discardedKey, startedChildrenInEntries, stepStartKey } from "./entries.ts"
+import { beforeNewStep } from "./compensationGuard.ts"
 import { hasEnded, type Parent } from "./execution.ts"
+import { childKey, discardedKey, startedChildrenInEntries, stepStartKey } from "./journalEntries.ts"
 import type { ExecuteOptions, Messenger } from "./messenger.ts"
 import type { Pass } from "./pass.ts"
 import { orStuckOnCodecFailure } from "./steps.ts"
-import { beforeNewStep } from "./undoing.ts"
-import { type AnyResult, codecsOf } from "./values.ts"
+import { type AnyResult, codecsOf } from "./valueCodecs.ts"
 
 const INTERRUPT_OPTIONS = { concurrency: 64 }
 

@@ -7,18 +7,20 @@ import { type Workflow, WorkflowEngine } from "effect/workflow"
 import { Log, type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
 import { ActivityConcurrency } from "./annotations.ts"
 import { executeChild, interruptChildren } from "./children.ts"
-import { childKey, deferredKey, describeKey, discardedKey, JOURNAL_FULL, signalledKey } from "./entries.ts"
+import { beforeNewStep } from "./compensationGuard.ts"
 import { Execution, type Interrupt, NOT_STARTED } from "./execution.ts"
 import { handlers } from "./handlers.ts"
+import { canPark, checkInternals } from "./internalsProbes.ts"
+import { childKey, deferredKey, describeKey, discardedKey, JOURNAL_FULL, signalledKey } from "./journalEntries.ts"
+import { MinParkedSize } from "./parkedPass.ts"
 import { rejectValue, Retrier } from "./retry.ts"
-import { asShutdownStep, RunningActivities } from "./leaving.ts"
 import { type ExecuteOptions, Messenger } from "./messenger.ts"
-import { MinParkedSize } from "./parking.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
-import { canPark, checkInternals } from "./probes.ts"
-import { RunningExecution } from "./running.ts"
+import { asShutdownStep, RunningActivities } from "./runningActivities.ts"
+import { RunningExecution } from "./runningExecution.ts"
 import { runningJobsOfBackend } from "./runningJobs.ts"
 import { type SecretPaths, secretsOfResult } from "./secrets.ts"
+import { ResidentExecution } from "./stateChanges.ts"
 import {
   activityExecute,
   currentPass,
@@ -27,10 +29,8 @@ import {
   notingStepFinalizer,
   scheduleClock
 } from "./steps.ts"
-import { type Clients, swormOf } from "./sworms.ts"
-import { ResidentExecution } from "./turns.ts"
-import { beforeNewStep } from "./undoing.ts"
-import { type AnyResult, codecsOf, deferredExits } from "./values.ts"
+import { type AnyResult, codecsOf, deferredExits } from "./valueCodecs.ts"
+import { type Clients, swormOf } from "./workflowSworms.ts"
 
 /** The options of a node that runs workflows. */
 export interface HostSettings {
@@ -105,7 +105,7 @@ const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferre
     const text = yield* Effect.catch(deferredExits.write(exit), (why) => rejectValue(what, why))
     const [pass, secrets] = [yield* currentPass, yield* DeferredSecrets]
     if (pass?.self.name === id && pass.registered.workflow._tag === workflow) {
-      pass.branches.owedResults.markOwed(yield* Effect.fiber)
+      pass.branches.undeliveredResults.markUndelivered(yield* Effect.fiber)
       // No other result is delivered during this write. The deferred may hold the winner of a race, and the winner may
       // also decide an enclosing race.
       return void (yield* pass.branches.holdResultsDuring(pass.journal.record(key, text, { secrets })))

@@ -5,7 +5,7 @@
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, View } from "../../mod.ts"
-import { HiddenText, JournalLog } from "./hidden.ts"
+import { HiddenText, JournalLog } from "./hiddenValues.ts"
 import { SecretPaths } from "./secrets.ts"
 import { TimelinePage, TimelineQuery } from "./timelineSchema.ts"
 
@@ -55,7 +55,8 @@ const ExecutionState = Schema.Struct({
    */
   stuckAt: Schema.optionalKey(HiddenText),
   /**
-   * The payload and the results of steps (see `entries.ts`). If two entries have the same key, the first entry counts.
+   * The payload and the results of steps (see `journalEntries.ts`). If two entries have the same key, the first entry
+   * counts.
    */
   journal: JournalLog,
   /** The total length of all journal entries. */

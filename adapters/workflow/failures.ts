@@ -3,12 +3,12 @@
  * are ordinary results, and are not described.
  */
 import { Cause, Exit, Predicate } from "effect"
-import { type JournalEntry, type StepName, stepOf } from "./entries.ts"
-import type { AnyExit } from "./values.ts"
+import { type JournalEntry, type StepName, stepOf } from "./journalEntries.ts"
+import type { AnyExit } from "./valueCodecs.ts"
 
 /**
  * The defect with which a replay fails if it gets past the point at which the workflow has already failed and begun its
- * compensations (see `undoing.ts`).
+ * compensations (see `compensationGuard.ts`).
  */
 export const ALREADY_COMPENSATED = "it had failed, and can't go on, since its compensations have begun"
 

@@ -5,7 +5,7 @@
  * Effect has no public way to list the finalizers of a fiber, so this module reads the fiber's stack. Every finalizer
  * on the stack counts as the user's, unless it is known to be Effect's own bookkeeping. If a release of Effect adds
  * finalizers of its own, passes are replayed instead of parked. If the user's finalizers can't be found this way, a probe
- * in `probes.ts` fails, and no pass is parked.
+ * in `internalsProbes.ts` fails, and no pass is parked.
  */
 import { Context, Effect, type Fiber, Scope } from "effect"
 

@@ -1,10 +1,11 @@
 /**
- * The message handlers of an execution. They only change the state, and `running.ts` acts on a change once it is
- * stored.
+ * The message handlers of an execution. They only change the state, and `runningExecution.ts` acts on a change once it
+ * is stored.
  */
 import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
-import { clocksInEntries } from "./clocks.ts"
+import { clocksInEntries } from "./durableClocks.ts"
+import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
 import {
   decodeEntry,
   isMark,
@@ -13,9 +14,7 @@ import {
   startedChildrenInEntries,
   startedStepKeyOf,
   stepOf
-} from "./entries.ts"
-import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
-import { outcomeOfEntry, timelineOf } from "./timeline.ts"
+} from "./journalEntries.ts"
 import {
   append,
   changeState,
@@ -27,7 +26,8 @@ import {
   type ResidentExecution,
   RUNNING,
   shownState
-} from "./turns.ts"
+} from "./stateChanges.ts"
+import { outcomeOfEntry, timelineOf } from "./timeline.ts"
 
 /** How long `Await` waits before it responds that the execution is still running. */
 export const AWAIT_MS = 30_000

@@ -5,11 +5,18 @@
  */
 import { Clock, Effect, Ref, Semaphore } from "effect"
 import { Process, type SwormError } from "../../mod.ts"
-import { clocksInEntries } from "./clocks.ts"
-import { decodeEntry, type EntryNotes } from "./entries.ts"
+import { clocksInEntries } from "./durableClocks.ts"
 import { Entries, type ExecutionState } from "./execution.ts"
+import { decodeEntry, type EntryNotes } from "./journalEntries.ts"
 import type { Retrier } from "./retry.ts"
-import { append, changeState, type ExecutionSelf, makeJournalKeyTest, type NewEntries, StoredEntries } from "./turns.ts"
+import {
+  append,
+  changeState,
+  type ExecutionSelf,
+  makeJournalKeyTest,
+  type NewEntries,
+  StoredEntries
+} from "./stateChanges.ts"
 
 /** How long a successful write counts as proof that no other instance has taken over. */
 const OWNERSHIP_PROOF_MS = 100

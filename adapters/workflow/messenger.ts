@@ -14,8 +14,8 @@ import {
 import { AWAIT_MS } from "./handlers.ts"
 import { orElseIfNotRegistered, rejectValue, type Retrier, type RetryableFailure } from "./retry.ts"
 import { type SecretPaths, secretsOfPayload } from "./secrets.ts"
-import type { Clients, WorkflowClient } from "./sworms.ts"
-import { codecsOf } from "./values.ts"
+import { codecsOf } from "./valueCodecs.ts"
+import type { Clients, WorkflowClient } from "./workflowSworms.ts"
 
 export type ExecuteOptions = Parameters<WorkflowEngine.Encoded["execute"]>[1]
 

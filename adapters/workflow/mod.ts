@@ -47,7 +47,7 @@ import { Executions, makeExecutions } from "./Executions.ts"
 import { Retrier } from "./retry.ts"
 import { layerItems, Queues, type QueueSworm } from "./queueItem.ts"
 import { makeQueueStore } from "./queueStore.ts"
-import { makeClients } from "./sworms.ts"
+import { makeClients } from "./workflowSworms.ts"
 
 export { ActivityConcurrency, ShowsKey } from "./annotations.ts"
 export { type ExecutionStatus, statuses } from "./execution.ts"

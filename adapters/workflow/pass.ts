@@ -1,25 +1,25 @@
 /**
  * A pass is one run of a workflow's body, from its beginning until it suspends or ends. Steps that are already in the
  * journal return their stored results (see `steps.ts`). A large pass is parked instead of suspended, and continues with
- * the next result (see `parking.ts`).
+ * the next result (see `parkedPass.ts`).
  *
  * A pass is abandoned when its process moves or ends, or when the execution is stuck. An abandoned pass runs no
  * compensations, and stores no result.
  */
 import { Cause, Clock, Context, Deferred, Effect, Exit, Fiber, Latch, Ref, type Semaphore, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
-import { deferredNameOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import type { ExecutionOutcome, Parent } from "./execution.ts"
 import { ALREADY_COMPENSATED, nameError, PassFailures } from "./failures.ts"
+import { deferredNameOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./journalEntries.ts"
+import type { ParkedPass } from "./parkedPass.ts"
 import { secretsOfResult } from "./secrets.ts"
 import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
-import type { RunningActivities } from "./leaving.ts"
-import type { ParkedPass } from "./parking.ts"
-import { changeState, type ExecutionSelf } from "./turns.ts"
-import { type AnyExit, type AnyResult, codecsOf, stuckResult, SUSPENDED_RESULT } from "./values.ts"
 import { Branches } from "./branches.ts"
+import type { RunningActivities } from "./runningActivities.ts"
+import { changeState, type ExecutionSelf } from "./stateChanges.ts"
 import { Timeouts } from "./timeouts.ts"
+import { type AnyExit, type AnyResult, codecsOf, stuckResult, SUSPENDED_RESULT } from "./valueCodecs.ts"
 
 export type Instance = WorkflowEngine.WorkflowInstance["Service"]
 
@@ -256,7 +256,7 @@ export class Pass implements CallingPass {
     this.#parked = undefined
     // These flags must be set before the interruption, which would otherwise start the compensations.
     for (const instance of [this.instance, ...this.activityInstances.keys()]) instance.abandoned = true
-    this.branches.owedResults.close()
+    this.branches.undeliveredResults.close()
     this.#fiber?.interruptUnsafe()
     this.branches.resume("again", true)
     Deferred.doneUnsafe(this.#abandonSignal, Effect.interrupt)
@@ -451,7 +451,7 @@ export class Pass implements CallingPass {
     if ([...this.activityInstances.values()].some((branch) => branch !== race || race === this.instance)) return
     this.#bodyFiber = undefined
     this.#awaitsReplay = this.instance.suspended = true
-    this.branches.owedResults.close()
+    this.branches.undeliveredResults.close()
     body.interruptUnsafe()
   }
 

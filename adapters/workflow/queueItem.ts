@@ -6,7 +6,7 @@
 import { Clock, Effect, Latch, type Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "../../mod.ts"
-import { HiddenText } from "./hidden.ts"
+import { HiddenText } from "./hiddenValues.ts"
 import type { Messenger } from "./messenger.ts"
 import type { Retrier } from "./retry.ts"
 import { DURABLE_QUEUE_PREFIX, executionOf } from "./runningJobs.ts"

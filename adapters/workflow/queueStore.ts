@@ -5,15 +5,15 @@
 import { Cause, Clock, Duration, Effect, type Exit, Latch, Option, Random, type Scope, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { Node, type Registry, SwormError } from "../../mod.ts"
-import { holdingSuspension } from "./holding.ts"
+import { beforeNewStep } from "./compensationGuard.ts"
+import { delaySuspension } from "./delaySuspension.ts"
+import { hasJobToken } from "./internalsProbes.ts"
+import { deferredKey, stepStartKey } from "./journalEntries.ts"
 import { orElseIfNotRegistered, type Retrier, type RetryableFailure } from "./retry.ts"
 import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
-import { messageOf, stringify } from "./values.ts"
-import { deferredKey, stepStartKey } from "./entries.ts"
-import { hasJobToken } from "./probes.ts"
 import { DURABLE_QUEUE_PREFIX } from "./runningJobs.ts"
 import { currentPass } from "./steps.ts"
-import { beforeNewStep } from "./undoing.ts"
+import { messageOf, stringify } from "./valueCodecs.ts"
 import { annotateWith, warn } from "./warn.ts"
 
 /**
@@ -190,7 +190,7 @@ const makeOffer = (queues: QueuesClient, retrier: Retrier): QueueStoreService["o
       ),
       queueError
     )
-    if (!isJob) return yield* holdingSuspension(pass?.branches.step(offer) ?? offer)
+    if (!isJob) return yield* delaySuspension(pass?.branches.step(offer) ?? offer)
     const { branches, journal, sources } = pass
     const retry = <A>(call: Effect.Effect<A, RetryableFailure>) => retrier.retry(() => `job ${item}`, call)
     // The offer is retried here until it succeeds. If Effect retried the offer, the workflow could suspend during
@@ -206,7 +206,7 @@ const makeOffer = (queues: QueuesClient, retrier: Retrier): QueueStoreService["o
       checkedAtPokeCount: wasOffered ? -1 : journal.state.pokes
     })
     if (!wasOffered) {
-      yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(stepStartKey(key), "null"))))
+      yield* delaySuspension(branches.step(Effect.andThen(begin, journal.record(stepStartKey(key), "null"))))
     }
   })
 

@@ -7,7 +7,7 @@ import type { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
 import { Handoff, Registry, type Sworm } from "../../mod.ts"
 import type { Parent } from "./execution.ts"
-import { asShutdownStep } from "./leaving.ts"
+import { asShutdownStep } from "./runningActivities.ts"
 import { warn } from "./warn.ts"
 
 export const DEFAULT_FINISH_MS = 20_000

@@ -5,7 +5,7 @@
  */
 import { Deferred, Effect } from "effect"
 import type { Branches } from "./branches.ts"
-import type { BranchFiber } from "./fibers.ts"
+import type { BranchFiber } from "./fiberTree.ts"
 
 /**
  * Describes the sleeps that have finished during a step, at one level of the fiber tree above the step: how many have

@@ -4,7 +4,11 @@
  */
 import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
-import { clockStartEntryOf, MAX_STATE_CLOCKS } from "./clocks.ts"
+import { beforeNewStep } from "./compensationGuard.ts"
+import { delaySuspension } from "./delaySuspension.ts"
+import { clockStartEntryOf, MAX_STATE_CLOCKS } from "./durableClocks.ts"
+import { defectsOf, nameError, stackLocationOf } from "./failures.ts"
+import type { BranchFiber } from "./fiberTree.ts"
 import {
   activityKey,
   CLOCK_PREFIX,
@@ -16,15 +20,11 @@ import {
   RETRY_PREFIX,
   stepOf,
   stepStartKey
-} from "./entries.ts"
-import { defectsOf, nameError, stackLocationOf } from "./failures.ts"
-import type { BranchFiber } from "./fibers.ts"
-import { holdingSuspension } from "./holding.ts"
+} from "./journalEntries.ts"
 import { type Instance, type Pass, whySuspended } from "./pass.ts"
 import { CurrentPass } from "./retry.ts"
 import { secretsOfResult, withoutSecrets } from "./secrets.ts"
-import { append, hasRoom } from "./turns.ts"
-import { beforeNewStep } from "./undoing.ts"
+import { append, hasRoom } from "./stateChanges.ts"
 import {
   activityExits,
   type AnyExit,
@@ -33,7 +33,7 @@ import {
   isSuccess,
   type JsonCodec,
   withDecodeError
-} from "./values.ts"
+} from "./valueCodecs.ts"
 import { annotateWith, warn } from "./warn.ts"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
@@ -52,10 +52,10 @@ const inPass = <A, R>(
 
 /**
  * Runs a workflow step, and then records that the calling branch has received the step's result, so that the branch can
- * be interrupted again (see `owedResults.ts`). `step` must include Effect's decoding of the result.
+ * be interrupted again (see `undeliveredResults.ts`). `step` must include Effect's decoding of the result.
  */
 export const markingResultReceived = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
-  Effect.flatMap(currentPass, (pass) => pass?.branches.owedResults.markReceivedAfter(step) ?? step)
+  Effect.flatMap(currentPass, (pass) => pass?.branches.undeliveredResults.markReceivedAfter(step) ?? step)
 
 /**
  * Runs a workflow step that may wait for a result. First remembers the finalizer in which Effect has just wrapped the
@@ -195,7 +195,7 @@ const runActivity = (
       return yield* Effect.interrupt
     }
     if (result.exit._tag === "Success") {
-      pass.branches.owedResults.markOwed(caller)
+      pass.branches.undeliveredResults.markUndelivered(caller)
     }
     const text = yield* pass.journal.record(
       key,
@@ -209,13 +209,13 @@ const runActivity = (
   )
 
 const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCall, isNew: boolean) {
-  const { branches: { owedResults }, journal, registered: { activities } } = pass
+  const { branches: { undeliveredResults }, journal, registered: { activities } } = pass
   // Before the activity starts, no interruption may be pending, and this instance must have just confirmed that it
   // still owns the execution. Either condition can lapse during the wait for the other, so the loop repeats both waits.
   do {
-    yield* owedResults.untilInterruptsDelivered
+    yield* undeliveredResults.untilInterruptsDelivered
     yield* journal.confirm
-  } while (owedResults.isPostponing)
+  } while (undeliveredResults.isPostponing)
   const isClock = call.activity.name.startsWith(CLOCK_PREFIX)
   if (pass.isStopping && (isClock || isNew || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
   if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stopAsStuck(JOURNAL_FULL)
@@ -248,7 +248,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       const caller = yield* Effect.fiber
       const isCompensation = pass.isCompensating && !(yield* IsInActivity)
       if (journal.get(key) !== undefined) {
-        if (isSuccess(journal.get(key))) branches.owedResults.markOwed(caller)
+        if (isSuccess(journal.get(key))) branches.undeliveredResults.markUndelivered(caller)
         const { exitSchemaPartial } = activity as unknown as Activity.Activity
         yield* pass.awaitResult(key)
         const exit = yield* readValidatedExit(pass, key, activityExits, exitSchemaPartial)
@@ -282,7 +282,7 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
       // In a replay, the result of a race's winning activity comes from the race's deferred. The branch must not be
       // interrupted before it has received that result, just as for an activity.
       if (deferred.name.startsWith(RACE_PREFIX) && isSuccess(pass.journal.get(key))) {
-        pass.branches.owedResults.markOwed(yield* Effect.fiber)
+        pass.branches.undeliveredResults.markUndelivered(yield* Effect.fiber)
       }
       if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
       const exit = yield* readValidatedExit(
@@ -307,12 +307,12 @@ export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock)
       }
       if (journal.get(stepStartKey(key)) === undefined) {
         const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
-        yield* holdingSuspension(branches.step(journal.record(...clockStartEntryOf({ key, atMs }))))
+        yield* delaySuspension(branches.step(journal.record(...clockStartEntryOf({ key, atMs }))))
       } else if (clocks.length < MAX_STATE_CLOCKS) {
         // The clock is in the journal but not in the state, although the state has room. A node of an earlier release
         // causes this when it fires a clock without loading the next one. Appending no entries refills the state's
         // clocks from the journal.
-        yield* holdingSuspension(branches.step(journal.commit(append(self, []))))
+        yield* delaySuspension(branches.step(journal.commit(append(self, []))))
       }
     })
   )

@@ -1,4 +1,5 @@
 /** Builds a timeline from a journal, with one row for each step and all its attempts. */
+import { type ExecutionState, hasEnded } from "./execution.ts"
 import {
   decodeEntry,
   hasFailed,
@@ -8,9 +9,9 @@ import {
   RETRY_PREFIX,
   startedStepKeyOf,
   stepOf
-} from "./entries.ts"
-import { type ExecutionState, hasEnded } from "./execution.ts"
-import { showValue } from "./shownValues.ts"
+} from "./journalEntries.ts"
+import { showValue } from "./showValue.ts"
+import type { BegunStep } from "./stateChanges.ts"
 import {
   type StepAttempt,
   STEPS_PER_PAGE,
@@ -18,7 +19,6 @@ import {
   type TimelineQuery,
   type TimelineStep
 } from "./timelineSchema.ts"
-import type { BegunStep } from "./turns.ts"
 
 const MAX_ATTEMPTS = 20
 const MAX_CURRENT_STEPS = 3

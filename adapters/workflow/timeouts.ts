@@ -8,9 +8,9 @@
  */
 import { Effect } from "effect"
 import { type Branches, isInStep } from "./branches.ts"
-import { deferredKey, pauseKey, RACE_PREFIX, retriedKey, timedOutKey } from "./entries.ts"
-import type { BranchFiber } from "./fibers.ts"
+import type { BranchFiber } from "./fiberTree.ts"
 import type { Journal } from "./journal.ts"
+import { deferredKey, pauseKey, RACE_PREFIX, retriedKey, timedOutKey } from "./journalEntries.ts"
 import { type EndedSleeps, type SiblingSleeps, Sleeps } from "./sleeps.ts"
 
 /** The parts of a pass that `Timeouts` uses. */

@@ -1,7 +1,7 @@
 /** Synchronizes a `Y.Doc` with a stored document, one request at a time, and reports the status. */
 import type { Awareness } from "y-protocols/awareness"
 import type * as Y from "yjs"
-import { asLine } from "../../src/protocol/wire/text.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import type * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import { shareAwareness } from "./awareness.ts"

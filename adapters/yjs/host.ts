@@ -2,7 +2,7 @@
 import { Effect, Ref, Stream } from "effect"
 import * as Y from "yjs"
 import { Process, type Sworm, SwormError } from "../../mod.ts"
-import { asLine } from "../../src/protocol/wire/text.ts"
+import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import type { AnyDocument, DocumentRoom } from "./definition.ts"
@@ -18,7 +18,7 @@ import {
   splitIntoParts,
   type UploadPosition
 } from "./protocol.ts"
-import { sliceUpdate } from "./slices.ts"
+import { sliceUpdate } from "./sliceUpdate.ts"
 import { DocumentCollections, type UpdateDraft } from "./storage.ts"
 import { documentOf } from "./updates.ts"
 

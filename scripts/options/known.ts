@@ -8,7 +8,7 @@ import { root } from "../run.ts"
 const BACKENDS = "adapters/gossip/Options.ts#GossipOptions src/membership/strict/options.ts#StoreOptions"
 const REGISTER = "src/SwormClient.ts#RegisterOptions"
 const CALL = "src/Dispatch.ts#CallOptions"
-const SERVED = "adapters/web/served.ts#ServedOptions adapters/web/served.ts#NameOptions"
+const SERVED = "adapters/web/servedTypes.ts#ServedOptions adapters/web/servedTypes.ts#NameOptions"
 const sources: Readonly<Record<string, string>> = {
   collection: "src/Collection.ts#CollectionOptions",
   keyRange: "src/Collection.ts#KeyBounds",
@@ -62,8 +62,8 @@ const sources: Readonly<Record<string, string>> = {
   webHandlers: "adapters/web/handlers.ts#HandlersOptions",
   webServer: "adapters/web/server.ts#ServerOptions",
   expose: "adapters/remote/exposed.ts#ExposeOptions",
-  connect: "adapters/remote/link.ts#ConnectOptions",
-  promiseCall: "adapters/remote/promises.ts#PromiseCallOptions adapters/remote/clients.ts#PaceOptions",
+  connect: "adapters/remote/clientLink.ts#ConnectOptions",
+  promiseCall: "adapters/remote/promiseClient.ts#PromiseCallOptions adapters/remote/clients.ts#PaceOptions",
   observe: "adapters/observe/server.ts#ServeOptions",
   setup: "adapters/setup/options.ts#SetupOptions",
   start: "adapters/setup/options.ts#SetupStartOptions"

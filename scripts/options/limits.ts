@@ -28,7 +28,7 @@ const time = inUnits([[1, "ms"], [1000, "s"], [60_000, "min"], [86_400_000, "day
 type Limit = readonly [what: string, limit: string]
 
 const ofNames = (): ReadonlyArray<Limit> => [
-  ["a name, alias or group", `${bytes("src/node/attempts.ts", "MAX_NAME_BYTES")} of UTF-8; not empty`],
+  ["a name, alias or group", `${bytes("src/node/retries.ts", "MAX_NAME_BYTES")} of UTF-8; not empty`],
   [
     "the args, metadata, groups and aliases of a process",
     `a quarter of a frame each, ${bytes("src/membership/options.ts", /deltaBytes: Math\.min\(([^,]+),/)} at most; ` +
@@ -48,24 +48,24 @@ const ofNames = (): ReadonlyArray<Limit> => [
   [
     "casts from `init` and hooks that are queued in the background",
     `${
-      count("src/messaging/calls/caster.ts", "MAX_QUEUED")
+      count("src/messaging/calls/castSender.ts", "MAX_QUEUED")
     } per receiver, or the \`mailboxCapacity\` of a local receiver if that is larger and the cast uses no alias`
   ],
   [
     "casts of `publish` that are queued for a member that is not running",
     `the member's \`mailboxCapacity\` divided by one more than the number of nodes, and at most ${
-      count("src/messaging/calls/caster.ts", "MAX_QUEUED")
+      count("src/messaging/calls/castSender.ts", "MAX_QUEUED")
     }`
   ],
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
   ["processes in a link", count("src/services/supervisor.ts", "MAX_LINKED")],
-  ["permanently failed processes that a node records", count("src/supervisor/givenUp.ts", "MAX_RECORDS")],
-  ["deletions recorded for one name", count("src/protocol/rules/transitions.ts", "MAX_ENDS")],
+  ["permanently failed processes that a node records", count("src/supervisor/permanentFailures.ts", "MAX_RECORDS")],
+  ["deletions recorded for one name", count("src/protocol/rules/claimTransitions.ts", "MAX_ENDS")],
   [
     "changes, events or moves buffered for a slow reader",
     `${
-      count("src/node/directory/parts.ts", /Topic\.make<RegistryChange>\((\w+)\)/)
+      count("src/node/directory/wiring.ts", /Topic\.make<RegistryChange>\((\w+)\)/)
     }; beyond that, the oldest are dropped`
   ]
 ]
@@ -73,17 +73,17 @@ const ofNames = (): ReadonlyArray<Limit> => [
 const ofCalls = (): ReadonlyArray<Limit> => [
   [
     "responses for idempotency keys that a process keeps in memory",
-    `${count("src/protocol/rules/keyedAnswers.ts", "MAX_ANSWERS")}, and ` +
+    `${count("src/protocol/rules/responseCache.ts", "MAX_ANSWERS")}, and ` +
     `${bytes("src/supervisor/processOwner.ts", "MAX_RESPONSE_BYTES")} or a quarter of \`maxStateBytes\``
   ],
   [
     "calls that wait for a busy node",
-    `${count("src/util/lane.ts", "MAX_WAITING")}, or as many as fit their deadlines; then \`Overloaded\``
+    `${count("src/util/workLane.ts", "MAX_WAITING")}, or as many as fit their deadlines; then \`Overloaded\``
   ],
   [
     "rejected calls that a node records",
-    `${count("src/protocol/rules/refusedCalls.ts", "GENERATION_SIZE")}, for ${
-      time("src/protocol/rules/refusedCalls.ts", "LATE_MS")
+    `${count("src/protocol/rules/rejectedCalls.ts", "GENERATION_SIZE")}, for ${
+      time("src/protocol/rules/rejectedCalls.ts", "LATE_MS")
     }`
   ],
   [
@@ -92,7 +92,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ],
   [
     "casts per node that wait for a process that has just gone to sleep",
-    `${count("src/messaging/calls/castsToWake.ts", "MAX_WAITING")}, for ${
+    `${count("src/messaging/calls/castsAwaitingWake.ts", "MAX_WAITING")}, for ${
       time("src/Dispatch.ts", "DEFAULT_TIMEOUT_MS")
     }`
   ],
@@ -103,17 +103,22 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ],
   [
     "nesting of a payload from the web, or to a process that stores each turn",
-    `${count("src/protocol/wire/nesting.ts", "MAX_NESTING")} levels`
+    `${count("src/protocol/wire/depthLimit.ts", "MAX_NESTING")} levels`
   ]
 ]
 
 const ofInboxes = (): ReadonlyArray<Limit> => [
   ["payload and args of one message", bytes("adapters/inbox/mod.ts", "MAX_MESSAGE_BYTES")],
   ["the id of a message", "the same as a name"],
-  ["messages that are `Sending` to one receiver", `${count("adapters/inbox/turn.ts", "MAX_SENDING")}; the others wait`],
+  [
+    "messages that are `Sending` to one receiver",
+    `${count("adapters/inbox/inboxTurn.ts", "MAX_SENDING")}; the others wait`
+  ],
   [
     "the pause before a failed message is retried",
-    `${time("adapters/inbox/turn.ts", "MIN_RETRY_PAUSE_MS")} to ${time("adapters/inbox/turn.ts", "MAX_RETRY_PAUSE_MS")}`
+    `${time("adapters/inbox/inboxTurn.ts", "MIN_RETRY_PAUSE_MS")} to ${
+      time("adapters/inbox/inboxTurn.ts", "MAX_RETRY_PAUSE_MS")
+    }`
   ]
 ]
 
@@ -130,20 +135,23 @@ const ofSends = (): ReadonlyArray<Limit> => [
   ],
   [
     "defects in a send's handler, or failed starts of its receiver",
-    `${count("src/storage/sends/deaths.ts", "MAX_TRIES")}; then the send is returned`
+    `${count("src/storage/sends/defectCounts.ts", "MAX_TRIES")}; then the send is returned`
   ],
   [
     "a chain of processes with full outboxes, where A waits for B, B for C, and so on",
     `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send is returned`
   ],
-  ["the delay between two attempts to deliver a send", `up to ${time("src/storage/sends/post.ts", "MAX_PAUSE_MS")}`],
+  [
+    "the delay between two attempts to deliver a send",
+    `up to ${time("src/storage/sends/sendRouter.ts", "MAX_PAUSE_MS")}`
+  ],
   [
     "recent senders that a receiver tracks",
     `${count("src/protocol/rules/sends.ts", "MAX_SENDERS")}; additional senders wait`
   ]
 ]
 
-const PATIENCE = "src/node/patience.ts"
+const PATIENCE = "src/node/adaptiveTimeout.ts"
 const COLLECTIONS = "src/protocol/rules/collections.ts"
 
 const ofStores = (): ReadonlyArray<Limit> => [
@@ -174,17 +182,17 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
   [
     "how long the tombstone of a deleted durable process is kept",
-    time("src/protocol/rules/durableNames.ts", "END_RETENTION_MS")
+    time("src/protocol/rules/durableNames.ts", "DELETION_RETENTION_MS")
   ],
   [
     "failovers per node that read the snapshot store",
-    `${count("src/supervisor/takeoverLine.ts", "PERMITS")} at a time, plus as many for processes with waiting callers`
+    `${count("src/supervisor/takeoverQueue.ts", "PERMITS")} at a time, plus as many for processes with waiting callers`
   ],
   [
     "processes that a node wakes for timers and groups",
-    `${count("src/storage/names/pacedWaking.ts", "MAX_CONCURRENT_WAKES")} at a time`
+    `${count("src/storage/names/wakeLimiter.ts", "MAX_CONCURRENT_WAKES")} at a time`
   ],
-  ["names that `stored` reads", `${count("src/storage/names/listing.ts", "MAX_PAGE_SIZE")} at a time`],
+  ["names that `stored` reads", `${count("src/storage/names/nameLister.ts", "MAX_PAGE_SIZE")} at a time`],
   ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
 ]
 
@@ -216,12 +224,12 @@ const ofViews = (): ReadonlyArray<Limit> => [
     `a heartbeat comes every ${time("adapters/remote/frames.ts", "HEARTBEAT_MS")}`
   ],
   ["a part of a large message to a web client", `${count("adapters/web/heartbeats.ts", "PART_LENGTH")} characters`],
-  ["the timeout of `allow`", `${time("adapters/web/allowing.ts", "ALLOW_TIMEOUT_MS")}; then \`MailboxFull\``],
+  ["the timeout of `allow`", `${time("adapters/web/authorization.ts", "ALLOW_TIMEOUT_MS")}; then \`MailboxFull\``],
   [
     "names in one page of `list`",
     `${count("adapters/remote/exposed.ts", /const limit = .*maximum: (\w+)/)}, by default ` +
-    `${count("adapters/web/listing.ts", "DEFAULT_PAGE_SIZE")}; the server reads up to ` +
-    `${count("adapters/web/listing.ts", "MAX_NAMES_READ")} names to fill a page`
+    `${count("adapters/web/listNames.ts", "DEFAULT_PAGE_SIZE")}; the server reads up to ` +
+    `${count("adapters/web/listNames.ts", "MAX_NAMES_READ")} names to fill a page`
   ]
 ]
 
@@ -239,16 +247,16 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   ],
   [
     "how long a leaving node waits for a joining node, if no other node can take its processes",
-    time("src/handoff/leaving.ts", "TARGET_WAIT_MS")
+    time("src/handoff/gracefulLeave.ts", "TARGET_WAIT_MS")
   ],
   [
     "nesting of a payload in `sworm call`, or of a state in `sworm state set`",
-    `${count("adapters/observe/nesting.ts", "MAX_DEPTH")} levels of arrays and objects`
+    `${count("adapters/observe/depthLimit.ts", "MAX_DEPTH")} levels of arrays and objects`
   ],
   [
     "the metric history that a node keeps for its dashboard",
-    `${count("src/process/recordedCalls.ts", "RECORDED_MINUTES")} min, a point every ` +
-    time("src/services/inspection/recorder.ts", "POINT_MS")
+    `${count("src/process/callStatistics.ts", "RECORDED_MINUTES")} min, a point every ` +
+    time("src/services/inspection/metricsRecorder.ts", "POINT_MS")
   ],
   [
     "events that a node keeps for its dashboard",
@@ -257,10 +265,10 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   [
     "the history of processes, for `explain`",
     `${
-      count("src/node/directory/processNotes.ts", "HISTORY_SIZE")
+      count("src/node/directory/processEventLog.ts", "HISTORY_SIZE")
     } lines each of timers, other events and changes per node; from ` +
-    `${count("src/services/inspection/witnesses.ts", "MAX_QUERIED_NODES")} nodes, within ${
-      time("src/services/inspection/witnesses.ts", "REQUEST_TIMEOUT_MS")
+    `${count("src/services/inspection/processReports.ts", "MAX_QUERIED_NODES")} nodes, within ${
+      time("src/services/inspection/processReports.ts", "REQUEST_TIMEOUT_MS")
     }`
   ]
 ]

@@ -156,7 +156,7 @@ export const sections = (): ReadonlyArray<string> => [
   "The option `rateLimit` has these fields:",
   tableOf("adapters/web/rateLimits.ts", ["RateLimitOptions"]),
   "`Web.layer` and `Web.served` take the options of a process type:",
-  tableOf("adapters/web/served.ts", ["ServedOptions", "NameOptions"]),
+  tableOf("adapters/web/servedTypes.ts", ["ServedOptions", "NameOptions"]),
   "`Web.layerServer` takes:",
   tableOf("adapters/web/server.ts", ["ServerOptions"]),
   "`Web.handlers` takes:",
@@ -164,11 +164,11 @@ export const sections = (): ReadonlyArray<string> => [
   "`Remote.expose` takes:",
   tableOf("adapters/remote/exposed.ts", ["ExposeOptions"]),
   "`Remote.connect` and `Remote.client` take:",
-  tableOf("adapters/remote/link.ts", ["ConnectOptions"]),
+  tableOf("adapters/remote/clientLink.ts", ["ConnectOptions"]),
   "`Remote.client` has its own form of `headers`. Its calls take `waitForViews` and `signal`, and its views take `atMost`:",
   joined(
-    tableOf("adapters/remote/promises.ts", ["PromiseClientOptions", "PromiseCallOptions"]),
-    tableOf("adapters/remote/promising.ts", ["AbortOptions"]),
+    tableOf("adapters/remote/promiseClient.ts", ["PromiseClientOptions", "PromiseCallOptions"]),
+    tableOf("adapters/remote/promiseRunner.ts", ["AbortOptions"]),
     tableOf("adapters/remote/clients.ts", ["PaceOptions"])
   ),
 

@@ -3,7 +3,7 @@
  * sworms, because a round takes seconds for a million processes, and most changes of a cluster leave the hosts of a
  * sworm as they are.
  */
-import type { Hosted } from "../model/hosted/hosted.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 
 export class BalancedSworms {

@@ -1,13 +1,13 @@
 /** Draining: a cordoned node that stays a member hands off all its processes, and reports its progress. */
 import { Deferred, Effect } from "effect"
 import type { DrainProgress, Stay } from "../Handoff.ts"
+import { whyHostsDropSends } from "../node/placement/sendSupport.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import { whyHostsDropSends } from "../node/placement/sendHosts.ts"
-import { forEachBatch, MOVE_BATCH_SIZE, moveGrouped } from "./grouping.ts"
+import { forEachBatch, MOVE_BATCH_SIZE, moveInBatches } from "./moveBatches.ts"
+import { declinedMove } from "./rejectedOffers.ts"
 import type { Mover } from "./source.ts"
 import { later } from "../util/alarms.ts"
-import { declinedMove } from "./refusals.ts"
 
 /** The initial pause between two rounds of a drain. The pause doubles after a round that has moved no process. */
 const RETRY_MIN_MS = 50
@@ -25,7 +25,7 @@ class Drain {
 }
 
 /** Runs the drains of this node, one at a time, and reports the progress of the latest drain. */
-export class Draining {
+export class Drainer {
   readonly #core: Core
   readonly #mover: Mover
   #latestDrain: Drain | undefined
@@ -41,7 +41,7 @@ export class Draining {
     if (members.self().cordoned !== true) members.announce({ cordoned: true })
     if (this.#latestDrain !== undefined && this.#latestDrain.finalProgress === undefined) return
     const drain = this.#latestDrain = new Drain()
-    this.#mover.refusals.clear()
+    this.#mover.rejectedOffers.clear()
     // The deadline ends the drain immediately, even while moves in progress are still being rolled back.
     const deadline = later(deadlineMs, () => this.#end(drain, "no time was left for it"))
     fork(Effect.ensuring(
@@ -105,7 +105,7 @@ export class Draining {
     return cordoned === true && status === "alive"
   }
 
-  readonly #run = Effect.fnUntraced({ self: this }, function* (this: Draining, drain: Drain) {
+  readonly #run = Effect.fnUntraced({ self: this }, function* (this: Drainer, drain: Drain) {
     const { options } = this.#core.parts
     let waitMs = RETRY_MIN_MS
     while (this.#shouldContinue()) {
@@ -139,14 +139,15 @@ export class Draining {
 
   #pickTarget(drain: Drain, process: LocalProcess): string | undefined {
     const { hosted, name, type } = process
-    const { refusals } = this.#mover
-    const to = refusals.pickTarget(
+    const { rejectedOffers } = this.#mover
+    const to = rejectedOffers.pickTarget(
       process,
-      (excludedNodes) => this.#core.placing.elsewhere(hosted, name, type.name, excludedNodes)?.id
+      (excludedNodes) => this.#core.nodeSelector.pickOtherNode(hosted, name, type.name, excludedNodes)?.id
     )
     if (to === undefined) {
       const { hosts, parts: { directory, node } } = this.#core
-      const why = refusals.permanentReason(process) ?? whyHostsDropSends(hosts, directory, process.sworm, name, node.id)
+      const why = rejectedOffers.permanentReason(process) ??
+        whyHostsDropSends(hosts, directory, process.sworm, name, node.id)
       drain.failures.set(process, why ?? "placement accepts no other node for it")
       return undefined
     }
@@ -158,7 +159,7 @@ export class Draining {
   #move(drain: Drain, batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> {
     const targetOf = (process: LocalProcess): string | undefined =>
       this.#shouldContinue() ? this.#pickTarget(drain, process) : undefined
-    return moveGrouped(this.#core, this.#mover, batch, targetOf, {
+    return moveInBatches(this.#core, this.#mover, batch, targetOf, {
       moved: () => void drain.moved++,
       failed: (process, _, { detail }) => Effect.sync(() => void drain.failures.set(process, detail))
     })

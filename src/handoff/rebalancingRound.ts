@@ -2,7 +2,7 @@
  * The source's side of trial moves (`protocol/rules/trialMoves.ts`). Even a postponed offer freezes its process and
  * restarts its `run`, so a round of rebalancing makes as few such offers as possible.
  */
-import type { HostedType } from "../model/hosted/hosted.ts"
+import type { HostedType } from "../model/hosted/hostedSworm.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 

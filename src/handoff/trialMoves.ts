@@ -1,9 +1,9 @@
 /** The target's side of trial moves: observes the starts of moved processes, and applies `protocol/rules/trialMoves.ts`. */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
-import type { HostedType } from "../model/hosted/hosted.ts"
+import type { HostedType } from "../model/hosted/hostedSworm.ts"
+import type { FailedStart } from "../node/badDeployDetector.ts"
 import type { Core } from "../node/core.ts"
-import type { FailedStart } from "../node/firstStarts.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import * as Trials from "../protocol/rules/trialMoves.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
@@ -38,7 +38,7 @@ export class TypeTrials {
       this.#apply({ _tag: "Abandoned" })
     } else if (process.nowMs() - this.#beganMs > startTimeoutMs) {
       // No timeout ends an uninterruptible step, such as the first step of `Effect.acquireRelease`.
-      process.arrival.onStartEnded(`its start has not ended within ${startTimeoutMs} ms`)
+      process.incomingMove.onStartEnded(`its start has not ended within ${startTimeoutMs} ms`)
     }
     return this.#state
   }
@@ -51,7 +51,7 @@ export class TypeTrials {
   postponeIfNeeded(): boolean {
     if (this.#admission() !== "postpone") return false
     this.#apply({ _tag: "Postponed" })
-    this.#core.firstStarts.warnIfFailing()
+    this.#core.badDeployDetector.warnIfFailing()
     if (this.#state.failed?.hasRecovered === false) this.#checkRecovery(this.#lastFailure!)
     return true
   }
@@ -59,7 +59,7 @@ export class TypeTrials {
   /** Observes the start of a process whose offer was accepted. The source expects that start within `withinMs`. */
   onAccepted(process: LocalProcess, withinMs: number): void {
     if (this.#admission() === "accept") {
-      return process.arrival.observeStart({
+      return process.incomingMove.observeStart({
         onEnded: (failure) => this.#apply({ _tag: "LaterStartEnded", isSuccess: failure === undefined })
       })
     }
@@ -68,7 +68,7 @@ export class TypeTrials {
     this.#beganMs = Infinity
     const { dispatch: { timeoutMs: callTimeoutMs = 0 }, options: { handoffTimeoutMs } } = this.#core.parts
     const hasAcquire = type.implementation?.acquire !== undefined
-    process.arrival.observeStart({
+    process.incomingMove.observeStart({
       limitMs: Trials.trialLimitMs(this.#state, withinMs, hasAcquire, { callTimeoutMs, handoffTimeoutMs }),
       onBegan: () => {
         this.#beganMs = process.nowMs()
@@ -125,7 +125,9 @@ export class TrialMoves {
 
   constructor(core: Core) {
     this.#core = core
-    core.firstStarts.stalledTrials.connect(() => [...this.#byType.values()].flatMap((type) => type.stalledTrial ?? []))
+    core.badDeployDetector.stalledTrials.connect(() =>
+      [...this.#byType.values()].flatMap((type) => type.stalledTrial ?? [])
+    )
   }
 
   of(sworm: string, type: HostedType): TypeTrials {

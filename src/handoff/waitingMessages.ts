@@ -1,8 +1,8 @@
 /** Prepares the messages that wait for a moving process. They are sent to the target with the commit. */
-import { weigh } from "../protocol/wire/weigh.ts"
 import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import type { Envelope } from "../process/envelope.ts"
 import type { MovedMessage } from "../messaging/requests/messages/images.ts"
+import { estimateBytes } from "../protocol/wire/estimateBytes.ts"
 
 /** The waiting messages that one commit request of a move carries. */
 export interface Part {
@@ -21,7 +21,7 @@ export const splitIntoParts = (
   const parts: Array<Array<Forwarded>> = [[]]
   let bytes = 0
   for (const message of messages) {
-    const size = weigh(message.payload) + 128
+    const size = estimateBytes(message.payload) + 128
     if (bytes > 0 && bytes + size > maxBytes) {
       parts.push([])
       bytes = 0
@@ -34,19 +34,19 @@ export const splitIntoParts = (
 
 /** Converts a message's deadline into the remaining time, because the clocks of two nodes differ. */
 export const toMovedMessage = (
-  { cast, deadlineMs, isHanded = false, ...message }: Forwarded,
+  { cast, deadlineMs, wasDelivered = false, ...message }: Forwarded,
   nowMs: number
 ): MovedMessage => ({
   ...message,
   remainingMs: Math.max(0, Math.ceil(deadlineMs - nowMs)),
-  cast: cast === undefined ? undefined : { ...cast, isHanded }
+  cast: cast === undefined ? undefined : { ...cast, wasDelivered }
 })
 
 export const fromMovedMessage = ({ cast, remainingMs, ...message }: MovedMessage, nowMs: number): Forwarded => ({
   ...message,
   deadlineMs: nowMs + remainingMs,
   cast,
-  isHanded: cast?.isHanded
+  wasDelivered: cast?.wasDelivered
 })
 
 /**
@@ -57,6 +57,6 @@ export const messagesToForward = (
   waiting: ReadonlyArray<Envelope>,
   early: ReadonlyArray<Forwarded>
 ): Array<Forwarded> => [
-  ...waiting.map((envelope) => ({ ...envelope.forward(), isHanded: true })),
+  ...waiting.map((envelope) => ({ ...envelope.forward(), wasDelivered: true })),
   ...early
 ]

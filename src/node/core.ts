@@ -1,20 +1,20 @@
 /** The state of one node that the modules of the engine share. */
 import { Effect, Semaphore } from "effect"
+import { InitialSync } from "../membership/initialSync.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { Warming } from "../membership/warming.ts"
-import { Closings } from "./closings.ts"
+import { withShutdownClock } from "../util/shutdownClock.ts"
+import { AwaitedNames } from "./awaitedNames.ts"
+import { BadDeployDetector } from "./badDeployDetector.ts"
+import { ClosingProcesses } from "./closingProcesses.ts"
+import type { CoreParts } from "./coreParts.ts"
+import { EventReporter } from "./eventReporter.ts"
+import { NameLocks } from "./nameLocks.ts"
+import { OwnClaims } from "./ownClaims.ts"
 import { Quorum } from "./placement/quorum.ts"
 import { Hosts } from "./placement/hosts.ts"
-import { Placing } from "./placement/placing.ts"
-import type { CoreParts } from "./parts.ts"
-import { Reports } from "./reports.ts"
 import { LinkedFailures } from "./linkedFailures.ts"
-import { Names } from "./names.ts"
-import { Operations } from "./operations.ts"
 import { type Adopted, Launcher } from "./launcher.ts"
-import { WantedNames } from "./wantedNames.ts"
-import { FirstStarts } from "./firstStarts.ts"
-import { withClosingClock } from "../util/closingClock.ts"
+import { NodeSelector } from "./placement/nodeSelector.ts"
 
 const MAX_CONCURRENT_RESTORES = 64
 
@@ -33,35 +33,41 @@ export class Core {
   /** Counts the processes that no other node took over when this node left, and how many of them had a state. */
   readonly shutdownLosses = { processes: 0, states: 0 }
 
-  readonly warming: Warming
-  readonly names: Names
+  readonly initialSync: InitialSync
+  readonly names: OwnClaims
   readonly linkedFailures: LinkedFailures
-  readonly operations: Operations
+  readonly nameLocks: NameLocks
   readonly launcher: Launcher
-  readonly reports: Reports
-  readonly closings: Closings
+  readonly reports: EventReporter
+  readonly closingProcesses: ClosingProcesses
   readonly hosts: Hosts
   readonly quorum: Quorum
-  readonly placing: Placing
-  readonly wanted: WantedNames
-  readonly firstStarts: FirstStarts
+  readonly nodeSelector: NodeSelector
+  readonly awaitedNames: AwaitedNames
+  readonly badDeployDetector: BadDeployDetector
 
   constructor(parts: CoreParts) {
     this.parts = parts
-    this.reports = new Reports(parts)
-    this.names = new Names(parts)
+    this.reports = new EventReporter(parts)
+    this.names = new OwnClaims(parts)
     this.linkedFailures = new LinkedFailures(parts, this.names)
-    this.operations = new Operations((sworm, name) => parts.listener.part.onUnlocked(sworm, name))
-    this.warming = new Warming(parts.members)
-    this.closings = new Closings(parts)
+    this.nameLocks = new NameLocks((sworm, name) => parts.listener.part.onUnlocked(sworm, name))
+    this.initialSync = new InitialSync(parts.members)
+    this.closingProcesses = new ClosingProcesses(parts)
     const { node, options: { stopWithinMs } } = parts
     const self = node.id
     this.hosts = new Hosts({ ...parts, self: () => node.section })
     this.quorum = new Quorum({ ...parts, self, stopWithinMs, hosts: this.hosts })
     const { hosts, quorum } = this
-    this.placing = new Placing({ ...parts, self, hosts, quorum, warn: (...line) => this.reports.warnAbout(...line) })
-    this.wanted = new WantedNames(parts, hosts)
-    this.firstStarts = new FirstStarts(parts, (text, kind) => this.reports.warn(text, kind))
+    this.nodeSelector = new NodeSelector({
+      ...parts,
+      self,
+      hosts,
+      quorum,
+      warn: (...line) => this.reports.warnAbout(...line)
+    })
+    this.awaitedNames = new AwaitedNames(parts, hosts)
+    this.badDeployDetector = new BadDeployDetector(parts, (text, kind) => this.reports.warn(text, kind))
     this.launcher = new Launcher(this)
   }
 
@@ -78,6 +84,6 @@ export class Core {
    * `TestClock`.
    */
   shuttingDown<A>(step: Effect.Effect<A>): Effect.Effect<A> {
-    return withClosingClock(step, { awaitsIo: () => this.parts.workload.store.openRequests > 0 })
+    return withShutdownClock(step, { awaitsIo: () => this.parts.loadMonitor.store.openRequests > 0 })
   }
 }

@@ -1,21 +1,21 @@
 /** Starts processes on this node, and removes processes that have never served or that have been deleted. */
 import { Effect, Exit, type Latch } from "effect"
+import type { Hosted, HostedType } from "../model/hosted/hostedSworm.ts"
+import type { DeferredStart } from "../process/incomingMove.ts"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
-import { isDone } from "../util/done.ts"
 import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
-import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
-import type { Attachments, GivenState } from "../process/image/image.ts"
-import type { DeferredStart } from "../process/arrival.ts"
+import type { Attachments, InheritedState } from "../process/image/image.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
+import { isSuccessExit } from "../util/exits.ts"
 import type { Quorum } from "./placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Refused } from "../membership/backend.ts"
-import type { Closings } from "./closings.ts"
-import type { CoreParts } from "./parts.ts"
-import type { Reports } from "./reports.ts"
+import type { ClosingProcesses } from "./closingProcesses.ts"
+import type { CoreParts } from "./coreParts.ts"
+import type { EventReporter } from "./eventReporter.ts"
 
 /**
  * This error means that the node lost its quorum or its lease during a start. The process isn't at fault, and may start
@@ -59,8 +59,8 @@ export interface Adopted {
 /** The parts of `Core` that a launcher uses. */
 export interface LauncherCore {
   readonly parts: CoreParts
-  readonly closings: Closings
-  readonly reports: Reports
+  readonly closingProcesses: ClosingProcesses
+  readonly reports: EventReporter
   readonly quorum: Quorum
   readonly adopted: ReadonlyMap<string, Adopted>
 }
@@ -87,7 +87,7 @@ export class Launcher {
     name: string,
     spec: Spec,
     epoch: number,
-    state: GivenState | undefined,
+    state: InheritedState | undefined,
     timers?: TimerList
   ): Effect.Effect<LocalProcess, StartFailure> {
     const { authority } = this.#core.parts
@@ -108,11 +108,11 @@ export class Launcher {
     name: string,
     spec: Spec,
     epoch: number,
-    handoff: GivenState | undefined,
+    handoff: InheritedState | undefined,
     timers?: TimerList,
     move?: { readonly attachments: Attachments | undefined; readonly deferredStart: DeferredStart | undefined }
   ): Effect.Effect<LocalProcess, StartFailed | TooManyProcesses> {
-    const { closings, parts: { node, owner, processes }, quorum } = this.#core
+    const { closingProcesses, parts: { node, owner, processes }, quorum } = this.#core
     const hosted = processes.hosted(sworm)
     const hostedType = hosted?.types.get(spec.type)
     if (hosted === undefined || hostedType?.implementation === undefined) {
@@ -126,9 +126,9 @@ export class Launcher {
       // The previous instance is removed and closed first. Either it is closing already, or it has been deleted and the
       // reconciler has yet to close it.
       this.#remove(previousInstance)
-      closings.close(previousInstance, "Unregistered")
+      closingProcesses.close(previousInstance, "Unregistered")
     }
-    const awaitClosed = closings.closed(sworm, name)
+    const awaitClosed = closingProcesses.closed(sworm, name)
     if (awaitClosed !== undefined) {
       return Effect.flatMap(
         awaitClosed,
@@ -143,19 +143,22 @@ export class Launcher {
     countProcess()
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
     process.image.inherit(move?.attachments ?? handoff ?? {}, handoff !== undefined)
-    process.timetable.inherit(timers ?? [], move !== undefined ? "move" : handoff !== undefined ? "snapshot" : "args")
+    process.timerScheduler.inherit(
+      timers ?? [],
+      move !== undefined ? "move" : handoff !== undefined ? "snapshot" : "args"
+    )
     processes.add(process)
     this.#core.parts.listener.part.onCreated(process)
-    const { isBusy } = this.#core.parts.workload.pacer
+    const { isBusy } = this.#core.parts.loadMonitor.pacer
     const initialization = move?.deferredStart === undefined
       ? process.code.start(handoff)
-      : process.arrival.deferStart(move.deferredStart)
-    if (!isDone(initialization)) {
+      : process.incomingMove.deferStart(move.deferredStart)
+    if (!isSuccessExit(initialization)) {
       if (!isBusy) this.asyncInitTypes.add(hostedType)
       return this.#removeOnFailure(process, Effect.flatMap(initialization, () => this.#completeStart(process, handoff)))
     }
     const checkedStart = this.#completeStart(process, handoff)
-    return isDone(checkedStart) ? checkedStart : this.#removeOnFailure(process, checkedStart)
+    return isSuccessExit(checkedStart) ? checkedStart : this.#removeOnFailure(process, checkedStart)
   }
 
   /** Removes the process from the table if its start, which is already running, fails. */
@@ -181,10 +184,10 @@ export class Launcher {
    * store.
    */
   abandon(process: LocalProcess): Effect.Effect<void> {
-    const { closings, parts: { authority, processes } } = this.#core
+    const { closingProcesses, parts: { authority, processes } } = this.#core
     processes.remove(process)
     return Effect.andThen(
-      closings.close(process, "Superseded"),
+      closingProcesses.close(process, "Superseded"),
       Effect.sync(() => authority?.release(process.sworm, process.name))
     )
   }
@@ -198,7 +201,7 @@ export class Launcher {
    * Removes a deleted process from this node's process table, or notifies the adopted process with that name. The
    * caller closes the process. `lost` is set if other nodes deleted the process while this node was unreachable.
    */
-  removeEnded(
+  removeDeleted(
     sworm: string,
     name: string,
     process: LocalProcess | undefined,
@@ -216,7 +219,7 @@ export class Launcher {
   }
 
   /** Checks, after `init`, whether the process may still serve. */
-  #completeStart(process: LocalProcess, handoff: GivenState | undefined): Effect.Effect<LocalProcess, StartFailed> {
+  #completeStart(process: LocalProcess, handoff: InheritedState | undefined): Effect.Effect<LocalProcess, StartFailed> {
     const { hosted, name, sworm } = process
     const { node, processes } = this.#core.parts
     if (handoff !== undefined) process.snapshots?.begin(handoff.ageMs)

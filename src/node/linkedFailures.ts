@@ -14,15 +14,15 @@ import {
   stampsOf
 } from "../protocol/rules/claimExtras.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { Names } from "./names.ts"
-import type { CoreParts } from "./parts.ts"
+import type { CoreParts } from "./coreParts.ts"
+import type { OwnClaims } from "./ownClaims.ts"
 
 export class LinkedFailures {
   readonly #directory: CoreParts["directory"]
-  readonly #names: Names
+  readonly #names: OwnClaims
   readonly #handledFailures = new WeakMap<LocalProcess, HandledFailures>()
 
-  constructor({ directory }: CoreParts, names: Names) {
+  constructor({ directory }: CoreParts, names: OwnClaims) {
     this.#directory = directory
     this.#names = names
   }

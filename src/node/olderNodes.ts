@@ -12,9 +12,9 @@ import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
 import { olderReleaseReason, OLDEST_COMPATIBLE_VERSION, SUPPORTED_VERSIONS } from "../protocol/rules/versions.ts"
 import type { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
-import type { Port } from "../util/port.ts"
 import type { Requests } from "../messaging/requests/requests.ts"
-import { type Ability, Method } from "../messaging/requests/table.ts"
+import { Method, type PeerCapability } from "../messaging/requests/table.ts"
+import type { LateBound } from "../util/lateBound.ts"
 
 const REQUEST_TIMEOUT_MS = 2000
 const RETRY_MS = 100
@@ -24,7 +24,7 @@ export interface OlderNodesParts {
   /** Id of this node. */
   readonly self: string
   readonly transport: Transport
-  readonly requests: Port<Requests>
+  readonly requests: LateBound<Requests>
   readonly members: () => Members
   readonly fork: (effect: Effect.Effect<unknown>) => void
 }
@@ -125,7 +125,7 @@ export class OlderNodes implements ReleaseChecks {
       this.#hasAnnounced(member, Method.clock.number)
   }
 
-  #hasAnnounced({ boot, id }: MemberRecord, ability: Ability): boolean {
+  #hasAnnounced({ boot, id }: MemberRecord, ability: PeerCapability): boolean {
     return this.#parts.requests.connected?.peers.bootHasAbility(sectionId(id, boot), ability) === true
   }
 

@@ -4,10 +4,10 @@
  * never moved, and it survives a handler that dies.
  */
 import { Effect, Exit } from "effect"
-import type { AdoptedHandlers, Hosted, HostedType, PlainCodec } from "../model/hosted/hosted.ts"
+import type { AdoptedHandlers, Hosted, HostedType, PlainCodec } from "../model/hosted/hostedSworm.ts"
 import * as Placement from "../Placement.ts"
 import { describe } from "../util/describe.ts"
-import { about, warn } from "../util/log.ts"
+import { warn, withLogSubject } from "../util/log.ts"
 import { withScheduler } from "../util/scheduler.ts"
 import type { Failed } from "./envelope.ts"
 import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
@@ -39,13 +39,13 @@ const noop = (): void => {}
 /** The services that an adopted object needs from its node. The object has no restarts, timers, snapshots or moves. */
 type NodeServices = Pick<
   ProcessOwner,
-  "maxAnswerBytes" | "node" | "nowMs" | "onResponseRemembered" | "timings" | "wallMs" | "workload"
+  "maxAnswerBytes" | "node" | "nowMs" | "onResponseRemembered" | "timings" | "wallMs" | "loadMonitor"
 >
 
 const ownerOf = (
-  { maxAnswerBytes, node, nowMs, onResponseRemembered, timings, wallMs, workload }: NodeServices
+  { maxAnswerBytes, node, nowMs, onResponseRemembered, timings, wallMs, loadMonitor }: NodeServices
 ): ProcessOwner => ({
-  workload,
+  loadMonitor,
   node,
   nowMs,
   wallMs,
@@ -60,7 +60,7 @@ const ownerOf = (
   timerFailed: noop,
   warn: noop,
   onServingChanged: noop,
-  moveOn: () => false,
+  moveAfterFailedStart: () => false,
   markUsed: noop
 })
 
@@ -83,7 +83,7 @@ export class AdoptedProcess extends LocalProcess {
   override crash(exit: Failed): void {
     const { name, sworm, type } = this
     Effect.runForkWith(type.context)(
-      about(this, warn(`A message to "${name}" of "${sworm}" died: ${describe(exit)}`, exit.cause))
+      withLogSubject(this, warn(`A message to "${name}" of "${sworm}" died: ${describe(exit)}`, exit.cause))
     )
   }
 }

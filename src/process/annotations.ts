@@ -3,9 +3,9 @@ import { Context, type Effect, PrimaryKey } from "effect"
 // An import from the index would add all of effect/cluster to a program.
 import * as ClusterSchema from "effect/cluster/ClusterSchema"
 import { Rpc, RpcSchema } from "effect/rpc"
-import type { HiddenMessageNames, PreconditionCheck } from "../model/hosted/ownCode.ts"
+import type { HiddenMessageNames, PreconditionCheck } from "../model/hosted/selfInternals.ts"
 import { Hidden, KeyPerCaller, Precondition, Reads, SamePayload } from "../Process.ts"
-import { Probe } from "../util/probe.ts"
+import { Probe } from "../util/internalsProbe.ts"
 
 /** The annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
 const ignoredAnnotations = [

@@ -10,11 +10,11 @@ import type { Exit } from "effect"
 import type { Timer } from "../protocol/rules/claims.ts"
 import * as List from "../protocol/rules/timers.ts"
 import type { Envelope } from "./envelope.ts"
-import { type Agenda, type Image, NO_AGENDA } from "./image/image.ts"
+import { type Image, NO_TIMER_STATE, type TimerState } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import { ProcessImage, type StoredImage, type Turn, type Writer } from "./processImage.ts"
 import { deletesProcess } from "./status.ts"
-import { type ImageOrigin, isMessageOfFiring, type TimedProcess, Timetable } from "./timers/timetable.ts"
+import { type ImageOrigin, isMessageOfFiring, type TimedProcess, TimerScheduler } from "./timers/timerScheduler.ts"
 
 /** Holds the state and the other stored data of a process that stores each turn before it replies. */
 export class AtomicImage extends ProcessImage {
@@ -22,12 +22,12 @@ export class AtomicImage extends ProcessImage {
     return this.history.committedTimers
   }
 
-  protected get agendaToStore(): Agenda | undefined {
-    return this.parts.agenda
+  protected get timerStateToStore(): TimerState | undefined {
+    return this.parts.timerState
   }
 
   markStopping(): void {
-    this.setAgenda({ ended: [], isStopping: true })
+    this.setTimerState({ ended: [], isStopping: true })
   }
 
   // ---- turns
@@ -73,7 +73,7 @@ export class AtomicImage extends ProcessImage {
     // If nothing has changed since the snapshot was taken, the current state shares the snapshot's buffer, to save
     // memory.
     if (stored.version === history.version) history.packed = stored.packed
-    history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
+    history.committedTimers = (stored.image.timerState ?? NO_TIMER_STATE).timers
     this.release(stored.version)
   }
 
@@ -86,7 +86,7 @@ export class AtomicImage extends ProcessImage {
 
   closed(): void {
     const losesStop = this.parts.isStopDue === true && !this.isStopping && this.history.turns.length === 0
-    if (this.history.hasLooseChange || losesStop) this.#warnOfClose()
+    if (this.history.hasChangeOutsideTurn || losesStop) this.#warnOfClose()
   }
 
   #warnOfClose(): void {
@@ -99,22 +99,24 @@ export class AtomicImage extends ProcessImage {
 
   protected recovered(restored: Image | undefined): void {
     const { committedTimers: timers, stored } = this
-    this.set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
+    this.set({
+      timerState: stored === undefined && timers.length > 0 ? { ...NO_TIMER_STATE, timers } : stored?.image.timerState
+    })
     this.replaceStored(stored && restored && { ...stored, image: { ...stored.image, state: restored.state } })
     this.reportRemovedChanges(stored?.version ?? 0, "its process has crashed", false)
   }
 
   override replace(merged: Image, dropsOwnChanges: boolean): void {
-    this.set({ agenda: merged.agenda })
+    this.set({ timerState: merged.timerState })
     super.replace(merged, dropsOwnChanges)
   }
 }
 
 /** Manages the timers of a process that stores each turn. A timer takes effect only once it is stored. */
-export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
+export class AtomicTimerScheduler<P extends TimedProcess<P>> extends TimerScheduler<P> {
   override inherit(claimed: List.TimerList, origin: ImageOrigin): void {
     const { image, snapshots } = this.process
-    if (image.parts.agenda !== undefined) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
+    if (image.parts.timerState !== undefined) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
     super.inherit(claimed, origin)
   }
 
@@ -137,7 +139,7 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   }
 
   override publish(): void {
-    if (this.process.image.parts.agenda !== undefined) super.publish()
+    if (this.process.image.parts.timerState !== undefined) super.publish()
   }
 
   // ---- changes by the code of the process

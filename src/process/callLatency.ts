@@ -3,12 +3,20 @@
  * call in 64 is timed, and the others only decrement a counter. After a slow call, all calls are timed until a call is
  * fast again. The messages of timers are measured like calls.
  */
-import type { Message } from "../model/hosted/hosted.ts"
+import type { Message } from "../model/hosted/hostedSworm.ts"
 import { BlockedTime, type SetTimeout } from "../util/blockedTime.ts"
-import { addParts, noParts, type Parts, type PartSums, RecordedCalls, type Sample, withKey } from "./recordedCalls.ts"
 import { keyOf } from "../util/keyOf.ts"
+import {
+  addPhaseTimes,
+  CallStatistics,
+  type PartSums,
+  type PhaseTimes,
+  type Sample,
+  withKey,
+  zeroPhaseTimes
+} from "./callStatistics.ts"
 
-export type { Parts }
+export type { PhaseTimes }
 
 /** Totals of the calls with one message, or to one process. */
 export interface CallTotals {
@@ -22,7 +30,7 @@ export interface CallTotals {
   readonly calls: number
   readonly longest: number
   /** The time of all calls together. */
-  readonly parts: Parts
+  readonly parts: PhaseTimes
 }
 
 /** The totals of the recent calls, by message and by process. */
@@ -84,14 +92,14 @@ const emptySum = (subject: Pick<CallTotals, "sworm" | "type" | "message" | "name
   calls: 0,
   longest: 0,
   totalMs: 0,
-  parts: noParts()
+  parts: zeroPhaseTimes()
 })
 
 const addSample = (sum: MutableSum, { parts, tookMs }: Sample, calls: number): void => {
   sum.calls += calls
   sum.longest = Math.max(sum.longest, tookMs)
   sum.totalMs += calls * tookMs
-  addParts(sum.parts, parts, calls)
+  addPhaseTimes(sum.parts, parts, calls)
 }
 
 const addToMessage = (sums: Map<string, MutableSum>, sample: Sample, calls: number): void => {
@@ -121,7 +129,7 @@ const newHalfPeriod = (sinceMs: number): HalfPeriod => ({
 
 /** The latency statistics of the calls to this node's processes. */
 export class Timings {
-  readonly recorded: RecordedCalls
+  readonly recorded: CallStatistics
   readonly #nowMs: () => number
   readonly blocked: BlockedTime
   readonly #lastSamples = new Map<Message, Sample>()
@@ -134,7 +142,7 @@ export class Timings {
   constructor(nowMs: () => number, delay?: SetTimeout) {
     this.#nowMs = nowMs
     this.blocked = new BlockedTime(nowMs, delay)
-    this.recorded = new RecordedCalls(nowMs)
+    this.recorded = new CallStatistics(nowMs)
     this.#currentHalf = newHalfPeriod(nowMs())
     this.#previousHalf = newHalfPeriod(this.#currentHalf.sinceMs)
   }
@@ -269,7 +277,7 @@ export class Timings {
         sum.calls += halfSum.calls
         sum.longest = Math.max(sum.longest, halfSum.longest)
         sum.totalMs += halfSum.totalMs
-        addParts(sum.parts, halfSum.parts, 1)
+        addPhaseTimes(sum.parts, halfSum.parts, 1)
       }
       return [...sums.values()].sort((a, b) => b.totalMs - a.totalMs)
     }

@@ -3,8 +3,8 @@
  * because a commit has overtaken it.
  */
 import { Deferred, Effect, Exit, Latch } from "effect"
-import { attempted } from "../util/done.ts"
-import * as Plain from "../util/plain.ts"
+import { catchAsDefect } from "../util/exits.ts"
+import * as Fiberless from "../util/fiberless.ts"
 
 const NONE: ReadonlyArray<never> = []
 /** The queue of a commit that has found the lock free. All such commits share this entry, since none of them waits. */
@@ -14,7 +14,7 @@ type CommitBody<A> = () => Effect.Effect<A>
 
 interface QueuedCommit<A> {
   readonly place: Deferred.Deferred<void>
-  readonly requester: Plain.Requester<A, never>
+  readonly requester: Fiberless.Requester<A, never>
 }
 
 /** A lock that serializes the commits of one process. */
@@ -37,18 +37,18 @@ export class CommitLock {
   }
 
   #runInOrder<A>(commit: CommitBody<A>): Effect.Effect<A> {
-    return Plain.request(this, this.#enter<A>, commit)
+    return Fiberless.request(this, this.#enter<A>, commit)
   }
 
-  #enter<A>(requester: Plain.Requester<A, never>, commit: CommitBody<A>): Plain.Interruptible | undefined {
+  #enter<A>(requester: Fiberless.Requester<A, never>, commit: CommitBody<A>): Fiberless.Interruptible | undefined {
     const { isBusy } = this
     const place = isBusy ? Deferred.makeUnsafe<void>() : UNCONTENDED_QUEUE[0]
     this.#queue = isBusy ? [...this.#queue, place] : UNCONTENDED_QUEUE
     // A commit that has waited yields, so that the replies of the commit before it are sent first.
     const committed = isBusy
       ? Deferred.await(place).pipe(Effect.andThen(Effect.yieldNow), Effect.flatMap(commit))
-      : attempted(commit)
-    return Plain.start(requester.context, committed, this, this.#leave<A>, { place, requester })
+      : catchAsDefect(commit)
+    return Fiberless.start(requester.context, committed, this, this.#leave<A>, { place, requester })
   }
 
   #leave<A>(exit: Exit.Exit<A>, { place, requester }: QueuedCommit<A>): void {

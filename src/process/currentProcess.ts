@@ -1,9 +1,9 @@
 import { Context, type Effect } from "effect"
-import type { ProcessBasics } from "./basics.ts"
+import type { ProcessBase } from "./processBase.ts"
 import type { RunningHandler, WaitGraph } from "./waitGraph.ts"
 
 /** The members of a process that are needed when its code makes a call or a registration. */
-export interface CallingProcess extends ProcessBasics {
+export interface CallingProcess extends ProcessBase {
   readonly waits: WaitGraph
   readonly handlers: {
     readonly awaitEarlierTurns: Effect.Effect<boolean> | undefined

@@ -1,14 +1,14 @@
 /** A message on its way through a process: what senders give to a mailbox, and how they get the reply. */
 import { Exit, type Tracer } from "effect"
 import type { Headers } from "effect/http"
-import type { Message } from "../model/hosted/hosted.ts"
+import type { Message } from "../model/hosted/hostedSworm.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { Forwarded, Numbered } from "../protocol/wire/callFrames.ts"
 import { CallError } from "../SwormError.ts"
 import type { Timing } from "./callLatency.ts"
+import { notRun } from "./notRunErrors.ts"
 import type { Turn } from "./processImage.ts"
-import { notRun } from "./untaken.ts"
 
 /** A process as a node of the wait-for graph, in which a cycle is a deadlock. */
 export interface WaitingProcess {
@@ -44,7 +44,7 @@ export interface Envelope {
   /** The sender's headers, for a message with middleware. */
   readonly headers?: Headers.Headers | undefined
   /** Whether the sender waits for a reply: `false` for casts. Default `true`. */
-  readonly isAnswered?: boolean | undefined
+  readonly expectsResponse?: boolean | undefined
   /** Id of the process's own timer that sent the message. */
   readonly timer?: string | undefined
   readonly firedMs?: number | undefined
@@ -126,7 +126,7 @@ export const HALF_DONE_DETAIL =
 /**
  * Converts the error of code that has already changed something to `OutcomeUnknown`, since a retry is no longer safe.
  */
-export const afterChange = ({ detail, name }: CallError, subject: string): CallError => {
+export const asOutcomeUnknown = ({ detail, name }: CallError, subject: string): CallError => {
   const cause = detail.replace(/(\. This message|\. The call|: call again).*/, "")
   return new CallError({ name, reason: "OutcomeUnknown", detail: `${subject} has failed after a change: ${cause}` })
 }

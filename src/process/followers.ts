@@ -9,11 +9,11 @@ import { Effect, Exit, Ref, Stream } from "effect"
 import type { StateView, StopReason } from "../Process.ts"
 import { PublishedViews, type ReadState } from "./views/publishedViews.ts"
 import { openStream } from "../util/openStream.ts"
-import type { ProcessBasics } from "./basics.ts"
 import { type Envelope, rejectedCall } from "./envelope.ts"
 import { protectView } from "./middleware.ts"
+import type { ProcessBase } from "./processBase.ts"
 
-interface FollowedProcess extends ProcessBasics {
+interface FollowedProcess extends ProcessBase {
   readonly code: { readonly isActive: boolean }
 }
 

@@ -13,15 +13,14 @@
  * - A move or a crash interrupts the read-only messages, and their senders retry them.
  */
 import { Cause, Effect, Exit, type Fiber, Ref } from "effect"
-import { labelOf } from "../model/hosted/hosted.ts"
+import { labelOf } from "../model/hosted/hostedSworm.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
-import { isOver } from "../util/done.ts"
-import { about, warn } from "../util/log.ts"
+import { isCompleted } from "../util/exits.ts"
+import { warn, withLogSubject } from "../util/log.ts"
 import { UNMEASURED } from "../util/pacer.ts"
 import { callStack, isStackDeep } from "./callStack.ts"
-import { concurrencyLimit } from "./capacity.ts"
 import {
-  afterChange,
+  asOutcomeUnknown,
   callError,
   type Envelope,
   type Failed,
@@ -31,6 +30,7 @@ import {
 } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import { invoke, type InvokedProcess } from "./invocation.ts"
+import { concurrencyLimit } from "./mailboxLimits.ts"
 import type { OwnerOf } from "./owner.ts"
 import { isInterrupted, type Turn } from "./processImage.ts"
 import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
@@ -231,14 +231,14 @@ export class ProcessHandlers {
     if (turn !== undefined) image.endTurn(turn)
     if (!isServing || turn?.isVoid === true) return reply
     const commits = reply === undefined && !Exit.hasDies(exit)
-    if (firing !== undefined) process.timetable.handlerEnded(envelope, exit, commits)
+    if (firing !== undefined) process.timerScheduler.handlerEnded(envelope, exit, commits)
     if (commits && process.isEnding) image.markStopping()
     if (commits && image.parts.ledger !== undefined) process.owner.sends?.beforeCommit(process)
     return reply
   }
 
   /** Rolls a turn back, and returns its reply. */
-  #rollBack({ isAnswered, message, turn }: Envelope, exit: HandlerOutcome): HandlerOutcome {
+  #rollBack({ expectsResponse, message, turn }: Envelope, exit: HandlerOutcome): HandlerOutcome {
     const process = this.#process
     const { error, isHalfDone, isVoid } = turn!
     // A turn that a restart or a rejected commit has invalidated was rolled back already, but its handler may have
@@ -246,15 +246,15 @@ export class ProcessHandlers {
     if (isVoid) turn!.advance()
     process.image.rollBack(turn!)
     process.snapshots?.onRolledBack()
-    if (!process.isAtomic) process.timetable.publish()
+    if (!process.isAtomic) process.timerScheduler.publish()
     if (isVoid) return callError(process, "OutcomeUnknown", "its process has restarted before its changes were stored")
-    if (isAnswered === false && error?.reason === "OutcomeUnknown") {
+    if (expectsResponse === false && error?.reason === "OutcomeUnknown") {
       process.warn(
         `"${labelOf(message)}" to "${process.name}" of "${process.sworm}" is undone: ${error.detail}`,
         "undone"
       )
     }
-    return error === undefined ? exit : Exit.fail(isHalfDone ? afterChange(error, "its handler") : error)
+    return error === undefined ? exit : Exit.fail(isHalfDone ? asOutcomeUnknown(error, "its handler") : error)
   }
 
   /**
@@ -335,7 +335,7 @@ export class ProcessHandlers {
       envelope.isHeld = true
       ;(this.#concurrent ??= new ConcurrentHandlers()).heldReplies++
       this.#current = undefined
-      this.#process.pump()
+      this.#process.processQueued()
     }
   }
 
@@ -356,7 +356,7 @@ export class ProcessHandlers {
     const process = this.#process
     if (process.isFree) this.#stateBeforeHandlers = USE_WORKING_STATE
     if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
-    process.pump()
+    process.processQueued()
   }
 
   // ---- messages that only read
@@ -513,12 +513,12 @@ export class ProcessHandlers {
     process.touch()
     callStack.depth++
     try {
-      const beganMs = process.workload.pacer.begin()
+      const beganMs = process.loadMonitor.pacer.begin()
       const effect = invoke(process, envelope)
-      const fiber = isOver(effect)
+      const fiber = isCompleted(effect)
         ? undefined
         : this.#fork(reads === undefined ? this.#withFiberRecording(effect) : effect)
-      if (beganMs !== UNMEASURED) process.workload.endMeasurement(beganMs, process, labelOf(envelope.message))
+      if (beganMs !== UNMEASURED) process.loadMonitor.endMeasurement(beganMs, process, labelOf(envelope.message))
       const exit = fiber === undefined ? effect as HandlerOutcome : fiber.pollUnsafe()
       if (exit !== undefined) return onEnded.call(this, envelope, exit)
       if (reads === undefined) envelope.from?.waits.waitFor(process)
@@ -552,12 +552,12 @@ export class ProcessHandlers {
 
   /** Calls `onEnded` when the fiber of an asynchronous handler has ended. */
   #observeHandler(envelope: Envelope, fiber: HandlerFiber, onEnded: AfterHandler): void {
-    const { workload } = this.#process
-    workload.pacer.onHandlerSuspended(envelope.message)
+    const { loadMonitor } = this.#process
+    loadMonitor.pacer.onHandlerSuspended(envelope.message)
     fiber.addObserver((exit) => {
       if (!isInterrupted(exit)) {
-        workload.pacer.onResumedHandlerEnded(envelope.message)
-        workload.onAsyncCodeEnded(this.#process, labelOf(envelope.message))
+        loadMonitor.pacer.onResumedHandlerEnded(envelope.message)
+        loadMonitor.onAsyncCodeEnded(this.#process, labelOf(envelope.message))
       }
       this.#replyFromObserver(() => onEnded.call(this, envelope, exit))
     })
@@ -575,7 +575,10 @@ export class ProcessHandlers {
     } catch (error) {
       // An exception that escapes from an observer would terminate the program.
       Effect.runFork(
-        about(this.#process, warn(`The answer of "${this.#process.name}" could not be given`, Cause.die(error)))
+        withLogSubject(
+          this.#process,
+          warn(`The answer of "${this.#process.name}" could not be given`, Cause.die(error))
+        )
       )
     } finally {
       callStack.depth--

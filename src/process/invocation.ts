@@ -4,25 +4,25 @@
  */
 import { Context, Effect, Exit, type Ref, Scope, Stream, Tracer } from "effect"
 import { hasCollections } from "../model/hosted/collections.ts"
-import { type ErasedImplementation, labelOf, type Message } from "../model/hosted/hosted.ts"
+import { type ErasedImplementation, labelOf, type Message } from "../model/hosted/hostedSworm.ts"
+import { whyUnknownMessage } from "../model/hosted/typeMismatches.ts"
 import type { Self } from "../Process.ts"
-import { nestingOf } from "../protocol/wire/nesting.ts"
+import { nestingOf } from "../protocol/wire/depthLimit.ts"
 import { hasTracer } from "../util/traceContext.ts"
-import { checkForMutation, stateToRead } from "./codeMistakes.ts"
+import { runReadOnlyHandler } from "./collectionReaders.ts"
 import { callError, type Envelope, isRead, NO_CHAIN, rejectInTurn } from "./envelope.ts"
-import { withIndexCheck } from "./indexedTurn.ts"
-import { handleOnce, type KeyedProcess } from "./keyedCalls.ts"
+import { handleOnce, type KeyedProcess } from "./idempotentCalls.ts"
+import { withIndexCheck } from "./indexKeyCheck.ts"
 import { afterPrecondition, runInMiddleware } from "./middleware.ts"
+import { notRun } from "./notRunErrors.ts"
 import type { OwnerOf } from "./owner.ts"
-import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
-import { runReadOnlyHandler } from "./readers.ts"
+import { handlerEffect, handlerStream } from "./returnValueChecks.ts"
+import { SelfTurn } from "./selfTurns.ts"
+import { checkForMutation, stateToRead } from "./stateMisuseChecks.ts"
 import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
-import type { Timetable } from "./timers/timetable.ts"
+import type { TimerScheduler } from "./timers/timerScheduler.ts"
 import { inHandlerSpan } from "./tracing.ts"
-import { notRun } from "./untaken.ts"
-import { handlerEffect, handlerStream } from "./codeResults.ts"
-import { whyUnknownMessage } from "../model/hosted/typeMistakes.ts"
 
 type InvocationEffect = Effect.Effect<unknown, unknown>
 
@@ -31,7 +31,7 @@ export interface InvokedProcess extends StreamingProcess, KeyedProcess {
   readonly self: Self<unknown, never>
   readonly code: Pick<ProcessCode, "context" | "openStream">
   readonly handlers: StreamingProcess["handlers"] & { stateForReadOnlyMessage(envelope: Envelope): unknown }
-  readonly timetable: Pick<Timetable<never>, "beginsFiring" | "handlerEnded" | "publish">
+  readonly timerScheduler: Pick<TimerScheduler<never>, "beginsFiring" | "handlerEnded" | "publish">
   readingSelf(state: Ref.Ref<unknown>): Self<unknown, never>
 }
 
@@ -72,7 +72,7 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect =
       checkForMutation(process.type, envelope.turn)
     }
   }
-  if (envelope.firing !== undefined && !process.timetable.beginsFiring(envelope)) return Exit.void
+  if (envelope.firing !== undefined && !process.timerScheduler.beginsFiring(envelope)) return Exit.void
   const isReader = isRead(envelope) && !message.isStream && hasCollections(process.type)
   const result = isReader ? runReadOnlyHandler(() => inMiddleware(process, envelope)) : inMiddleware(process, envelope)
   if (!message.isStream) {
@@ -105,7 +105,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
-    if (message === OwnTurn) return withIndexCheck(process, (payload as () => InvocationEffect)())
+    if (message === SelfTurn) return withIndexCheck(process, (payload as () => InvocationEffect)())
     const detail = whyUnknownMessage(process.type.name, message.type, labelOf(message))
     return rejectInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }

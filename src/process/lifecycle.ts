@@ -16,25 +16,25 @@ import { Deferred, Effect, Exit, Fiber, Latch, Schedule } from "effect"
 import type { StopReason } from "../Process.ts"
 import type { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
-import { isDone } from "../util/done.ts"
+import { isSuccessExit } from "../util/exits.ts"
 import { fault } from "../util/log.ts"
-import type { Arrival, DeferredStart } from "./arrival.ts"
-import type { Probation } from "./attempts.ts"
-import type { ProcessBasics } from "./basics.ts"
-import type { SelfDeletion } from "./ending.ts"
 import { type Envelope, type Failed, rejectedCall } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
-import type { GivenState } from "./image/image.ts"
+import type { InheritedState } from "./image/image.ts"
+import type { DeferredStart, IncomingMove } from "./incomingMove.ts"
 import type { OwnerOf } from "./owner.ts"
-import { OwnTurn, RECALLED } from "./ownTurns.ts"
+import type { Probation } from "./probation.ts"
+import type { ProcessBase } from "./processBase.ts"
 import type { ProcessCode } from "./processCode.ts"
 import type { Checkpoint } from "./processImage.ts"
 import { RestartBudget } from "./restartBudget.ts"
 import { warnOfOverdue } from "./runSequence.ts"
+import type { SelfDeletion } from "./selfDeletion.ts"
+import { RECALLED, SelfTurn } from "./selfTurns.ts"
 import * as Status from "./status.ts"
 import { FAILED, RETRY_MS, STORED } from "./storage.ts"
-import type { Timetable } from "./timers/timetable.ts"
+import type { TimerScheduler } from "./timers/timerScheduler.ts"
 
 /**
  * How long a crash or a shutdown waits for a commit that is under way. The last commit of a shutdown has the same time
@@ -47,17 +47,17 @@ export const COMMIT_MS = 5000
  */
 const PENDING_WRITE_TIMEOUT_MS = 1000
 
-interface ManagedProcess<P> extends ProcessBasics {
+interface ManagedProcess<P> extends ProcessBase {
   readonly owner: OwnerOf<P>
   readonly deferredStart: DeferredStart | undefined
   readonly isUnstartedAfterMove: boolean
   readonly probation: Probation | undefined
   readonly code: ProcessCode
   readonly handlers: ProcessHandlers
-  readonly ending: Omit<SelfDeletion<never>, never>
-  readonly timetable: Omit<Timetable<never>, never>
-  readonly arrival: Arrival
-  readonly existing: { readonly arrival: Arrival | undefined; readonly followers: Followers | undefined }
+  readonly selfDeletion: Omit<SelfDeletion<never>, never>
+  readonly timerScheduler: Omit<TimerScheduler<never>, never>
+  readonly incomingMove: IncomingMove
+  readonly existing: { readonly incomingMove: IncomingMove | undefined; readonly followers: Followers | undefined }
   raiseEpoch(epoch: number): void
   beginProbation(isMoved: boolean): void
   markAsUsed(): void
@@ -78,7 +78,7 @@ interface Stop {
    */
   handlersEnded?: Deferred.Deferred<void>
   /** The state with which the process restarts. If this is `undefined`, the process starts from its args. */
-  restartsFrom?: GivenState | undefined
+  restartsFrom?: InheritedState | undefined
   /**
    * Whether the process has failed to start after a move, in which case neither its restart policy nor its restart
    * limit may delete it.
@@ -221,7 +221,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const { code, deferredStart, owner, snapshots } = process
     const arrivalKind = this.#status === "starting" ? "started" : this.#status === "prepared" ? "moved" : undefined
     process.raiseEpoch(epoch)
-    process.existing.arrival?.onServing(arrivalKind === "moved")
+    process.existing.incomingMove?.onServing(arrivalKind === "moved")
     if (arrivalKind !== undefined) process.beginProbation(arrivalKind === "moved")
     if (deferredStart !== undefined) {
       if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
@@ -233,19 +233,21 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     // A process that was frozen while passive stays passive.
     this.#setStatus(code.isResident ? "running" : "passive")
     if (!process.isAtomic || !process.image.isStopping) code.startRun()
-    else if (process.spec.restart === "permanent" || !process.ending.delayEndForSends()) return process.ending.stop()
+    else if (process.spec.restart === "permanent" || !process.selfDeletion.delayDeletionForSends()) {
+      return process.selfDeletion.stop()
+    }
     process.existing.followers?.publish()
-    if (process.image.parts.agenda !== undefined) process.timetable.publish()
+    if (process.image.parts.timerState !== undefined) process.timerScheduler.publish()
     owner.onServingChanged(process, true)
     if (arrivalKind === undefined) process.probation?.onServing()
     snapshots?.onServing()
     process.markAsUsed()
     if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
-    if (this.#status !== "passive") return process.pump()
+    if (this.#status !== "passive") return process.processQueued()
     // A passive process is woken if it has work to do. That includes a state from another instance, on which `run` may
     // have to act.
     const hasChangeForRun = process.isAtomic && snapshots!.isChangeDue && process.type.implementation?.run !== undefined
-    if (process.queued.length > 0 || process.timetable.isBusy || hasChangeForRun) this.wake()
+    if (process.queued.length > 0 || process.timerScheduler.isBusy || hasChangeForRun) this.wake()
   }
 
   // ---- reasons to stop
@@ -306,7 +308,9 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     process.snapshots?.abandonWrites()
     process.existing.followers?.end(reason)
     const closed = Effect.flatMapEager(this.#interruptStart(), () => this.#runStopSteps(stop))
-    return isDone(closed) ? closed : Effect.onInterrupt(closed, () => Exit.succeed(process.code.closeUnawaited(reason)))
+    return isSuccessExit(closed)
+      ? closed
+      : Effect.onInterrupt(closed, () => Exit.succeed(process.code.closeUnawaited(reason)))
   }
 
   /** Whether `close` would have nothing to wait for. */
@@ -327,7 +331,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const process = this.#process
     process.owner.crashed(process, exit)
     const detail = describe(exit)
-    const countsTowardsLimit = envelope?.firing === undefined || process.timetable.timerDied(envelope.firing, detail)
+    const countsTowardsLimit = envelope?.firing === undefined ||
+      process.timerScheduler.timerDied(envelope.firing, detail)
     this.#restart(this.#beginStop("crash", "Crashed"), detail, countsTowardsLimit)
   }
 
@@ -346,7 +351,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
    * process was paused.
    */
   endPause(): boolean {
-    this.#process.timetable.retryTimers()
+    this.#process.timerScheduler.retryTimers()
     return this.#restartBudget?.resume(false) === true
   }
 
@@ -355,11 +360,11 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     if (this.#status === "restarting") return this.#restartBudget?.resume(true) === true
     // A reset is rejected while the store has yet to accept a `stop`. A reset overwrites whatever snapshot is stored,
     // so it would store the deletion even if this instance were outdated.
-    if (!this.#process.isMovable || this.#process.ending.isUnconfirmed) return false
+    if (!this.#process.isMovable || this.#process.selfDeletion.isUnconfirmed) return false
     // Timers survive a reset, so the timers that the interrupted handlers have set must be rolled back. The rollback
     // comes first, since it would restore the dropped sends.
-    if (this.#process.image.rollBackTurns()) this.#process.timetable.publish()
-    this.#process.ending.dropSends()
+    if (this.#process.image.rollBackTurns()) this.#process.timerScheduler.publish()
+    this.#process.selfDeletion.dropSends()
     this.#restart(this.#beginStop("reset", "Ended"), "", false)
     return true
   }
@@ -378,16 +383,18 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     if (overtakenWait !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtakenWait, Exit.void))
     if (plan.messages === "wake") return stop
     process.snapshots?.notifyFirstWrite(false)
-    const recalledMessages = process.queued.filter(({ firing, message }) => firing !== undefined || message === OwnTurn)
+    const recalledMessages = process.queued.filter(({ firing, message }) =>
+      firing !== undefined || message === SelfTurn
+    )
     for (const envelope of recalledMessages) {
-      if (process.cancel(envelope) && envelope.message === OwnTurn) envelope.answer(Exit.succeed(RECALLED))
+      if (process.cancel(envelope) && envelope.message === SelfTurn) envelope.answer(Exit.succeed(RECALLED))
     }
     process.owner.onServingChanged(process, false)
     process.probation?.onStoppedServing()
     if (plan.messages === "queue") return stop
     // A process that is shutting down rejects its queued and later messages. Otherwise, the finalizers of processes
     // that call each other would wait until they time out.
-    if (plan.status === "frozen") process.ending.drain(true)
+    if (plan.status === "frozen") process.selfDeletion.drain(true)
     for (const envelope of process.takeWaiting()) envelope.answer(rejectedCall(process, "Stopped", reason))
     return stop
   }
@@ -397,7 +404,9 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     while (this.#currentStop === stop && stop.step !== "cancelled" && stop.step !== "done") {
       stop.step = Status.STOP_STEPS[nextStep++] ?? "done"
       const wait = this.#takeStep(stop)
-      if (wait !== undefined && !isDone(wait)) return Effect.flatMap(wait, () => this.#runStopSteps(stop, nextStep))
+      if (wait !== undefined && !isSuccessExit(wait)) {
+        return Effect.flatMap(wait, () => this.#runStopSteps(stop, nextStep))
+      }
     }
     return Exit.void
   }
@@ -433,7 +442,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const process = this.#process
     const { snapshots } = process
     for (const turn of process.image.history.turns) turn.invalidate()
-    if (process.deferredStart !== undefined) process.arrival.clearDeferredStart()
+    if (process.deferredStart !== undefined) process.incomingMove.clearDeferredStart()
     process.image.setStopDue(false)
     process.handlers.takeCrash()
     const pendingWrites = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
@@ -462,7 +471,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   #cancelHandlers(stop: Stop): Effect.Effect<void> {
     const process = this.#process
-    const { currentEnvelope, ending, isAtomic, name, sworm } = process
+    const { currentEnvelope, selfDeletion, isAtomic, name, sworm } = process
     // The outermost handler is interrupted first. Otherwise it would see the error of an interrupted nested call, and
     // commit.
     if (isAtomic && currentEnvelope !== undefined) process.cancel(currentEnvelope)
@@ -470,7 +479,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       // Handlers are interrupted only if their turns can be rolled back. With periodic snapshots they can't be, so the
       // handlers get time to finish.
       if (isAtomic) yield* process.code.interruptHandlers()
-      const ended: Effect.Effect<unknown> = ending.awaitStored() ?? this.#awaitHandlers(stop)
+      const ended: Effect.Effect<unknown> = selfDeletion.awaitStored() ?? this.#awaitHandlers(stop)
       yield* Effect.timeoutOption(Effect.exit(ended), COMMIT_MS)
       if (this.#currentStop !== stop) return
       if (!process.isFree) {
@@ -511,7 +520,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const { image: { history }, isAtomic, snapshots } = this.#process
     if (snapshots === undefined) return false
     if (image === "commit with retries") {
-      return history.hasUnstoredChange || !isAtomic || snapshots.row.orders.length > 0 ||
+      return history.hasUnstoredChange || !isAtomic || snapshots.row.pendingChanges.length > 0 ||
         snapshots.current === undefined
     }
     if (image !== "commit if needed") return image === "commit"
@@ -532,9 +541,11 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   #awaitPendingWrite({ image }: Status.StopPlan): Effect.Effect<unknown> | undefined {
     if (image !== "commit if needed" || !this.#process.isAtomic) return undefined
     const snapshots = this.#process.snapshots!
-    const { hasLooseChange } = this.#process.image.history
-    if (!snapshots.storage.hasStore || !(hasLooseChange || snapshots.lock.isBusy)) return undefined
-    const write: Effect.Effect<unknown> = hasLooseChange ? snapshots.commit : snapshots.lock.write(() => Exit.void)
+    const { hasChangeOutsideTurn } = this.#process.image.history
+    if (!snapshots.storage.hasStore || !(hasChangeOutsideTurn || snapshots.lock.isBusy)) return undefined
+    const write: Effect.Effect<unknown> = hasChangeOutsideTurn
+      ? snapshots.commit
+      : snapshots.lock.write(() => Exit.void)
     return Effect.timeoutOption(write, PENDING_WRITE_TIMEOUT_MS)
   }
 
@@ -559,8 +570,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       code.abandonClosing()
       const mayDelete = stop.mustNotEnd !== true
       const isTemporary = process.spec.restart === "temporary"
-      if (mayDelete && isTemporary && stop.reason === "Crashed" && !process.ending.delayEndForSends()) {
-        if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", crashDetail)
+      if (mayDelete && isTemporary && stop.reason === "Crashed" && !process.selfDeletion.delayDeletionForSends()) {
+        if (yield* process.selfDeletion.commit() ?? Exit.succeed(true)) {
+          return owner.ended(process, "Crashed", crashDetail)
+        }
       }
       for (let isFollowing = stop.reason === "Followed";; countsTowardsLimit = true, isFollowing = false) {
         const budget = this.#restartBudget ??= new RestartBudget()
@@ -597,7 +610,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     return Effect.map(pause, (isReset) => {
       if (!isReset) return
       stop.restartsFrom = undefined
-      process.ending.dropSends()
+      process.selfDeletion.dropSends()
       this.#resetImage()
     })
   }
@@ -612,7 +625,11 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     if (epoch === undefined) return false
     this.#startFiber?.interruptUnsafe()
     process.raiseEpoch(epoch)
-    process.arrival.deferStart({ from: process.owner.node.section, state: this.#currentStop!.restartsFrom, tried: [] })
+    process.incomingMove.deferStart({
+      from: process.owner.node.section,
+      state: this.#currentStop!.restartsFrom,
+      tried: []
+    })
     this.#beginStop("move", "Moved")
     return true
   }
@@ -627,7 +644,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       // The old resources are released before `init` acquires them again.
       yield* code.awaitClosed()
       // A finalizer may have called `stop`, or changed the state.
-      if (process.isStopDue) return process.ending.stop()
+      if (process.isStopDue) return process.selfDeletion.stop()
       const image = deferredStart !== undefined
         ? deferredStart.state
         : process.type.hasState
@@ -639,15 +656,15 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       deferredStart?.observer?.onBegan?.()
       const exit = yield* Effect.exit(code.start(image))
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
-      process.existing.arrival?.onStartEnded(exit._tag === "Success" ? undefined : describe(exit))
+      process.existing.incomingMove?.onStartEnded(exit._tag === "Success" ? undefined : describe(exit))
       if (exit._tag === "Success") {
-        process.existing.arrival?.clearDeferredStart()
+        process.existing.incomingMove?.clearDeferredStart()
         process.snapshots?.initialized()
         return this.#beginServing(process.epoch)
       }
       // `deferredStart` is read again, since its list of tried nodes may have grown.
       const isMoved = process.deferredStart !== undefined && process.deferredStart.from !== owner.node.section
-      const movesOn = isMoved && owner.moveOn(process, process.deferredStart!, describe(exit))
+      const movesOn = isMoved && owner.moveAfterFailedStart(process, process.deferredStart!, describe(exit))
       owner.crashed(process, exit, movesOn)
       if (movesOn) return
       const stop = Object.assign(this.#beginStop("failedWake", "Crashed"), { restartsFrom: image })

@@ -12,7 +12,7 @@ import type { Timer } from "../protocol/rules/claims.ts"
 import * as List from "../protocol/rules/timers.ts"
 import type { Envelope } from "./envelope.ts"
 import { ProcessImage, type Turn } from "./processImage.ts"
-import { type ImageOrigin, type TimedProcess, Timetable } from "./timers/timetable.ts"
+import { type ImageOrigin, type TimedProcess, TimerScheduler } from "./timers/timerScheduler.ts"
 
 /**
  * A process can go to sleep between two ticks of a timer with at least this period, so its claim is updated after each
@@ -26,7 +26,7 @@ export class NonAtomicImage extends ProcessImage {
     return this.timers
   }
 
-  protected get agendaToStore(): undefined {
+  protected get timerStateToStore(): undefined {
     return undefined
   }
 
@@ -52,7 +52,7 @@ export class NonAtomicImage extends ProcessImage {
 }
 
 /** Manages the timers of a process that doesn't store each turn. The process's claim holds the timers. */
-export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
+export class NonAtomicTimerScheduler<P extends TimedProcess<P>> extends TimerScheduler<P> {
   protected claimHasNextTick({ everyMs = Infinity }: Timer, origin: ImageOrigin): boolean {
     return this.process.hosted.durable === true && origin !== "move" && everyMs >= LONG_PERIOD_MS
   }

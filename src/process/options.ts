@@ -1,9 +1,9 @@
 /** Checks the options of processes, and merges those of a registration, its process type and the sworm. */
 import { Duration } from "effect"
-import type { ResolvedProcessOptions, SnapshotPlan } from "../model/hosted/hosted.ts"
+import type { ResolvedProcessOptions, SnapshotPlan } from "../model/hosted/hostedSworm.ts"
 import type * as Process from "../Process.ts"
 import type { SpecOptions } from "../protocol/rules/claims.ts"
-import { REMEMBER_MS } from "../protocol/rules/keyedAnswers.ts"
+import { RESPONSE_RETENTION_MS } from "../protocol/rules/responseCache.ts"
 import { always, atLeast, check, interval, type Rules, time } from "../util/numericOptions.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { millisOfOption } from "../util/durations.ts"
@@ -89,7 +89,7 @@ export const resolveOptions = (...optionsByPriority: ReadonlyArray<Process.TypeO
     shutdownTimeoutMs: shutdownMillis(pick("shutdownTimeout") ?? "5 seconds"),
     idleTimeoutMs: optionalMillis("idleTimeout", pick("idleTimeout")),
     reentrant: pick("reentrant") ?? false,
-    rememberKeysMs: optionalMillis("rememberKeys", pick("rememberKeys")) ?? REMEMBER_MS,
+    rememberKeysMs: optionalMillis("rememberKeys", pick("rememberKeys")) ?? RESPONSE_RETENTION_MS,
     snapshot: snapshotPlan(pick("snapshot"))
   }
 }

@@ -4,7 +4,7 @@
  */
 import { Effect, Iterable, type Scope } from "effect"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
-import { Ticker } from "../util/ticking.ts"
+import { Ticker } from "../util/ticker.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
 const SWEEP_EVERY_MS = 100
@@ -91,7 +91,7 @@ class Residents {
 }
 
 /** Tracks when this node's processes were last used, and passivates the idle processes. */
-export class Residency {
+export class Passivation {
   readonly #nowMs: () => number
   readonly #onPassive: (process: LocalProcess) => void
   readonly #sworms = new Map<string, Residents>()
@@ -174,7 +174,7 @@ export class Residency {
       if (usedAtMs > untilMs) return
       if (this.#passivate(process)) continue
       busyCount++
-      if (process.timetable.isBusy) this.markUsed(process)
+      if (process.timerScheduler.isBusy) this.markUsed(process)
       else {
         const targetList = process.code.hasReadStreams ? residents.streaming : residents.overdue
         if (list !== targetList) residents.delete(process)

@@ -12,16 +12,16 @@
  * made outside a turn, it repeats changes of timers and calls of `stop`, and logs the loss of a change of the state.
  */
 import { Context, Effect, Exit, Fiber, Ref } from "effect"
-import type { HostedType } from "../model/hosted/hosted.ts"
-import type { Memo } from "../model/hosted/ownCode.ts"
+import type { HostedType } from "../model/hosted/hostedSworm.ts"
+import type { Memo } from "../model/hosted/selfInternals.ts"
 import type { PendingWrite } from "../protocol/rules/collections.ts"
-import { currentMoment, KeyedAnswers } from "../protocol/rules/keyedAnswers.ts"
-import { EMPTY_LEDGER, type Ledger } from "../protocol/rules/sends.ts"
+import { currentMoment, ResponseCache } from "../protocol/rules/responseCache.ts"
+import { EMPTY_LEDGER, type SendLedger } from "../protocol/rules/sends.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { CallError } from "../SwormError.ts"
 import { setUnwatched, watchRef } from "../util/watchedRef.ts"
 import { packSavepoint, type Savepoint, savepointOf, unpackImage } from "./image/formats.ts"
-import { type Agenda, type Attachments, type GivenState, type Image, NO_AGENDA } from "./image/image.ts"
+import { type Attachments, type Image, type InheritedState, NO_TIMER_STATE, type TimerState } from "./image/image.ts"
 import { bytesOf, haveSameState, type PackedState } from "./image/packedState.ts"
 import type { LifecycleFacts, ProcessStatus } from "./status.ts"
 
@@ -133,7 +133,7 @@ class ImageHistory {
    * The timers in the stored snapshot or in the claim. Until the process has started, these are the timers of its
    * previous instance.
    */
-  committedTimers: TimerList = NO_AGENDA.timers
+  committedTimers: TimerList = NO_TIMER_STATE.timers
   /**
    * The unstored changes, by author.
    *
@@ -178,7 +178,7 @@ class ImageHistory {
     return this.journal !== undefined
   }
 
-  get hasLooseChange(): boolean {
+  get hasChangeOutsideTurn(): boolean {
     return this.hasInheritedChange ||
       (this.hasUnstoredChange && this.authorsSinceVersion(0).some((author) => typeof author === "string"))
   }
@@ -208,7 +208,7 @@ export type HistoryView = Readonly<
 /** The shared history of all processes that need none. Invariant: its fields keep their initial values. */
 const NO_HISTORY = new ImageHistory()
 const NO_PARTS: Omit<WorkingImage, "state"> = {}
-const WRITTEN_PARTS = ["agenda", "ledger", "lastWrite", "isStopDue"] as const
+const WRITTEN_PARTS = ["timerState", "ledger", "lastWrite", "isStopDue"] as const
 
 const NOT_STARTED = Symbol()
 const STATE_CHANGED = Symbol()
@@ -265,7 +265,7 @@ export abstract class ProcessImage {
   }
 
   get timers(): TimerList {
-    return (this.#parts.agenda ?? NO_AGENDA).timers
+    return (this.#parts.timerState ?? NO_TIMER_STATE).timers
   }
 
   /**
@@ -273,7 +273,7 @@ export abstract class ProcessImage {
    * next.
    */
   get isStopping(): boolean {
-    return this.#parts.agenda?.isStopping === true
+    return this.#parts.timerState?.isStopping === true
   }
 
   /** Whether the process is about to start from its args, and has no state until then. */
@@ -285,7 +285,7 @@ export abstract class ProcessImage {
   capture(): Image {
     const { answers, form, lastWrite, ledger, memo } = this.#parts
     const state = Ref.getUnsafe(this.ref)
-    return { state, form, answers, agenda: this.agendaToStore, ledger, lastWrite, memo }
+    return { state, form, answers, timerState: this.timerStateToStore, ledger, lastWrite, memo }
   }
 
   /**
@@ -384,8 +384,8 @@ export abstract class ProcessImage {
     this.process.warn(`${what}: ${reason}. ${advice}`, `loose change ${sworm}`)
   }
 
-  setAgenda(change: Partial<Agenda>): void {
-    this.set({ agenda: { ...this.#parts.agenda ?? NO_AGENDA, ...change } })
+  setTimerState(change: Partial<TimerState>): void {
+    this.set({ timerState: { ...this.#parts.timerState ?? NO_TIMER_STATE, ...change } })
   }
 
   /** Lets timers fire that the process's claim lists, although this instance has not stored them. */
@@ -394,12 +394,12 @@ export abstract class ProcessImage {
   }
 
   /** Returns the remembered responses, to which a turn adds its response. The table is created on first use. */
-  openResponses(): KeyedAnswers {
-    if (this.#parts.answers === undefined) this.set({ answers: new KeyedAnswers() })
+  openResponses(): ResponseCache {
+    if (this.#parts.answers === undefined) this.set({ answers: new ResponseCache() })
     return this.#parts.answers!
   }
 
-  changeLedger(change: (ledger: Ledger) => Ledger): void {
+  changeLedger(change: (ledger: SendLedger) => SendLedger): void {
     const ledger = change(this.#parts.ledger ?? EMPTY_LEDGER)
     if (ledger !== EMPTY_LEDGER) this.set({ ledger })
   }
@@ -469,9 +469,9 @@ export abstract class ProcessImage {
 
   checkpoint(): Checkpoint {
     const { packed, version } = this.#history
-    const { agenda, form, isStopDue, lastWrite, ledger, memo } = this.#parts
+    const { timerState, form, isStopDue, lastWrite, ledger, memo } = this.#parts
     const state = Ref.getUnsafe(this.ref)
-    return { image: { state, form, agenda, ledger, lastWrite, isStopDue, memo }, packed, version }
+    return { image: { state, form, timerState, ledger, lastWrite, isStopDue, memo }, packed, version }
   }
 
   /**
@@ -507,10 +507,10 @@ export abstract class ProcessImage {
    * the checkpoint's own objects may have been mutated in place.
    */
   #restoreCheckpoint({ image, packed, version }: Checkpoint, { answers, form, state }: Image, cause?: Writer): void {
-    const { agenda, isStopDue, lastWrite, ledger, memo } = image
+    const { timerState, isStopDue, lastWrite, ledger, memo } = image
     const { stored } = this
     setUnwatched(this.ref, state)
-    this.set({ agenda, answers, form, isStopDue, lastWrite, ledger, memo })
+    this.set({ timerState, answers, form, isStopDue, lastWrite, ledger, memo })
     this.writableHistory.packed = packed
     // The stored checkpoint also gets the restored state object, since read-only messages read the state from there.
     if (state !== image.state && stored !== undefined && packed !== undefined && haveSameState(packed, stored.packed)) {
@@ -566,9 +566,9 @@ export abstract class ProcessImage {
   // ---- for the life cycle, moves and merges
 
   /** Gives a new instance the timers, responses and sends of its predecessor. */
-  inherit({ agenda, answers, ledger }: Attachments, withState = false): void {
+  inherit({ timerState, answers, ledger }: Attachments, withState = false): void {
     if (withState) this.#initialState = STATE_CHANGED
-    if ((agenda ?? answers ?? ledger) !== undefined) this.set({ agenda, answers, ledger })
+    if ((timerState ?? answers ?? ledger) !== undefined) this.set({ timerState, answers, ledger })
   }
 
   /**
@@ -614,7 +614,7 @@ export abstract class ProcessImage {
    * Rolls back to the stored snapshot after a crash, and returns the data with which to restart. The state in the `Ref`
    * stays until the restart, since the `stop` hook may read it.
    */
-  recover(): GivenState | undefined {
+  recover(): InheritedState | undefined {
     const { type } = this.process
     const { stored } = this
     const restored = this.decode(stored?.packed)
@@ -635,7 +635,7 @@ export abstract class ProcessImage {
   reset(preservesStop: boolean): void {
     this.#initialState = NOT_STARTED
     this.set({ answers: undefined, lastWrite: undefined, memo: undefined })
-    if (this.isStopping && !preservesStop) this.setAgenda({ isStopping: false })
+    if (this.isStopping && !preservesStop) this.setTimerState({ isStopping: false })
     this.release(Infinity)
     this.replaceStored(undefined)
   }
@@ -666,7 +666,7 @@ export abstract class ProcessImage {
   // ---- for the two implementations
 
   /** The timers and the pending `stop` that belong in a snapshot. */
-  protected abstract get agendaToStore(): Agenda | undefined
+  protected abstract get timerStateToStore(): TimerState | undefined
 
   /** Whether the next change has to be tracked, because a rollback could remove it. */
   protected abstract get recordsChanges(): boolean

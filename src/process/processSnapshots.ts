@@ -1,7 +1,7 @@
 /**
  * Writes the snapshots of one process to its replicas and to the snapshot store, in order. A process's _image_ is its
  * state with its timers, sends and remembered responses. `storage/commit/committer.ts` writes a snapshot, and
- * `storage/snapshots/recall.ts` restores it.
+ * `storage/snapshots/stateRestorer.ts` restores it.
  *
  * With `snapshot: "eachCall"`, each turn ends with a snapshot, for which its reply waits (`TurnCommits`). All other
  * snapshots are scheduled, and taken between two messages: periodic ones, those after changes made outside a turn, and
@@ -12,26 +12,27 @@
  * - If the state doesn't match its schema, a turn crashes the process, and a scheduled snapshot logs a warning.
  */
 import { Deferred, Effect, Exit, Fiber } from "effect"
-import type { SnapshotPlan } from "../model/hosted/hosted.ts"
+import type { SnapshotPlan } from "../model/hosted/hostedSworm.ts"
 import { indexesOf } from "../model/hosted/indexes.ts"
 import { RowCursor } from "../model/rows/rowCursor.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isPending } from "../protocol/rules/collections.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
-import { type Order, withOrder } from "../protocol/rules/rows.ts"
-import type { Ledger } from "../protocol/rules/sends.ts"
+import { type PendingChange, withPendingChange } from "../protocol/rules/rows.ts"
+import type { SendLedger } from "../protocol/rules/sends.ts"
 import { includesAllStates, includesState, type SnapshotId } from "../protocol/rules/snapshots.ts"
-import { areSameTimers, withoutBusy } from "../protocol/rules/timers.ts"
+import { areSameTimers, withoutBusyMarks } from "../protocol/rules/timers.ts"
 import { areSame } from "../protocol/wire/patches.ts"
-import { about, warn } from "../util/log.ts"
-import * as Plain from "../util/plain.ts"
-import { Ancestry } from "./ancestry.ts"
-import { checkFields } from "./codeMistakes.ts"
+import * as Fiberless from "../util/fiberless.ts"
+import { warn, withLogSubject } from "../util/log.ts"
 import { CommitLock } from "./commitLock.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { decodeImage, packSavepoint, savepointOf, withLedger } from "./image/formats.ts"
 import { arePackedStatesEqual, type PackedState, unpackState } from "./image/packedState.ts"
+import type { LoadMonitor } from "./loadMonitor.ts"
 import type { ImageOwner, ProcessImage, SealedImage, StoredImage } from "./processImage.ts"
+import { StateAncestry } from "./stateAncestry.ts"
+import { checkFields } from "./stateMisuseChecks.ts"
 import {
   type CommitOutcome,
   dueMsOf,
@@ -44,7 +45,6 @@ import {
   SUPERSEDED,
   type TakenSnapshot
 } from "./storage.ts"
-import type { Workload } from "./workload.ts"
 
 /** Number of a process's first snapshots that are checked for fields which the schema lacks. */
 const CHECKED_SNAPSHOTS = 8
@@ -72,7 +72,7 @@ export interface SnapshottedProcess extends ImageOwner {
   readonly image: ProcessImage
   readonly currentEnvelope: Envelope | undefined
   readonly epoch: number
-  readonly workload: Workload
+  readonly loadMonitor: LoadMonitor
   readonly isFree: boolean
   readonly isServing: boolean
   readonly isMovable: boolean
@@ -89,7 +89,7 @@ export const mayCommitLedger = ({ lifecycle, status }: ImageOwner): boolean =>
   status === "running" || lifecycle.step === "handlers" || lifecycle.awaitsRestart
 
 /** Returns a stored image with another ledger. */
-const replaceLedger = (base: StoredImage, ledger: Ledger | undefined): StoredImage =>
+const replaceLedger = (base: StoredImage, ledger: SendLedger | undefined): StoredImage =>
   ledger === undefined || ledger === base.image.ledger
     ? base
     : { ...base, image: { ...base.image, ledger }, packed: withLedger(base.packed, ledger) }
@@ -143,7 +143,7 @@ class PendingSnapshot implements TakenSnapshot {
  */
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
-  readonly ancestry: Ancestry = new Ancestry()
+  readonly ancestry: StateAncestry = new StateAncestry()
   readonly row: RowCursor = new RowCursor()
   readonly storage: StorageOwner<SnapshottedProcess>
   /** The turns whose replies wait for a commit. This is `undefined` unless the process stores each turn. */
@@ -355,7 +355,7 @@ export class ProcessSnapshots {
   /** The earliest time at which a timer or a `stop` is due, in any snapshot that the store may have. */
   get dueMs(): number {
     const { stored } = this.#process.image
-    return Math.min(this.#earliestPossibleDueMs, dueMsOf(stored?.image.agenda, stored?.takenMs ?? 0))
+    return Math.min(this.#earliestPossibleDueMs, dueMsOf(stored?.image.timerState, stored?.takenMs ?? 0))
   }
 
   /** Records that the store may have a snapshot with a timer that is due at `atMs`. */
@@ -418,7 +418,7 @@ export class ProcessSnapshots {
 
   /** Called when the state of another instance has been merged into this process. */
   merged(): void {
-    this.row.isAnew = false
+    this.row.isFromArgs = false
     this.begin()
     this.countAsChanged()
   }
@@ -430,7 +430,7 @@ export class ProcessSnapshots {
 
   /** Called before the process starts from its args. The replicas keep the old state until they get the new one. */
   forget(): void {
-    this.row.isAnew = true
+    this.row.isFromArgs = true
     this.#isReset ||= this.packed !== undefined
     this.#lastSnapshotId = undefined
     this.#disownCommits()
@@ -450,7 +450,7 @@ export class ProcessSnapshots {
     if (indexesOf(type).length > 0) return true
     // The busy mark is listed among the timers, but sends no message.
     return type.hasState && image.timers.length > 0 &&
-      !areSameTimers(withoutBusy(image.timers), withoutBusy(image.history.committedTimers))
+      !areSameTimers(withoutBusyMarks(image.timers), withoutBusyMarks(image.history.committedTimers))
   }
 
   /**
@@ -504,7 +504,9 @@ export class ProcessSnapshots {
   #commitCurrentImage(): Effect.Effect<CommitOutcome> {
     this.#isSnapshotOverdue = false
     const sealed = this.#process.image.seal()
-    return typeof sealed === "string" ? Exit.succeed({ _tag: "Unfit", detail: sealed }) : this.commitSealed(sealed, [])
+    return typeof sealed === "string"
+      ? Exit.succeed({ _tag: "Unencodable", detail: sealed })
+      : this.commitSealed(sealed, [])
   }
 
   /**
@@ -551,7 +553,7 @@ export class ProcessSnapshots {
       // The process has no stored snapshot yet, and a turn is running, so `first` has the state from before that turn.
       // Pending changes of metadata, groups, aliases or the lease are committed now, together with that state. If they
       // waited for the end of the turn, they could override a later change by another instance.
-      if (first !== undefined && this.row.orders.length > 0 && !this.isCommitting) {
+      if (first !== undefined && this.row.pendingChanges.length > 0 && !this.isCommitting) {
         return this.#write(this.#toStoredImage(first), [])
       }
       if (stored === undefined || this.#isStoredUpToDate) return Exit.succeed(STORED)
@@ -580,7 +582,7 @@ export class ProcessSnapshots {
    * Returns whether the store has the latest snapshot. With `needsProof`, only a write that begins after this call
    * counts.
    */
-  commitLedger(change: (ledger: Ledger) => Ledger, needsProof: boolean): Effect.Effect<boolean> {
+  commitLedger(change: (ledger: SendLedger) => SendLedger, needsProof: boolean): Effect.Effect<boolean> {
     const process = this.#process
     const { image } = process
     const requiredRewriteCount = needsProof ? ++this.#rewriteRequestCount : this.#rewriteRequestCount
@@ -621,9 +623,9 @@ export class ProcessSnapshots {
    * Commits a change of metadata, groups, aliases or the lease that was already applied to the claim. The commit never
    * waits for a turn, since that turn may have made the change.
    */
-  commitClaimChange(order: Order): Effect.Effect<void> {
+  commitClaimChange(change: PendingChange): Effect.Effect<void> {
     if (!this.storage.storesClaimChangesInRow(this.#process)) return Effect.void
-    this.row.orders = withOrder(this.row.orders, order)
+    this.row.pendingChanges = withPendingChange(this.row.pendingChanges, change)
     this.expire()
     const { isMovable, status, type } = this.#process
     if (status === "closed") return Effect.void
@@ -661,7 +663,7 @@ export class ProcessSnapshots {
     pending.epoch = epoch
     pending.rewriteRequestCount = this.#rewriteRequestCount
     pending.isChanged = isChanged
-    return Plain.andThen(this.storage.commit(this.#process, pending), this, this.#onWritten, pending)
+    return Fiberless.andThen(this.storage.commit(this.#process, pending), this, this.#onWritten, pending)
   }
 
   #onWritten(outcome: CommitOutcome, pending: PendingSnapshot): Effect.Effect<CommitOutcome> {
@@ -702,11 +704,11 @@ export class ProcessSnapshots {
    * snapshot, since the next instance would begin with the same state.
    */
   onServing(): void {
-    const { hasRun, image, type, workload } = this.#process
+    const { hasRun, image, type, loadMonitor } = this.#process
     const isChanged = image.history.hasUnstoredChange || image.history.hasInheritedChange || image.isStopping ||
       image.timers !== image.committedTimers
-    if (this.packed !== undefined || isChanged || this.row.orders.length > 0) {
-      const mayWait = this.isAtomic && this.isFirstWriteDue && !hasRun && workload.store.isOverloaded &&
+    if (this.packed !== undefined || isChanged || this.row.pendingChanges.length > 0) {
+      const mayWait = this.isAtomic && this.isFirstWriteDue && !hasRun && loadMonitor.store.isOverloaded &&
         !image.history.hasInheritedChange
       this.schedule(mayWait ? OVERLOADED_FIRST_MS : 0)
     } else if (type.implementation?.run !== undefined) this.scheduleChangeOutsideTurn()
@@ -750,14 +752,14 @@ export class ProcessSnapshots {
         const isOutdated = this.storage.isOutdated(this.#process)
         return Effect.map(isOutdated, (isOutdated) => this.schedule(isOutdated ? REFUSED_RETRY_MS : RETRY_MS))
       }
-      const encodingError = outcome._tag === "Unfit" ? outcome.detail : undefined
+      const encodingError = outcome._tag === "Unencodable" ? outcome.detail : undefined
       const shouldWarn = encodingError !== undefined && !this.#hasWarnedOfEncoding
       this.#hasWarnedOfEncoding = encodingError !== undefined
       if (outcome === FAILED) this.schedule(RETRY_MS)
       else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
-      else if (image.history.hasLooseChange || hasRun) this.scheduleChangeOutsideTurn()
+      else if (image.history.hasChangeOutsideTurn || hasRun) this.scheduleChangeOutsideTurn()
       if (shouldWarn) {
-        return about(
+        return withLogSubject(
           this.#process,
           warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${encodingError}`)
         )
@@ -829,7 +831,7 @@ interface RunningCommit {
   readonly before: PackedState | undefined
   /** The number of turns in the present attempt. */
   turns: number
-  work: Plain.Interruptible | undefined
+  work: Fiberless.Interruptible | undefined
 }
 
 /** A shared empty array, to which nothing is ever added. `TurnCommits.#enqueue` replaces it instead. */
@@ -905,7 +907,8 @@ export class TurnCommits {
     if (answered !== undefined) this.#snapshots.noteCaller(answered.caller)
     const before = this.#latestImage
     const isChange = isPending(sealed.image.lastWrite) && sealed.image.lastWrite !== before?.image.lastWrite ||
-      before !== undefined && (before.image.agenda !== sealed.image.agenda || !areSame(before.state, sealed.state))
+      before !== undefined &&
+        (before.image.timerState !== sealed.image.timerState || !areSame(before.state, sealed.state))
     this.#latestImage = sealed
     this.#enqueue({ envelope, exit: handlerExit, sendReply, hasDied: false, isChange, answered })
     this.#write()
@@ -920,7 +923,7 @@ export class TurnCommits {
 
   /** Fails the waiting calls with `OutcomeUnknown`. */
   giveUp(): void {
-    Effect.runForkWith(this.#process.type.context)(Plain.interrupt(this.#runningCommit?.work))
+    Effect.runForkWith(this.#process.type.context)(Fiberless.interrupt(this.#runningCommit?.work))
     this.#replyToTurns(PROCESS_ENDED)
   }
 
@@ -932,7 +935,7 @@ export class TurnCommits {
     if (this.#runningCommit !== undefined || this.#isReplying || this.#latestImage === undefined) return
     const before = this.#snapshots.isStored ? this.#snapshots.packed : undefined
     const commit: RunningCommit = this.#runningCommit = { before, turns: 0, work: undefined }
-    commit.work = Plain.start(this.#process.type.context, this.#attempt(commit), this, this.#onCommitEnded, commit)
+    commit.work = Fiberless.start(this.#process.type.context, this.#attempt(commit), this, this.#onCommitEnded, commit)
   }
 
   #onCommitEnded(exit: Exit.Exit<TurnsOutcome>, commit: RunningCommit): void {
@@ -949,7 +952,7 @@ export class TurnCommits {
       // only the store can detect an outdated instance.
       if (turn.isChange) this.#snapshots.expire()
     }
-    return Plain.andThen(
+    return Fiberless.andThen(
       this.#snapshots.commitSealed(this.#latestImage!, answered),
       this,
       this.#awaitNameRecord,
@@ -959,7 +962,7 @@ export class TurnCommits {
 
   #awaitNameRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<TurnsOutcome> {
     if (outcome !== STORED) return this.#afterFailure(outcome, commit)
-    return Plain.andThen(this.#snapshots.storage.awaitRecord(this.#process), this, this.#afterNameRecord, commit)
+    return Fiberless.andThen(this.#snapshots.storage.awaitRecord(this.#process), this, this.#afterNameRecord, commit)
   }
 
   #afterNameRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<TurnsOutcome> {

@@ -1,13 +1,13 @@
 /** The reply that the sender of a message gets, and the timing of its call. */
 import { Cause, Effect, type Exit } from "effect"
 import { describe } from "../util/describe.ts"
-import type { ProcessBasics } from "./basics.ts"
+import { repeatWhile } from "../util/pollingLoops.ts"
 import type { Timing, Timings } from "./callLatency.ts"
-import type { SelfDeletion } from "./ending.ts"
 import { callError, type Envelope, type Failed, rejectedCall } from "./envelope.ts"
-import { exitForCaller } from "./untaken.ts"
-import { repeatWhile } from "../util/loops.ts"
-import { POLL_MS } from "./ownTurns.ts"
+import { exitForCaller } from "./notRunErrors.ts"
+import type { ProcessBase } from "./processBase.ts"
+import type { SelfDeletion } from "./selfDeletion.ts"
+import { POLL_MS } from "./selfTurns.ts"
 
 /** How long a reply waits for the deletion of a process that has called `stop` during a move. */
 const DELETION_AFTER_MOVE_MS = 2000
@@ -19,19 +19,19 @@ const DRAINING_DETAIL =
 
 type ReplyExit = Exit.Exit<unknown, unknown>
 
-export interface RejectingProcess extends ProcessBasics {
+export interface RejectingProcess extends ProcessBase {
   readonly owner: { readonly timings: Timings }
   readonly awaitsShutdown: boolean
 }
 
 export interface ReplyingProcess extends RejectingProcess {
-  readonly ending: Pick<SelfDeletion<never>, "awaitStored" | "holdResponse" | "stop">
+  readonly selfDeletion: Pick<SelfDeletion<never>, "awaitStored" | "holdResponse" | "stop">
 }
 
 /** Begins to time a call, or the message of a timer. Casts are not timed: they may queue for long by design. */
 export const beginTiming = (process: RejectingProcess, envelope: Envelope): void => {
-  const { isAnswered, message, timer, timing, waitedMs = 0 } = envelope
-  if ((isAnswered === false && timer === undefined) || timing !== undefined) return
+  const { expectsResponse, message, timer, timing, waitedMs = 0 } = envelope
+  if ((expectsResponse === false && timer === undefined) || timing !== undefined) return
   envelope.timing = process.owner.timings.begin(message, waitedMs, timer !== undefined)
 }
 
@@ -56,7 +56,7 @@ export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: Repl
   const hasDied = Cause.hasDies(exit.cause)
   if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit, envelope.refusal)
   const isTimerMessage = envelope.timer !== undefined
-  const isTimed = envelope.isAnswered !== false || isTimerMessage
+  const isTimed = envelope.expectsResponse !== false || isTimerMessage
   if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isTimerMessage)
   if (hasDied) return callError(process, "Crashed", describe(exit))
   const isRunning = process.status === "running" || (process.status === "frozen" && !process.isDraining)
@@ -79,8 +79,8 @@ export const answer = (
   if (crash !== undefined && process.status !== "closed" && process.status !== "restarting") {
     process.crash(crash, envelope)
   } else if (process.isStopDue && process.status === "running" && process.isFree) {
-    process.ending.stop()
-    const awaitStoredDeletion = process.ending.awaitStored()
+    process.selfDeletion.stop()
+    const awaitStoredDeletion = process.selfDeletion.awaitStored()
     if (awaitStoredDeletion !== undefined) return replyAfterDeletion(process, awaitStoredDeletion, envelope, reply)
   } else if (process.isStopDue && process.status === "frozen" && process.isFree && process.isAtomic) {
     if (!process.isDraining) return replyAfterDeletion(process, awaitDeletionAfterMove(process), envelope, reply)
@@ -94,7 +94,7 @@ export const answer = (
  */
 const awaitDeletionAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
   repeatWhile(() => process.isStopDue && process.status !== "closed", () => Effect.sleep(POLL_MS)).pipe(
-    Effect.andThen(() => process.ending.awaitStored() ?? Effect.void),
+    Effect.andThen(() => process.selfDeletion.awaitStored() ?? Effect.void),
     Effect.timeoutOption(DELETION_AFTER_MOVE_MS),
     Effect.as(true)
   )
@@ -109,9 +109,9 @@ const replyAfterDeletion = (
   envelope: Envelope,
   reply: ReplyExit
 ): void => {
-  process.ending.holdResponse(envelope.record?.(reply))
+  process.selfDeletion.holdResponse(envelope.record?.(reply))
   Effect.runForkWith(process.type.context)(end).addObserver((exit) => {
-    process.ending.holdResponse(undefined)
+    process.selfDeletion.holdResponse(undefined)
     const isStored = exit._tag === "Success" && exit.value
     envelope.answer(isStored ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))
   })

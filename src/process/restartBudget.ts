@@ -2,8 +2,8 @@
  * The restart limit and the backoff of one process. A durable process that exceeds the limit pauses instead of failing.
  */
 import { Deferred, Effect, Schedule } from "effect"
-import { RestartWindow } from "../protocol/rules/restarts.ts"
-import type { ResolvedProcessOptions } from "../model/hosted/hosted.ts"
+import type { ResolvedProcessOptions } from "../model/hosted/hostedSworm.ts"
+import { RestartWindow } from "../protocol/rules/restartWindow.ts"
 
 /** The first pause of a process that has exceeded its restart limit. */
 export const MIN_PAUSE_MS = 1000

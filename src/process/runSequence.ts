@@ -8,7 +8,7 @@
  */
 import { Cause, Effect, Exit, Fiber, Scope } from "effect"
 import { describe } from "../util/describe.ts"
-import type { ProcessBasics } from "./basics.ts"
+import type { ProcessBase } from "./processBase.ts"
 
 /**
  * The minimum time for which a new execution of `run` waits for the previous execution to finish. A short
@@ -24,7 +24,7 @@ type ForkInInstance = (code: RunCode) => RunFiber
 
 /** Starts and stops the `run` function of one instance, so that two executions never overlap. */
 export class RunSequence {
-  readonly #process: ProcessBasics
+  readonly #process: ProcessBase
   readonly #fork: ForkInInstance
   /**
    * The fiber of the execution of `run` that is running or waiting for the previous execution, until it finishes or is
@@ -41,7 +41,7 @@ export class RunSequence {
   /** The scope of the most recent execution of `run`, until that scope begins to close. */
   #scope: Scope.Closeable | undefined
 
-  constructor(process: ProcessBasics, fork: ForkInInstance) {
+  constructor(process: ProcessBase, fork: ForkInInstance) {
     this.#process = process
     this.#fork = fork
   }
@@ -147,7 +147,7 @@ export class RunSequence {
 }
 
 /** Logs the defect with which a scope has closed or an interrupted `run` has ended, since no caller receives it. */
-const warnOfDeadFinalizer = (process: ProcessBasics, exit: Exit.Exit<unknown, unknown>): void => {
+const warnOfDeadFinalizer = (process: ProcessBase, exit: Exit.Exit<unknown, unknown>): void => {
   if (exit._tag === "Success" || !Cause.hasDies(exit.cause)) return
   const { name, sworm } = process
   const text = `A finalizer of "${name}" of "${sworm}" has died, so its resource may not be released`
@@ -156,14 +156,14 @@ const warnOfDeadFinalizer = (process: ProcessBasics, exit: Exit.Exit<unknown, un
 
 /** Closes a scope of a process, and logs a finalizer that dies. */
 export const closeScopeOf = (
-  process: ProcessBasics,
+  process: ProcessBase,
   scope: Scope.Closeable,
   exit: Exit.Exit<unknown, unknown>
 ): Effect.Effect<void> =>
   Effect.map(Effect.exit(Scope.close(scope, exit)), (closed) => warnOfDeadFinalizer(process, closed))
 
 /** Logs that Sworm no longer waits for code of a process. A limit of 0 is `"brutal"`, which asks for no wait. */
-export const warnOfOverdue = (process: ProcessBasics, what: string, limitMs: number): void => {
+export const warnOfOverdue = (process: ProcessBase, what: string, limitMs: number): void => {
   if (limitMs === 0) return
   const { name, sworm } = process
   const text =

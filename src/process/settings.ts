@@ -1,15 +1,15 @@
 /** The settings of a sworm that should be the same on all its nodes, as data that nodes compare. */
 import { Context, Schema } from "effect"
 import { type Rpc, RpcSchema } from "effect/rpc"
+import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hostedSworm.ts"
 import type { Candidate, Placement } from "../Placement.ts"
 import { hash32 } from "../protocol/rules/hash.ts"
 import { compareText } from "../protocol/rules/ids.ts"
+import type { Shape } from "../protocol/rules/schemaShapes.ts"
 import { millisText, type Setting } from "../protocol/rules/settings.ts"
-import type { Shape } from "../protocol/rules/shapes.ts"
-import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 import { shapeOf } from "../model/schemas/shapes.ts"
-import { ungatedPickFunction } from "../util/withoutQuorum.ts"
 import { orUndefined } from "../util/orUndefined.ts"
+import { ungatedPickFunction } from "../util/ungatedPick.ts"
 
 /** Whether nodes compare their settings. Simulations turn this off, since all their nodes run the same program. */
 export const ComparesSettings: Context.Reference<boolean> = Context.Reference<boolean>("sworm/ComparesSettings", {

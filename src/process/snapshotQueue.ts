@@ -1,13 +1,13 @@
 /** Schedules the snapshots of this node's processes for which no reply waits, such as periodic snapshots. */
 import { Clock, Effect, type Scope, Semaphore } from "effect"
 import { afterInScope, type Alarm, Alarms } from "../util/alarms.ts"
-import { steadyMs } from "../util/clocks.ts"
-import type { ProcessBasics } from "./basics.ts"
+import { monotonicMs } from "../util/clocks.ts"
+import type { ProcessBase } from "./processBase.ts"
 
 /** Maximum number of scheduled snapshots that are taken concurrently. */
 const CONCURRENCY = 1024
 
-type ScheduledProcess = Pick<ProcessBasics, "snapshots">
+type ScheduledProcess = Pick<ProcessBase, "snapshots">
 
 interface ScheduledSnapshot extends Alarm {
   readonly process: ScheduledProcess
@@ -52,7 +52,7 @@ export class SnapshotQueue {
 
 /** Creates the node's snapshot queue, whose work ends with the scope. */
 export const makeQueue: Effect.Effect<SnapshotQueue, never, Scope.Scope> = Effect.gen(function* () {
-  const nowMs = steadyMs(yield* Clock.Clock)
+  const nowMs = monotonicMs(yield* Clock.Clock)
   const scope = yield* Effect.scope
   const context = yield* Effect.context<never>()
   const permits = Semaphore.makeUnsafe(CONCURRENCY)

@@ -1,7 +1,7 @@
 /** The interface between the snapshots of a process and its node, which commits them (`src/storage/commit`). */
 import type { Effect } from "effect"
-import type { LogParts } from "../model/hosted/ownCode.ts"
-import type { Agenda, Image } from "./image/image.ts"
+import type { LogParts } from "../model/hosted/selfInternals.ts"
+import type { Image, TimerState } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SnapshotId } from "../protocol/rules/snapshots.ts"
@@ -17,7 +17,7 @@ export type CommitOutcome =
   /** Another instance of the process takes precedence, or has committed a state that this instance lacks. */
   | { readonly _tag: "Superseded" }
   /** `Refused`: another cluster uses the store. `Unfit`: the state can't be encoded. */
-  | { readonly _tag: "Refused" | "Unfit"; readonly detail: string }
+  | { readonly _tag: "Refused" | "Unencodable"; readonly detail: string }
 
 export const STORED: CommitOutcome = { _tag: "Stored" }
 export const FAILED: CommitOutcome = { _tag: "Failed" }
@@ -74,14 +74,14 @@ export interface StorageOwner<P> {
    * Whether the process is store-backed: its row in the snapshot store is the source of truth, and the instance is only
    * a cache of that row.
    */
-  isCached(process: P): boolean
+  isStoreBacked(process: P): boolean
   /** Whether the process is deleted by a single transaction that covers both the snapshot store and the name store. */
-  hasLife(process: P): boolean
+  isTransactional(process: P): boolean
   /**
    * Stores a deletion of the process that this instance has decided. Returns `undefined` if no commit is needed,
    * because no other instance can have changes that this instance lacks.
    */
-  commitEnd(process: P, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined
+  writeDeletion(process: P, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined
   /**
    * Returns the reader of the process's collection entries, or `undefined` unless its turns are committed by database
    * transactions.
@@ -105,7 +105,7 @@ export const WAKE_AFTER_STOP_MS = 10_000
  * Returns the time at which a process has to be awake for its next timer or its pending `stop`. `atMs` is the time at
  * which the timer state was stored.
  */
-export const dueMsOf = (agenda: Agenda | undefined, atMs: number): number =>
-  agenda === undefined
+export const dueMsOf = (timerState: TimerState | undefined, atMs: number): number =>
+  timerState === undefined
     ? Infinity
-    : Math.min(earliestMs(agenda.timers), agenda.isStopping ? atMs + WAKE_AFTER_STOP_MS : Infinity)
+    : Math.min(earliestMs(timerState.timers), timerState.isStopping ? atMs + WAKE_AFTER_STOP_MS : Infinity)

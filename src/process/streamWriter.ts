@@ -6,12 +6,12 @@
 import { Effect, Exit, Fiber, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
-import type { ProcessBasics } from "./basics.ts"
-import { afterChange, callError, type Envelope } from "./envelope.ts"
-import { rejectIfUnindexable } from "./indexedTurn.ts"
+import { asOutcomeUnknown, callError, type Envelope } from "./envelope.ts"
+import { rejectIfUnindexable } from "./indexKeyCheck.ts"
 import type { OwnerOf } from "./owner.ts"
-import { commitOwnTurn } from "./ownTurns.ts"
+import type { ProcessBase } from "./processBase.ts"
 import { type ProcessImage, STATE, Writer } from "./processImage.ts"
+import { commitSelfTurn } from "./selfTurns.ts"
 
 /** How long a stream waits for the commit of its changes. */
 export const COMMIT_MS = 30_000
@@ -19,7 +19,7 @@ export const COMMIT_MS = 30_000
 const DISCARDED_DETAIL = "its last changes were discarded"
 const ADVICE = ". The rollback of a concurrent turn can cause this. In a finalizer, make changes with Process.commit"
 
-export interface StreamingProcess extends ProcessBasics {
+export interface StreamingProcess extends ProcessBase {
   readonly owner: Pick<OwnerOf<this>, "deadlines">
   readonly handlers: { beginNested(envelope: Envelope): void }
   readonly mailbox: { addCommit(envelope: Envelope, isFirst: boolean): void }
@@ -166,7 +166,7 @@ export class StreamWriter extends Writer {
       this.#pendingChanges = "none"
       return isDiscarded ? callError(process, "OutcomeUnknown", DISCARDED_DETAIL) : stop ?? Effect.void
     })
-    const committed = commitOwnTurn(process, turn, COMMIT_MS, (envelope) => {
+    const committed = commitSelfTurn(process, turn, COMMIT_MS, (envelope) => {
       if (this.#reentrantCaller !== undefined && process.currentEnvelope === this.#reentrantCaller) {
         process.handlers.beginNested(envelope)
       } // A `stop` goes first, or it would delete changes that the waiting calls have reported as stored.
@@ -212,6 +212,6 @@ export class StreamWriter extends Writer {
   errorOf(error: unknown): unknown {
     const isMisleading = error instanceof CallError && error.name === this.#process.name && error.reason !== "Crashed"
     const isChanged = this.hasEffect || this.#pendingChanges !== "none"
-    return isMisleading && isChanged ? afterChange(error, "its stream") : error
+    return isMisleading && isChanged ? asOutcomeUnknown(error, "its stream") : error
   }
 }

@@ -5,13 +5,13 @@
  * trace is sampled.
  */
 import { Effect, Exit, type Fiber, Tracer } from "effect"
-import type { Message } from "../model/hosted/hosted.ts"
+import type { Message } from "../model/hosted/hostedSworm.ts"
 import type { SpanId } from "../protocol/wire/callFrames.ts"
 import { NameTaken, type ProcessRef } from "../SwormError.ts"
-import { errorOf, isOver } from "../util/done.ts"
 import { spanOf } from "../util/effectInternals.ts"
+import { errorOf, isCompleted } from "../util/exits.ts"
 import type { Envelope } from "./envelope.ts"
-import { isUndeliveredCallError } from "./untaken.ts"
+import { isUndeliveredCallError } from "./notRunErrors.ts"
 
 type ProcessName = Pick<ProcessRef, "name" | "sworm">
 
@@ -129,16 +129,16 @@ export const inOwnSpan = (
 /** Runs the handler of a call in its caller's trace. A cast and a timer each begin a new trace. */
 export const inHandlerSpan = (
   subject: ProcessName,
-  { isAnswered, message, span }: Envelope,
+  { expectsResponse, message, span }: Envelope,
   handle: () => TracedEffect
 ): TracedEffect => {
   if (span === undefined) return inOwnSpan(subject, message, { root: true }, handle)
-  if (isAnswered === false) {
+  if (expectsResponse === false) {
     return inOwnSpan(subject, message, { root: true, sampled: span.sampled, links: [{ span, attributes: {} }] }, handle)
   }
   if (!borrowedSpans.has(span)) return inOwnSpan(subject, message, { kind: "server", parent: span }, handle)
   const handled = handle()
-  return isOver(handled) ? handled : Effect.provideService(handled, Tracer.ParentSpan, span)
+  return isCompleted(handled) ? handled : Effect.provideService(handled, Tracer.ParentSpan, span)
 }
 
 /** Encodes the trace context for a frame. */

@@ -1,5 +1,5 @@
 /** Finds options of a sworm and of its process types that have no effect, whatever the cluster is. */
-import type { HostedType } from "../model/hosted/hosted.ts"
+import type { HostedType } from "../model/hosted/hostedSworm.ts"
 import type * as Process from "../Process.ts"
 
 /**

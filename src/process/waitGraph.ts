@@ -3,10 +3,10 @@
  * chain of the handlers that wait for it, on any node.
  */
 import { Effect, type Fiber } from "effect"
+import { repeatWhile } from "../util/pollingLoops.ts"
 import type { Envelope, WaitingProcess } from "./envelope.ts"
-import { POLL_MS } from "./ownTurns.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
-import { repeatWhile } from "../util/loops.ts"
+import { POLL_MS } from "./selfTurns.ts"
 
 const MAX_CHAIN = 32
 /**

@@ -4,15 +4,15 @@
  * winner is the process whose claim comes first by `compareClaims`. The nodes of the other processes remove the alias
  * from their claims.
  */
+import type { NameSlot } from "../node/directory/nameSlot.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Core } from "../node/core.ts"
-import type { Slot } from "../node/directory/nameEntries.ts"
 
 /**
  * Removes the alias from this node's processes that have lost a conflict about the name or one of its aliases. Each
  * node changes only its own claims.
  */
-export const resolveAliasConflicts = (core: Core, slot: Slot): void => {
+export const resolveAliasConflicts = (core: Core, slot: NameSlot): void => {
   const { directory } = core.parts
   if (!directory.hasAliases(slot.sworm)) return
   resolveAlias(core, slot.sworm, slot.name)
@@ -27,7 +27,7 @@ const resolveAlias = (core: Core, sworm: string, alias: string): void => {
   const winner = isTaken ? undefined : directory.bestWithAlias(sworm, alias)
   for (const slot of directory.allWithAlias(sworm, alias)) {
     if (
-      slot === winner || slot.top?.section !== node.section || core.operations.hasOperationInProgress(sworm, slot.name)
+      slot === winner || slot.top?.section !== node.section || core.nameLocks.isLocked(sworm, slot.name)
     ) continue
     const { ref } = slot
     core.names.attempt(sworm, slot.name, { _tag: "Change", change: { _tag: "Unalias", alias } })

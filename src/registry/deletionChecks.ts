@@ -2,7 +2,8 @@
  * Asks the node of a process whether it is deleting that process. The response to a call that has run `self.stop` can
  * arrive before the tombstone, so `register` and `exists` check before they report a name as taken.
  *
- * Unlike `LivingNames`, a check reads no store and is not retried. If the node doesn't respond, the registry is trusted.
+ * Unlike `LivenessChecks`, a check reads no store and is not retried. If the node doesn't respond, the registry is
+ * trusted.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { Method, type ReplyOf } from "../messaging/requests/table.ts"
@@ -11,7 +12,7 @@ import { CurrentProcess } from "../process/currentProcess.ts"
 import type { ProcessRef } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DeletionSequence } from "./deletionSequence.ts"
-import { wouldDeletionWaitForCaller } from "./livingNames.ts"
+import { wouldDeletionWaitForCaller } from "./livenessChecks.ts"
 
 /** The time limit of the request, and of the wait for the tombstones that its response announces. */
 const TIMEOUT_MS = 1000
@@ -61,11 +62,11 @@ export class DeletionChecks {
     const { directory, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     if (process === undefined) {
-      const { claims, endedEpoch } = directory.view(sworm, name)
-      return claims.length === 0 && endedEpoch > 0 ? "begun" : undefined
+      const { claims, deletedEpoch } = directory.view(sworm, name)
+      return claims.length === 0 && deletedEpoch > 0 ? "begun" : undefined
     }
     const { image, spec } = process
-    if (image.stored?.image.agenda?.isStopping === true && spec.restart !== "permanent") return "stored"
+    if (image.stored?.image.timerState?.isStopping === true && spec.restart !== "permanent") return "stored"
     // A temporary process runs its `stop` hook before the deletion begins. It pauses only after a move.
     const hasCrashed = spec.restart === "temporary" && process.status === "restarting" && !process.isPaused
     return hasCrashed || this.#sequence.hasBegun(process) ? "begun" : undefined

@@ -15,9 +15,9 @@ import type { StopReason } from "../Process.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
 import { ADOPTION_ENDED_MARKER, replacementMarkerAtEpoch, toLapseMarker } from "../protocol/rules/ids.ts"
-import type { DurableParts } from "../storage/names/parts.ts"
-import { isDone } from "../util/done.ts"
+import type { DurableParts } from "../storage/names/wiring.ts"
 import { countProcess } from "../util/effectInternals.ts"
+import { isSuccessExit } from "../util/exits.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
 
 /** How long the deletion of a process waits for the process to close. */
@@ -52,7 +52,7 @@ interface OwnDeletion extends Pick<TombstoneScope, "isFailure"> {
   readonly remove?: ((claim: Claim | undefined) => void) | undefined
 }
 
-type NameStores = Pick<DurableParts, "durable" | "storedEnds">
+type NameStores = Pick<DurableParts, "durable" | "storedDeletions">
 
 export class DeletionSequence {
   readonly #core: Core
@@ -69,25 +69,27 @@ export class DeletionSequence {
 
   /** Runs step 1. The caller holds the name's lock until it has called `delete`. */
   closeFirst(process: LocalProcess | undefined, stopReason: StopReason = "Unregistered"): Effect.Effect<void> {
-    const { closings, parts: { authority } } = this.#core
+    const { closingProcesses, parts: { authority } } = this.#core
     if (authority === undefined || process === undefined) return Exit.void
     this.#begin(process, undefined)
-    return awaitBriefly(closings.close(process, stopReason))
+    return awaitBriefly(closingProcesses.close(process, stopReason))
   }
 
   /** Runs steps 2 to 4, and returns the version of the tombstone. */
   delete(sworm: string, name: string, tombstone: TombstoneWrite, { remove, stopReason }: Removal = {}): number {
-    const { closings, launcher, names, parts: { processes } } = this.#core
+    const { closingProcesses, launcher, names, parts: { processes } } = this.#core
     countProcess()
     const process = processes.get(sworm, name)
-    if (process !== undefined) closings.mark(process)
+    if (process !== undefined) closingProcesses.mark(process)
     const version = names.apply(sworm, name, tombstone)
     if (process !== undefined && isDurable(process)) {
       this.#begin(process, Effect.suspend(() => this.#confirm(process, tombstone, version)))
     }
-    if (remove === undefined) launcher.removeEnded(sworm, name, process)
+    if (remove === undefined) launcher.removeDeleted(sworm, name, process)
     else remove()
-    if (process !== undefined && process.status !== "closed") closings.close(process, stopReason ?? "Unregistered")
+    if (process !== undefined && process.status !== "closed") {
+      closingProcesses.close(process, stopReason ?? "Unregistered")
+    }
     return version
   }
 
@@ -96,20 +98,20 @@ export class DeletionSequence {
    * restart can restore the state, and no instance behind a network partition can write.
    */
   deleteAndWait(sworm: string, name: string, reason: EndReason, scope?: TombstoneScope): Effect.Effect<number> {
-    const { closings, parts: { processes } } = this.#core
+    const { closingProcesses, parts: { processes } } = this.#core
     const isOpen = (processes.get(sworm, name)?.status ?? "closed") !== "closed"
     const version = this.delete(sworm, name, this.tombstoneOf(sworm, name, reason, scope))
-    const closed = (isOpen ? closings.closed(sworm, name) : undefined) ?? Exit.void
-    const removed = Effect.flatMapEager(closed, () => closings.awaitHeldWork(sworm, name))
+    const closed = (isOpen ? closingProcesses.closed(sworm, name) : undefined) ?? Exit.void
+    const removed = Effect.flatMapEager(closed, () => closingProcesses.awaitHeldWork(sworm, name))
     return Effect.flatMapEager(awaitBriefly(removed), () => Exit.succeed(version))
   }
 
   /** Runs all steps in the background. */
   deleteItself(process: LocalProcess, { isFailure, reason, remove }: OwnDeletion): void {
-    const { names, operations, parts: { authority, fork } } = this.#core
+    const { names, nameLocks, parts: { authority, fork } } = this.#core
     const { name, sworm } = process
     const stopReason = reason === "Ended" ? "Ended" : "Crashed"
-    const isStored = process.snapshots?.storage.hasLife(process) === true
+    const isStored = process.snapshots?.storage.isTransactional(process) === true
     const outcome = isDurable(process) ? Deferred.makeUnsafe<boolean>() : undefined
     this.#begin(process, outcome && Deferred.await(outcome))
     // The claim is read now, because the node may lose its lease, and with it the claim, while the process closes.
@@ -122,7 +124,7 @@ export class DeletionSequence {
       if (outcome !== undefined) fork(Deferred.complete(outcome, this.#confirm(process, tombstone, version)))
     }
     const closeThenFinish = authority &&
-      operations.run(sworm, name, () => Effect.map(this.closeFirst(process, stopReason), finish))
+      nameLocks.run(sworm, name, () => Effect.map(this.closeFirst(process, stopReason), finish))
     if (closeThenFinish === undefined) finish()
     else fork(closeThenFinish)
   }
@@ -152,7 +154,7 @@ export class DeletionSequence {
   #confirm(process: LocalProcess, { isStored }: TombstoneWrite, version: number): Effect.Effect<boolean> {
     const { epoch, name, sworm } = process
     if (isStored !== true && this.#core.parts.authority !== undefined) {
-      const finalEpoch = this.#stores.storedEnds.finalEpoch(sworm, name, epoch)
+      const finalEpoch = this.#stores.storedDeletions.finalEpoch(sworm, name, epoch)
       return Effect.match(finalEpoch, { onFailure: () => false, onSuccess: (lastEpoch) => lastEpoch !== undefined })
     }
     const stored = (isStored === true ? undefined : this.#awaitNameStore(process)) ?? Exit.succeed(true)
@@ -176,7 +178,7 @@ export class DeletionSequence {
     const [onlyClaim, isStored] = [ended?.claim, ended?.isStored]
     const view = directory.view(sworm, name)
     const knownIds = onlyClaim?.registrations ?? union(...view.claims.map(({ claim }) => claim.registrations))
-    const epoch = onlyClaim === undefined ? view.highestEpoch : Math.max(view.endedEpoch, onlyClaim.epoch)
+    const epoch = onlyClaim === undefined ? view.highestEpoch : Math.max(view.deletedEpoch, onlyClaim.epoch)
     // On the gossip backend, an expired lease or a failure applies only to this instance. Another instance behind a
     // network partition may be healthy, and its lease may have been renewed.
     const appliesOnlyToThisInstance = (reason === "LeaseExpired" || ended?.isFailure === true) &&
@@ -211,4 +213,4 @@ const isDurable = ({ hosted }: LocalProcess): boolean => hosted.names === "durab
 
 /** Waits for at most `CLOSE_MS`. If the work takes longer, the next registration of the name waits for it. */
 const awaitBriefly = (work: Effect.Effect<void>): Effect.Effect<void> =>
-  isDone(work) ? work : Effect.timeoutOrElse(work, { duration: CLOSE_MS, orElse: () => Effect.void })
+  isSuccessExit(work) ? work : Effect.timeoutOrElse(work, { duration: CLOSE_MS, orElse: () => Effect.void })

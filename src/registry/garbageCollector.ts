@@ -5,24 +5,24 @@
  * many tombstones alive, it is evicted early (rule R11 in protocol.md).
  */
 import { Effect } from "effect"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
+import type { TombstoneAge } from "../node/ownClaims.ts"
+import { type Claim, type NameEntry, registrationsOf } from "../protocol/rules/claims.ts"
 import {
   covers,
   type DeadSections,
   isStillFailed,
   isTombstoneUnneeded,
   neededPartOfDeadEntry
-} from "../protocol/rules/garbage.ts"
-import { type Claim, type NameEntry, registrationsOf } from "../protocol/rules/claims.ts"
+} from "../protocol/rules/garbageCollection.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { VersionVector } from "../protocol/rules/deltas.ts"
-import { type GivenUpEntry, type MetaEntry, nameKey, parseKey } from "../protocol/wire/wire.ts"
+import { type MetaEntry, nameKey, parseKey, type PermanentFailureEntry } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
-import type { TombstoneAge } from "../node/names.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { inSlices, runSlicesWithYields, SLICE_SIZE } from "../util/slices.ts"
-import type { Slot } from "../node/directory/nameEntries.ts"
-import { hasLife } from "../protocol/rules/lives.ts"
+import { isTransactional } from "../protocol/rules/lives.ts"
+import { inSlices, runSlicesWithYields, SLICE_SIZE } from "../util/timeSlicing.ts"
 
 /**
  * How long the collector waits for all nodes to have a set of tombstones, before it starts over with the current
@@ -57,7 +57,7 @@ interface CollectionRound {
   /**
    * For each tombstone, the slot of its name, with the number of changes that the name had at the start of the round.
    */
-  readonly tombs: ReadonlyArray<readonly [Slot, changes: number]>
+  readonly tombs: ReadonlyArray<readonly [NameSlot, changes: number]>
 }
 
 /** A scan of a dead node's section, for data that no living node has. */
@@ -229,10 +229,10 @@ export class GarbageCollector {
    * Called for each change of a name's registry entries. Notes whether a name with a tombstone was registered again,
    * and makes the scans in progress check the name again.
    */
-  nameChanged(slot: Slot): void {
+  nameChanged(slot: NameSlot): void {
     const hasTombstone = this.#core.names.tombs.size > 0 &&
       slot.entryOf(this.#core.parts.node.section)?.tombstone !== undefined
-    if (hasTombstone && hasLife(slot.top?.claim)) this.#reusedNameKeys.add(keyOf(slot.sworm, slot.name))
+    if (hasTombstone && isTransactional(slot.top?.claim)) this.#reusedNameKeys.add(keyOf(slot.sworm, slot.name))
     else if (this.#reusedNameKeys.size > 0) this.#reusedNameKeys.delete(keyOf(slot.sworm, slot.name))
     if (this.#searches.size === 0 || this.#isSearching) return
     for (const [section, { changed }] of this.#searches) {
@@ -259,10 +259,10 @@ export class GarbageCollector {
       case "GivenUp": {
         const { directory } = this.#core.parts
         const isOutdated = parsed._tag === "GivenUp" &&
-          !isStillFailed(directory.view(parsed.sworm, parsed.name), (value as GivenUpEntry).epoch)
+          !isStillFailed(directory.view(parsed.sworm, parsed.name), (value as PermanentFailureEntry).epoch)
         if (isOutdated) return undefined
-        const records = parsed._tag === "Meta" ? directory.metas : directory.givenUp
-        const { stamp } = value as MetaEntry | GivenUpEntry
+        const records = parsed._tag === "Meta" ? directory.metaEntries : directory.givenUp
+        const { stamp } = value as MetaEntry | PermanentFailureEntry
         for (const [otherSection, entry] of records.of(parsed.sworm, parsed.name)) {
           if (otherSection !== section && entry.stamp >= stamp && !this.#deadSections.isGone(otherSection)) {
             return undefined
@@ -313,18 +313,18 @@ export class GarbageCollector {
    * On a strict backend, the write of a tombstone frees the name. Such a write must wait for an operation in progress,
    * which may have acquired the name to start a new process.
    */
-  #mayRewriteTombstone({ name, sworm }: Slot): boolean {
-    return this.#core.parts.authority === undefined || !this.#core.operations.hasOperationInProgress(sworm, name)
+  #mayRewriteTombstone({ name, sworm }: NameSlot): boolean {
+    return this.#core.parts.authority === undefined || !this.#core.nameLocks.isLocked(sworm, name)
   }
 
   /**
    * Preserves a process that no node can start now, after its node was evicted: copies its claim to this node's
    * section, in case the evicted node returns (rule R11 in protocol.md).
    */
-  #preserveClaim({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
+  #preserveClaim({ name, sworm, view }: NameSlot, section: SectionId, claim: Claim): boolean {
     const core = this.#core
     if (!core.parts.convergence?.isForgotten(section)) return false
-    if (!this.#isRegistrarOfName(name) || core.operations.hasOperationInProgress(sworm, name)) return false
+    if (!this.#isRegistrarOfName(name) || core.nameLocks.isLocked(sworm, name)) return false
     if (claim.spec === undefined || core.names.entry(sworm, name)?.claim !== undefined) return false
     const registrations = registrationsOf(view.claims)
     const epoch = core.names.nextEpoch(sworm, name)
@@ -373,7 +373,7 @@ export class GarbageCollector {
   #beginRound(): void {
     const { names, parts: { directory, nowMs, options, sections } } = this.#core
     if (names.tombs.size === 0) return
-    const tombs: Array<readonly [Slot, number]> = []
+    const tombs: Array<readonly [NameSlot, number]> = []
     const search = inSlices(
       this.#agedTombstones(nowMs() - options.tombAgeMs, nowMs() - SUPERSEDED_TOMBSTONE_AGE_MS),
       ({ name, sworm }) => {
@@ -414,7 +414,7 @@ export class GarbageCollector {
     return SYNCS_PER_ROUND * members.view().present.length * options.syncIntervalMs
   }
 
-  #isTombstoneObsolete(slot: Slot): boolean {
+  #isTombstoneObsolete(slot: NameSlot): boolean {
     const tombstone = slot.entryOf(this.#core.parts.node.section)?.tombstone
     return tombstone !== undefined && isTombstoneUnneeded(slot.entries, slot.view, tombstone, this.#deadSections) &&
       !this.#hidesFailure(slot)
@@ -424,14 +424,14 @@ export class GarbageCollector {
    * Whether a dead node has an outdated report that the process has failed permanently. Without the name's tombstones,
    * that report would count again.
    */
-  #hidesFailure({ name, sworm, view }: Slot): boolean {
+  #hidesFailure({ name, sworm, view }: NameSlot): boolean {
     for (const [section, { epoch }] of this.#core.parts.directory.givenUp.of(sworm, name)) {
       if (this.#deadSections.isGone(section) && !isStillFailed(view, epoch)) return true
     }
     return false
   }
 
-  #dropTombstone(slot: Slot, changes: number): void {
+  #dropTombstone(slot: NameSlot, changes: number): void {
     const { name, sworm } = slot
     const { convergence, node } = this.#core.parts
     const tombstone = slot.entryOf(node.section)?.tombstone
@@ -451,7 +451,7 @@ export class GarbageCollector {
   }
 
   /** Whether some claim of the name still needs the tombstone of these registrations. */
-  #doesEntryNeedTombstone({ entries, view }: Slot, registrations: ReadonlyArray<string>): boolean {
+  #doesEntryNeedTombstone({ entries, view }: NameSlot, registrations: ReadonlyArray<string>): boolean {
     const isStillClaimed = view.claims.some(({ claim }) => registrations.some((id) => claim.registrations.includes(id)))
     return isStillClaimed ||
       !isTombstoneUnneeded(entries, view, { registrations, epoch: 0, reason: "Unregistered" }, this.#deadSections)

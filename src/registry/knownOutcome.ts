@@ -30,7 +30,7 @@ export const knownOutcomeOf = (
 ): Exit.Exit<Registered, RegisterError> | undefined => {
   if (directory.isUnknown(sworm, name)) return undefined
   const view = directory.view(sworm, name)
-  if (view.tombed.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))
+  if (view.deletedIds.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))
   const slot = view.claims.length > 0 ? undefined : directory.bestWithAlias(sworm, name)
   const topClaim = view.claims[0] ?? slot?.view.claims[0]
   if (topClaim === undefined) return undefined

@@ -8,10 +8,10 @@ import type { Claim } from "../protocol/rules/claims.ts"
 import { areDifferentLives } from "../protocol/rules/lives.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { Ticker } from "../util/ticking.ts"
 import type { SharedLease, SharedRenewals } from "./sharedRenewals.ts"
 import { areSameItems } from "../util/areSameItems.ts"
 import { type Alarm, Alarms } from "../util/alarms.ts"
+import { Ticker } from "../util/ticker.ts"
 
 const CHECK_EVERY_MS = 100
 /** A check that is this late shows that the node was suspended. */

@@ -1,9 +1,9 @@
 /** The limits of the data of a registration, and its timeouts. */
+import { checkMetadata, checkName } from "../node/retries.ts"
 import type { Spec, SpecOptions } from "../protocol/rules/claims.ts"
-import { weigh } from "../protocol/wire/weigh.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
+import { estimateBytes } from "../protocol/wire/estimateBytes.ts"
 import { InvalidInput } from "../SwormError.ts"
-import { checkMetadata, checkName } from "../node/attempts.ts"
 
 /** The default timeout of `init`. */
 const START_TIMEOUT_MS = 30_000
@@ -28,7 +28,9 @@ export const checkData = (registration: Registration, maxBytes: number): Invalid
   const validationError = checkOptions(spec?.options) ?? checkLease(leaseMs) ??
     checkMetadata(name, metadata, maxBytes) ??
     (aliasOf === undefined ? undefined : checkName("name", aliasOf))
-  if (validationError !== undefined || weigh(spec?.args) + weigh(metadata) <= maxBytes) return validationError
+  if (validationError !== undefined || estimateBytes(spec?.args) + estimateBytes(metadata) <= maxBytes) {
+    return validationError
+  }
   const detail = `args and metadata of "${name}" take more than ${maxBytes} bytes: keep large data elsewhere`
   return new InvalidInput({ what: "registration", detail })
 }

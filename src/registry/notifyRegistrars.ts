@@ -2,23 +2,23 @@
  * Notifies registrars of unregistered names, so that all nodes can register those names again.
  */
 import { Effect, Exit } from "effect"
+import { QUICK_REQUEST_TIMEOUT_MS, retrying, tryAgain, type WritePosition } from "../node/retries.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import { again, QUICK_REQUEST_TIMEOUT_MS, retrying, type WritePosition } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { Method } from "../messaging/requests/table.ts"
 
-type WrittenEnd = readonly [name: string, WritePosition]
-type EndNotice = readonly [registrar: string, ...WrittenEnd]
+type WrittenDeletion = readonly [name: string, WritePosition]
+type EndNotice = readonly [registrar: string, ...WrittenDeletion]
 
 /**
  * Waits until the reachable registrars of the names have the tombstones. A registrar gets only one request for each
  * node that has written tombstones, about the last of them, since each node's writes are replicated in order.
  */
-export const notifyRegistrars = (core: Core, ends: ReadonlyArray<WrittenEnd>): Effect.Effect<void> => {
+export const notifyRegistrars = (core: Core, deletions: ReadonlyArray<WrittenDeletion>): Effect.Effect<void> => {
   const { members, node } = core.parts
   const lastNotices = new Map<string, EndNotice>()
-  for (const [name, position] of ends) {
+  for (const [name, position] of deletions) {
     const { section, version } = position
     const registrar = registrarOf(members, name)
     if (registrar === undefined || registrar === node.id || registrar === nodeOf(section)) continue
@@ -41,7 +41,7 @@ const notify = (core: Core, [registrar, name, { section, version }]: EndNotice):
   const attempt = (): Effect.Effect<unknown> =>
     Effect.catch(
       requests.ask(registrar, Method.ended, { name, section, version }, QUICK_REQUEST_TIMEOUT_MS),
-      ({ reason }) => reason === "Unreachable" && members.member(registrar)?.status === "alive" ? again : Effect.void
+      ({ reason }) => reason === "Unreachable" && members.member(registrar)?.status === "alive" ? tryAgain : Effect.void
     )
   return Effect.ignore(retrying(core, `unregister "${name}"`, QUICK_REQUEST_TIMEOUT_MS, attempt, () => true))
 }

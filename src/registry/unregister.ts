@@ -1,41 +1,41 @@
 /**
  * The caller's side of `unregister` (rule R2 in protocol.md), which sends requests to the process's holder (see
- * `ends.ts`) until there is an outcome.
+ * `deletions.ts`) until there is an outcome.
  */
 import { Effect, Exit, Fiber } from "effect"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { hasLife } from "../protocol/rules/lives.ts"
-import { nameKey } from "../protocol/wire/wire.ts"
-import { NotRegistered, Unavailable } from "../SwormError.ts"
+import { sectionOf } from "../membership/memberViews.ts"
+import { isDeliveryFrom } from "../messaging/calls/storedSendMessages.ts"
 import {
-  AGAIN,
-  again,
+  type BatchKinds,
+  beginEachWithFirstResponse,
+  type RequestWithResponse,
+  type SingleRequest
+} from "../messaging/requests/batching.ts"
+import {
   CHANGE_TIMEOUT_MS,
   QUICK_REQUEST_TIMEOUT_MS,
   requestWhileNodeIsAlive,
+  RETRY,
   retryingUntilReplicated,
+  tryAgain,
   type WritePosition
-} from "../node/attempts.ts"
+} from "../node/retries.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { isTransactional } from "../protocol/rules/lives.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
+import { NotRegistered, Unavailable } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
-import { sectionOf } from "../membership/views.ts"
-import type { Changes } from "./changes.ts"
 import type { Lookups } from "./lookups.ts"
-import {
-  beginEachWithFirstResponse,
-  type Grouping,
-  type Responded,
-  type SingleRequest
-} from "../messaging/requests/grouped.ts"
-import type { NoAnswer } from "../messaging/requests/requests.ts"
+import type { NoResponse } from "../messaging/requests/requests.ts"
 import { Method } from "../messaging/requests/table.ts"
-import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registration.ts"
-import type { EndedName } from "../storage/names/storedEnds.ts"
-import type { Ends } from "./ends.ts"
+import type { HolderResponse, UnregisterRequest } from "../messaging/requests/messages/registration.ts"
+import type { DeletedName } from "../storage/names/storedDeletions.ts"
+import type { DurableParts } from "../storage/names/wiring.ts"
+import type { Deletions } from "./deletions.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
-import { isDeliveryFrom } from "../messaging/calls/sendMessages.ts"
 import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
-import type { DurableParts } from "../storage/names/parts.ts"
+import type { RegistrationChanges } from "./registrationChanges.ts"
 
 type UnregisterError = NotRegistered | Unavailable
 export type UnregisterOutcome = Exit.Exit<void, UnregisterError>
@@ -53,7 +53,7 @@ interface PendingUnregister {
   /**
    * Whether the process's node has got a request, and may have deleted the process. A tombstone would then prove that.
    */
-  mayHaveEnded: boolean
+  mayBeDeleted: boolean
   /**
    * Whether the process's node has stored the deletion before responding, as it does if the deletion is a transaction.
    */
@@ -62,7 +62,7 @@ interface PendingUnregister {
   firstHolder?: SectionId
 }
 
-const grouping: Grouping<ToEnd, HolderAnswer> = {
+const grouping: BatchKinds<UnregisterRequest, HolderResponse> = {
   single: Method.unregister,
   batch: Method.unregisterAll,
   bytes: () => 0
@@ -86,14 +86,14 @@ const UNKNOWN_OUTCOME_DETAIL = "it has ended, but the answer was lost: nobody kn
 const REGISTERED_AGAIN =
   "the process that this node knew has ended, but the name is registered again. Call unregister again to delete the new process, too"
 
-interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedEnds" | "waking"> {
-  readonly ends: Ends
+interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedDeletions" | "waker"> {
+  readonly deletions: Deletions
   readonly lookups: Lookups
-  readonly changes: Changes
+  readonly changes: RegistrationChanges
 }
 
 /** Unregisters names for this node's program. */
-export class Unregistering {
+export class UnregisterClient {
   readonly #core: Core
   readonly #parts: UnregisteringParts
 
@@ -123,10 +123,10 @@ export class Unregistering {
   /** Waits until the deletions are stored, if the sworm has durable names. */
   #awaitDurable(sworm: string, batch: ReadonlyArray<PendingUnregister>): Effect.Effect<void, Unavailable> {
     // Aliases are skipped, since their removal isn't stored as a deletion. An alias has no registrations.
-    const deletedNames = batch.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
+    const deletedNames = batch.flatMap(({ isStored, name, registrations }): ReadonlyArray<DeletedName> =>
       registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
     )
-    return (deletedNames.length === 0 ? undefined : this.#parts.storedEnds.awaitDurable(sworm, deletedNames)) ??
+    return (deletedNames.length === 0 ? undefined : this.#parts.storedDeletions.awaitDurable(sworm, deletedNames)) ??
       Exit.void
   }
 
@@ -159,7 +159,7 @@ export class Unregistering {
    */
   #prepare(sworm: string, name: string): PendingUnregister {
     const registrations = this.#core.parts.directory.slot(sworm, name)?.top?.claim.registrations ?? []
-    return { sworm, name, caller: waitingProcess(), registrations, mayHaveEnded: false }
+    return { sworm, name, caller: waitingProcess(), registrations, mayBeDeleted: false }
   }
 
   /**
@@ -168,12 +168,12 @@ export class Unregistering {
    */
   #begin(
     pending: PendingUnregister,
-    firstResponse?: Responded<ToEnd, HolderAnswer>
+    firstResponse?: RequestWithResponse<UnregisterRequest, HolderResponse>
   ): Effect.Effect<WritePosition, UnregisterError> {
     const { nowMs } = this.#core.parts
     const untilMs = pending.untilMs = nowMs() + CHANGE_TIMEOUT_MS
     let pendingResponse = firstResponse
-    const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, UnregisterError> => {
+    const attempt = (): Effect.Effect<WritePosition | typeof RETRY, UnregisterError> => {
       if (pendingResponse === undefined) {
         if (this.#waitsForOwnTurn(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_OWN_TURN))
         this.#repeatReceipts(pending)
@@ -218,15 +218,17 @@ export class Unregistering {
    * Explains why an `unregister` has timed out. The process is known to stay registered only if its node has rejected
    * every request.
    */
-  #whyNotDeleted({ mayHaveEnded, name, sworm }: PendingUnregister): string {
-    if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
+  #whyNotDeleted({ mayBeDeleted, name, sworm }: PendingUnregister): string {
+    if (this.#parts.deletions.lacksHost(sworm)) {
+      return `no node that hosts "${sworm}" is available to store the deletion`
+    }
     const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
-    return claim?.extras?.hasSends === true && !mayHaveEnded ? HAS_SENDS : NOT_CONFIRMED_DETAIL
+    return claim?.extras?.hasSends === true && !mayBeDeleted ? HAS_SENDS : NOT_CONFIRMED_DETAIL
   }
 
-  #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN, UnregisterError> {
-    if (this.#parts.ends.lacksHost(pending.sworm)) return again
-    const location = pending.mayHaveEnded ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
+  #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof RETRY, UnregisterError> {
+    if (this.#parts.deletions.lacksHost(pending.sworm)) return tryAgain
+    const location = pending.mayBeDeleted ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
     return location?.name === pending.name
       ? this.#requestDeletionAtNode(location.section, pending)
       : this.#locateAndDelete(pending)
@@ -237,18 +239,18 @@ export class Unregistering {
    * delete it.
    */
   readonly #locateAndDelete = Effect.fnUntraced({ self: this }, function* (
-    this: Unregistering,
+    this: UnregisterClient,
     pending: PendingUnregister
-  ): Effect.fn.Return<WritePosition | typeof AGAIN, UnregisterError> {
-    const { mayHaveEnded, name, sworm } = pending
+  ): Effect.fn.Return<WritePosition | typeof RETRY, UnregisterError> {
+    const { mayBeDeleted, name, sworm } = pending
     const { authority, directory } = this.#core.parts
-    const tombstonePosition = mayHaveEnded ? this.#findTombstone(pending) : undefined
+    const tombstonePosition = mayBeDeleted ? this.#findTombstone(pending) : undefined
     // With an external store, a tombstone doesn't show that this call has deleted the process. A concurrent call may
     // have done so, and the store doesn't record which.
     if (tombstonePosition !== undefined && authority !== undefined) {
       return yield* unavailable(pending, UNKNOWN_OUTCOME_DETAIL)
     }
-    if (tombstonePosition !== undefined && !hasLife(pending)) return tombstonePosition
+    if (tombstonePosition !== undefined && !isTransactional(pending)) return tombstonePosition
     const { lookups } = this.#parts
     const initialLocation = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
     // For an alias, this call waits until the process has woken, since only the process's node can remove an alias. A
@@ -261,19 +263,19 @@ export class Unregistering {
       return location === undefined
         ? tombstonePosition
         : location === "moving"
-        ? AGAIN
+        ? RETRY
         : yield* unavailable(pending, REGISTERED_AGAIN)
     }
     if (location === undefined) {
-      if (this.#core.names.isReturning(sworm, name)) return AGAIN
+      if (this.#core.names.isRejoining(sworm, name)) return RETRY
       // The outcome is unknown if an earlier request may have deleted the process. A deletion in the store can leave no
       // tombstone, so a missing tombstone proves nothing.
-      const isOutcomeUnknown = mayHaveEnded && (authority !== undefined || hasLife(pending))
+      const isOutcomeUnknown = mayBeDeleted && (authority !== undefined || isTransactional(pending))
       if (isOutcomeUnknown && directory.failure(sworm, name) === undefined) {
         return yield* unavailable(pending, UNKNOWN_OUTCOME_DETAIL)
       }
       // The store is checked, since this node's view may be outdated.
-      if (authority !== undefined && (yield* authority.registered(sworm, name)) !== undefined) return AGAIN
+      if (authority !== undefined && (yield* authority.registered(sworm, name)) !== undefined) return RETRY
       return yield* this.#deleteFailedProcess(sworm, name)
     }
     // Unregistering an alias removes only that alias. The process and its other names stay.
@@ -281,18 +283,18 @@ export class Unregistering {
       return yield* this.#parts.changes.changeAndLocate(sworm, location.name, { _tag: "Unalias", alias: name })
     }
     const section = location === "moving" ? this.#nodeToDeleteOrphan(sworm, name) : location.section
-    return section === undefined ? AGAIN : yield* this.#requestDeletionAtNode(section, pending)
+    return section === undefined ? RETRY : yield* this.#requestDeletionAtNode(section, pending)
   })
 
   /**
    * Unregisters a process that has failed permanently, and therefore has no claim. The tombstone's epoch is above that
    * of the failure, so that every node regards the report of the failure as outdated, and its author drops it.
    */
-  #deleteFailedProcess(sworm: string, name: string): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered> {
-    const { names, operations, parts: { directory, node } } = this.#core
+  #deleteFailedProcess(sworm: string, name: string): Effect.Effect<WritePosition | typeof RETRY, NotRegistered> {
+    const { names, nameLocks, parts: { directory, node } } = this.#core
     const failure = directory.failure(sworm, name)?.[1]
     if (failure === undefined) return Exit.fail(new NotRegistered({ sworm, name }))
-    if (directory.isClaimed(sworm, name) || operations.hasOperationInProgress(sworm, name)) return again
+    if (directory.isClaimed(sworm, name) || nameLocks.isLocked(sworm, name)) return tryAgain
     const { highestEpoch, lapsed: registrations } = directory.view(sworm, name)
     const epoch = Math.max(highestEpoch, failure.epoch) + 1
     const version = names.apply(sworm, name, { _tag: "End", registrations, epoch, reason: "Unregistered" })
@@ -307,15 +309,15 @@ export class Unregistering {
    */
   #nodeToDeleteOrphan(sworm: string, name: string): SectionId | undefined {
     const { directory, members } = this.#core.parts
-    const host = hasLife(directory.view(sworm, name).claims[0]?.claim)
-      ? this.#parts.waking.wakingHostOfName(sworm, name)
+    const host = isTransactional(directory.view(sworm, name).claims[0]?.claim)
+      ? this.#parts.waker.wakingHostOfName(sworm, name)
       : undefined
     const registrar = members.member(host?.id ?? registrarOf(members, name) ?? "")
     return registrar === undefined ? undefined : sectionOf(registrar)
   }
 
   /** Builds the first request for a name, if another node is known to hold the name. */
-  #requestOf(pending: PendingUnregister): SingleRequest<ToEnd> | undefined {
+  #requestOf(pending: PendingUnregister): SingleRequest<UnregisterRequest> | undefined {
     const { authority, directory, node } = this.#core.parts
     // With an external store, requests are not batched, since each deletion may take a different time.
     if (authority !== undefined || isDeadlocked(pending)) return undefined
@@ -325,10 +327,10 @@ export class Unregistering {
     return { node: nodeOf(location.section), body: pending, timeoutMs: QUICK_REQUEST_TIMEOUT_MS }
   }
 
-  #requestDeletionAtNode(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN> {
+  #requestDeletionAtNode(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof RETRY> {
     const { authority, node, nowMs } = this.#core.parts
-    const onResponse = (response: HolderAnswer) => this.#onResponse(pending, section, response)
-    if (section === node.section) return Effect.flatMapEager(this.#parts.ends.deleteIfHeld(pending), onResponse)
+    const onResponse = (response: HolderResponse) => this.#onResponse(pending, section, response)
+    if (section === node.section) return Effect.flatMapEager(this.#parts.deletions.deleteIfHeld(pending), onResponse)
     // The request gets a long timeout, since the process's node waits for sends and finalizers. A retry would find the
     // name gone, and only on the gossip backend does a tombstone prove who deleted it.
     const timeoutMs = Math.max(0, pending.untilMs! - nowMs()) + QUICK_REQUEST_TIMEOUT_MS
@@ -342,13 +344,13 @@ export class Unregistering {
   #onResponse(
     pending: PendingUnregister,
     section: SectionId,
-    response: HolderAnswer
-  ): Effect.Effect<WritePosition | typeof AGAIN> {
-    if (response === "perhaps" || typeof response === "number") pending.mayHaveEnded = true
-    pending.isStored = typeof response === "number" && hasLife(pending) &&
+    response: HolderResponse
+  ): Effect.Effect<WritePosition | typeof RETRY> {
+    if (response === "perhaps" || typeof response === "number") pending.mayBeDeleted = true
+    pending.isStored = typeof response === "number" && isTransactional(pending) &&
       this.#parts.lives.nodeDeletesTransactionally(pending.sworm, section)
     if (typeof response === "number") return Exit.succeed({ section, version: response })
-    if (!Array.isArray(response) || pending.mayHaveEnded) return again
+    if (!Array.isArray(response) || pending.mayBeDeleted) return tryAgain
     // The process's node has other registrations of the name than this node knew of, so those registrations are deleted
     // instead.
     pending.registrations = response
@@ -381,10 +383,10 @@ const waitingProcess = (): CallingProcess | undefined => {
  * is handling, or which is queued behind that handler.
  */
 const isDeadlocked = (pending: PendingUnregister): boolean =>
-  pending.caller !== undefined && !pending.mayHaveEnded &&
+  pending.caller !== undefined && !pending.mayBeDeleted &&
   [pending.caller.currentEnvelope, ...pending.caller.queued].some((envelope) => isDeliveryFrom(envelope, pending))
 
-const holderResponseOf = (exit: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
+const holderResponseOf = (exit: Exit.Exit<HolderResponse, NoResponse>): HolderResponse =>
   exit._tag === "Failure" ? "perhaps" : exit.value
 
 const operationOf = ({ name }: PendingUnregister): string => `unregister "${name}"`

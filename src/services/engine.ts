@@ -22,47 +22,47 @@
  * reconciler examines the affected names. The backend is either gossip or an external store. An external store also
  * decides which node holds a name.
  *
- * Each module builds its parts in its `parts.ts`, from the parts of the layers below. Calls from lower layers to upper
- * layers go through `listeners.ts`.
+ * Each module builds its parts in its `inspectedParts.ts`, from the parts of the layers below. Calls from lower layers
+ * to upper layers go through `listeners.ts`.
  */
 import { Effect, Option, Scope } from "effect"
+import { makeHandoff } from "../handoff/wiring.ts"
 import type { EngineOptions } from "../membership/options.ts"
-import { NamesInStore } from "../storage/names/namesInStore.ts"
-import { makeDurable } from "../storage/names/parts.ts"
-import { makeHandoff } from "../handoff/parts.ts"
-import { Recorder } from "./inspection/recorder.ts"
-import { makeProcessReportCollector, type ProcessReportCollector } from "./inspection/witnesses.ts"
 import { NameStore } from "../NameStore.ts"
 import type { Node } from "../Node.ts"
 import { type MakeBackend, makeCore } from "../node/makeCore.ts"
-import { UNMEASURED_MEMORY_WARNING } from "../node/memory.ts"
+import { UNMEASURED_MEMORY_WARNING } from "../node/memoryLimit.ts"
 import { ComparesSettings } from "../process/settings.ts"
-import { makeRegistration } from "../registry/parts.ts"
+import { makeRegistration } from "../registry/wiring.ts"
+import { RowEraser } from "../storage/commit/rowEraser.ts"
+import { IndexManager } from "../storage/indexes/indexManager.ts"
+import { DurableSworms } from "../storage/names/durableSworms.ts"
+import { makeDurable } from "../storage/names/wiring.ts"
 import { StoredSends } from "../storage/sends/storedSends.ts"
-import { makeSnapshots } from "../storage/snapshots/parts.ts"
-import { MarksAtStart, OwnBackend, requireOneBackend } from "../storage/snapshots/oneBackend.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
-import { makeSupervision } from "../supervisor/parts.ts"
+import { HeartbeatAtStart, OwnBackend, requireOneBackend } from "../storage/snapshots/requireOneBackend.ts"
+import { makeSnapshots } from "../storage/snapshots/wiring.ts"
+import { makeSupervision } from "../supervisor/wiring.ts"
 import { Transport } from "../Transport.ts"
-import { checkInternals } from "./probes.ts"
 import { warn } from "../util/log.ts"
 import { SettingsCheck } from "./settingsCheck.ts"
 import { listenersOf, type ModuleParts, onClusterChange } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
 import { IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
-import { watchMistakes } from "../util/mistakes.ts"
 import { surviveClosedOutput } from "../util/closedOutput.ts"
 import { isInRealTime } from "../util/scheduler.ts"
 import { Committer } from "../storage/commit/committer.ts"
-import { Erasure } from "../storage/commit/erasure.ts"
 import type { EraseRow } from "../storage/names/dueNames.ts"
-import { Indexing } from "../storage/indexes/indexing.ts"
 import { Projections } from "../storage/projections/projections.ts"
+import { watchMistakes } from "../util/setupMistakes.ts"
+import { MetricsRecorder } from "./inspection/metricsRecorder.ts"
+import { makeProcessReportCollector, type ProcessReportCollector } from "./inspection/processReports.ts"
+import { checkInternals } from "./internalsProbes.ts"
 
 /** The parts that the services use. */
 export interface EngineParts extends ModuleParts {
-  readonly recorder: Recorder
-  readonly witnesses: ProcessReportCollector
+  readonly recorder: MetricsRecorder
+  readonly processReports: ProcessReportCollector
   readonly readiness: Readiness
 }
 
@@ -102,18 +102,23 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const snapshots = makeSnapshots(core, snapshotStore)
   const durable = makeDurable(core, nameStore, snapshots)
   const { rows } = snapshots
-  rows?.requests.use.setBackendNameInMark(yield* OwnBackend, checksOtherBackends && (yield* MarksAtStart))
-  const erasure = rows && new Erasure(core, rows, durable)
-  const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.patience.outlive, rows?.requests.use.end]
+  rows?.requests.use.setBackendNameInMark(yield* OwnBackend, checksOtherBackends && (yield* HeartbeatAtStart))
+  const rowEraser = rows && new RowEraser(core, rows, durable)
+  const lastWrites = [
+    durable.durable.close,
+    rowEraser?.finish,
+    rows?.requests.adaptiveTimeout.keepTimeoutsRunning,
+    rows?.requests.use.end
+  ]
   yield* Effect.addFinalizer(() => Effect.forEach(lastWrites, (write) => write ?? Effect.void))
   const registration = makeRegistration(core, durable, snapshots)
   const handoff = makeHandoff(core, snapshots)
   const supervision = yield* makeSupervision(core, durable, snapshots, registration)
 
-  const indexing = new Indexing(core, { ...durable, ...snapshots })
+  const indexManager = new IndexManager(core, { ...durable, ...snapshots })
   const { changed, isVisitor } = core.parts
   const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
-  const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
+  const eraseRow: EraseRow = (...end) => rowEraser?.resume(...end) ?? Effect.void
   const modules: ModuleParts = {
     core,
     ...durable,
@@ -121,17 +126,17 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...registration,
     ...handoff,
     ...supervision,
-    names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.handOffAll, eraseRow),
+    names: new DurableSworms(core, durable.durable, durable.waker, handoff.rebalancer.handOffAll, eraseRow),
     sends,
-    indexing,
-    projections: new Projections(core, snapshots.rows, indexing),
-    erasure,
+    indexManager,
+    projections: new Projections(core, snapshots.rows, indexManager),
+    rowEraser,
     committer: new Committer({ core, sends, ...durable, ...snapshots, ...supervision }),
     settingsCheck: new SettingsCheck(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
     unmetOptions: new UnmetOptions(core, {
       snapshots: snapshotStore,
       names: nameStore,
-      isOneProgram: core.parts.isOneProgram,
+      isInMemoryCluster: core.parts.isInMemoryCluster,
       isOnlyNode: yield* IsOnlyNode
     })
   }
@@ -142,8 +147,8 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   yield* backend.begin
   return {
     ...modules,
-    recorder: new Recorder(core),
-    witnesses: makeProcessReportCollector(core),
+    recorder: new MetricsRecorder(core),
+    processReports: makeProcessReportCollector(core),
     readiness: new Readiness(core, backend.causality)
   }
 })
@@ -152,12 +157,12 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
  * Starts the background tasks. Their order matters, because timers that are due at the same time fire in this order.
  */
 const startBackgroundTasks = Effect.fnUntraced(function* (
-  { core, ends, leases, redistribution, residency }: ModuleParts
+  { core, deletions, leases, rebalancer, passivation }: ModuleParts
 ): Effect.fn.Return<void, never, Scope.Scope> {
   const { isAlone, memory, options } = core.parts
-  yield* residency.drive(isAlone)
-  yield* leases.drive(core, (sworm, name, lease) => ends.expire(sworm, name, lease))
-  yield* redistribution.runRounds
+  yield* passivation.drive(isAlone)
+  yield* leases.drive(core, (sworm, name, lease) => deletions.expire(sworm, name, lease))
+  yield* rebalancer.runRounds
   yield* core.quorum.drive
   if (memory.isMeasured) yield* Effect.forkScoped(memory.watch)
   else if ((options.maxMemoryBytes ?? Infinity) < Infinity) yield* warn(UNMEASURED_MEMORY_WARNING)

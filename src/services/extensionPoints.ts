@@ -20,11 +20,11 @@ export { orUndefined } from "../util/orUndefined.ts"
 
 // ---- for inboxes
 
-export { checkName } from "../node/attempts.ts"
+export { checkName } from "../node/retries.ts"
 export { hash32 } from "../protocol/rules/hash.ts"
 export { countPendingSends, type ForwardedMessage, type Forwarding, forwardingTo } from "../storage/sends/forwarding.ts"
 export { exactMs } from "../util/clocks.ts"
-export { forkLogInScope, logWarning, rareWarnings } from "../util/log.ts"
-export { errorForMistakes } from "../util/mistakes.ts"
+export { forkLogInScope, logWarning, throttledWarnings } from "../util/log.ts"
+export { errorForMistakes } from "../util/setupMistakes.ts"
 export { mistakesIn } from "../util/optionMistakes.ts"
-export { type ErrorClass, TaggedError } from "../util/readable.ts"
+export { type ErrorClass, TaggedError } from "../util/taggedError.ts"

@@ -1,14 +1,14 @@
 /** Implements the `Handoff` service: moves on request, and maintenance commands for nodes. */
 import { Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
+import { QUICK_REQUEST_TIMEOUT_MS, RETRY, retrying, tryAgain } from "../node/retries.ts"
 import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
-import { AGAIN, again, QUICK_REQUEST_TIMEOUT_MS, retrying } from "../node/attempts.ts"
 import type { EngineParts } from "./engine.ts"
 import { inRequestSpan } from "../process/tracing.ts"
 import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.ts"
 import * as Known from "../util/knownOptions.ts"
-import { reportOptions } from "../util/mistakes.ts"
 import { millisOfOption } from "../util/durations.ts"
+import { reportOptions } from "../util/setupMistakes.ts"
 
 /** The interval between progress events during a drain. */
 const PROGRESS_MS = 200
@@ -89,13 +89,13 @@ const move = Effect.fnUntraced(function* (
   return yield* retrying(engine.core, operation, 3 * options.handoffTimeoutMs, () =>
     Effect.matchEffect(request, {
       onFailure: ({ detail }) => Effect.fail(new Unavailable({ operation, detail })),
-      onSuccess: (reply): Effect.Effect<ProcessRef | typeof AGAIN, HandoffError> => {
+      onSuccess: (reply): Effect.Effect<ProcessRef | typeof RETRY, HandoffError> => {
         if (reply.ok) return Effect.succeed({ ...ref, node: target, epoch: reply.epoch })
         const { detail, reason } = reply
         // The request is retried if the target is a member that the process's node doesn't know yet, because the target
         // has just joined.
         const isTargetNew = reason === "UnknownNode" && members.view().present.some(({ id }) => id === target)
-        return isTargetNew ? again : Effect.fail(new HandoffError({ name, node: target, reason, detail }))
+        return isTargetNew ? tryAgain : Effect.fail(new HandoffError({ name, node: target, reason, detail }))
       }
     }))
 })
@@ -106,7 +106,7 @@ type Command = BodyOf<typeof Method.control>["command"]
 
 /** Executes a maintenance command from this node or from another node. A `deadlineMs` of 0 selects the default. */
 const executeCommand = (
-  { budget, core, draining, redistribution }: EngineParts,
+  { budget, core, draining, rebalancer }: EngineParts,
   command: Command,
   deadlineMs: number
 ): Effect.Effect<DrainProgress | undefined> =>
@@ -123,7 +123,7 @@ const executeCommand = (
       case "pause":
       case "resume":
         budget.isPaused = command === "pause"
-        redistribution.recheckAll()
+        rebalancer.recheckAll()
         return Effect.undefined
       case "drain":
         draining.begin(deadlineMs === 0 ? options.shutdownTimeoutMs : deadlineMs)

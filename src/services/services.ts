@@ -3,16 +3,16 @@ import { Effect } from "effect"
 import type { Dispatch } from "../Dispatch.ts"
 import type { Handoff } from "../Handoff.ts"
 import type { Membership } from "../Membership.ts"
+import { AWAIT_SYNCED_MS } from "../membership/initialSync.ts"
+import { publicMember } from "../membership/memberViews.ts"
 import type { Registry } from "../Registry.ts"
 import type { Supervisor } from "../Supervisor.ts"
-import { type ComparedMembership, differences } from "../util/differencesOf.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
+import { type ComparedMembership, differences } from "../util/settingDifferences.ts"
 import type { EngineParts } from "./engine.ts"
 import { handoffOf } from "./handoff.ts"
-import { inside, insideOf, type InspectedMembership } from "./inspection/inside.ts"
 import type { Members, Sections } from "../membership/backend.ts"
-import { publicMember } from "../membership/views.ts"
-import { AWAIT_SYNCED_MS } from "../membership/warming.ts"
+import { type InspectedMembership, internalsKey, makeNodeInternals } from "./inspection/nodeInternals.ts"
 import { registryOf } from "./registry.ts"
 import { supervisorOf } from "./supervisor.ts"
 import type { Engine } from "../Engine.ts"
@@ -37,7 +37,7 @@ const membershipOf = (engine: EngineParts): Membership & ComparedMembership & In
   const closeAndLeave = () => closingSworms.close([...processes.sworms()].map(({ id }) => id), leave)
   return {
     [differences]: () => settingsCheck.differences,
-    [inside]: insideOf(engine),
+    [internalsKey]: makeNodeInternals(engine),
     self: Effect.sync(() => publicMember(members.self())),
     members: Effect.sync(() => members.everyone().map(publicMember).sort((a, b) => a.id < b.id ? -1 : 1)),
     changes: members.changes,
@@ -73,8 +73,8 @@ const countReplicatedWrites = ({ replica }: Sections): number => {
   return writes
 }
 
-const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, warming }, readiness }: EngineParts) {
-  if (yield* warming.awaitWhileReceiving(() => countReplicatedWrites(parts.sections))) {
+const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, initialSync }, readiness }: EngineParts) {
+  if (yield* initialSync.awaitWhileReceiving(() => countReplicatedWrites(parts.sections))) {
     return yield* readiness.awaitReady
   }
   const exclusionReason = parts.members.outside?.()

@@ -5,7 +5,9 @@
  */
 import { Effect } from "effect"
 import type { Difference } from "../Membership.ts"
-import { unmarkedType } from "../protocol/rules/claimExtras.ts"
+import { sectionOf } from "../membership/memberViews.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
+import { withoutSendsSuffix } from "../protocol/rules/claimExtras.ts"
 import { compareText, type SectionId } from "../protocol/rules/ids.ts"
 import {
   compare,
@@ -18,15 +20,13 @@ import {
   type SettingDifference as Differing
 } from "../protocol/rules/settings.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
-import type { Hosted } from "../model/hosted/hosted.ts"
 import { info, logWarning, warn } from "../util/log.ts"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"
 import { Quorum } from "../node/placement/quorum.ts"
-import type { NoAnswer } from "../messaging/requests/requests.ts"
+import type { NoResponse } from "../messaging/requests/requests.ts"
 import { Method, type ReplyOf } from "../messaging/requests/table.ts"
-import { sectionOf } from "../membership/views.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
 /**
@@ -136,7 +136,7 @@ export class SettingsCheck {
     if (this.#responses.get(section)?.sharedSworms === sharedSworms) return Effect.succeed(true)
     const knownSettings = new Map(this.#settingsByFingerprint).set(print, this.#ownSettings())
     return Effect.match(requests.ask(member.id, Method.settings, [...knownSettings.keys()], TIMEOUT_MS), {
-      onFailure: ({ reason }: NoAnswer) => {
+      onFailure: ({ reason }: NoResponse) => {
         if (reason === "Unreachable" || reason === "TooMuch") return false
         this.#responses.set(section, { sharedSworms, settings: undefined })
         return true
@@ -171,7 +171,7 @@ export class SettingsCheck {
       const offer = this.#core.parts.directory.offer(id, section)
       return offer === undefined ? [] : [
         { option: "placement", of: [id], value: offer.placement },
-        { option: "process types", of: [id], value: [...new Set(offer.types.map(unmarkedType))].sort() }
+        { option: "process types", of: [id], value: [...new Set(offer.types.map(withoutSendsSuffix))].sort() }
       ]
     })
     return { print: "", settings }

@@ -1,54 +1,54 @@
 /** Implements the `Supervisor` service. */
 import { Effect, Fiber, Option } from "effect"
-import type { Hosted } from "../model/hosted/hosted.ts"
-import { markedType } from "../protocol/rules/claimExtras.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
+import { countsByNode, runningNames } from "../node/directory/runningNames.ts"
+import { withSendsSuffix } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import { type Offer, swormKey } from "../protocol/wire/wire.ts"
+import { type HostOffer, swormKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { inRequestSpan, isTraced } from "../process/tracing.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
-import type { Registering } from "../registry/register.ts"
+import type { RegisterClient } from "../registry/register.ts"
+import { afterOutputGateAll, awaitOutputGate, outputGateOf } from "../registry/registrationChanges.ts"
 import type { Child, LinkOptions, StartRequest, Supervisor } from "../Supervisor.ts"
 import { InvalidInput, NotRegistered, type ProcessRef, type RegisterError } from "../SwormError.ts"
 import type { EngineParts } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { immediate } from "../util/effectInternals.ts"
 import { explain, plan } from "./inspection/explain.ts"
-import { statusOf } from "./inspection/witnesses.ts"
 import * as Known from "../util/knownOptions.ts"
-import { reportOptions } from "../util/mistakes.ts"
-import { takesSnapshots } from "./durability.ts"
 import { whyCollectionsAreRefused } from "../storage/sends/requirements.ts"
-import { afterOutputGateAll, awaitOutputGate, outputGateOf } from "../registry/changes.ts"
-import { countsByNode, presentNames } from "../node/directory/presentNames.ts"
 import { millisOfOption } from "../util/durations.ts"
+import { reportOptions } from "../util/setupMistakes.ts"
+import { takesSnapshots } from "./durabilityChecks.ts"
+import { statusOf } from "./inspection/processReports.ts"
 
 export const supervisorOf = (engine: EngineParts): Supervisor => {
-  const { changes, core, unregistering, givenUps, registering, resetting, witnesses } = engine
-  const { warming } = core
+  const { changes, core, unregisterClient, permanentFailures, registerClient, resetter, processReports } = engine
+  const { initialSync } = core
   const { directory, events } = core.parts
   return {
-    start: (request) => immediate(start, registering, request, undefined),
+    start: (request) => immediate(start, registerClient, request, undefined),
     startAll: (requests) =>
       Effect.suspend(() => {
         const [first] = requests
         if (first === undefined) return Effect.succeed([])
         const registration = afterOutputGateAll("register", requests, () =>
-          registering.registerAll(requests.map(registrationOf)))
+          registerClient.registerAll(requests.map(registrationOf)))
         return inRequestSpan("registerAll", { sworm: first.sworm, names: requests.length }, registration)
       }),
-    terminate: (sworm, name) => Effect.andThen(awaitOutputGate("unregister"), unregistering.unregister(sworm, name)),
+    terminate: (sworm, name) => Effect.andThen(awaitOutputGate("unregister"), unregisterClient.unregister(sworm, name)),
     which: (sworm, node) =>
       Effect.flatMap(
-        warming.readWhenSynced(() => which(core, sworm, node)),
-        (children) => witnesses.withReportedStatuses(sworm, children)
+        initialSync.readWhenSynced(() => which(core, sworm, node)),
+        (children) => processReports.withReportedStatuses(sworm, children)
       ),
-    countChildren: (sworm) => warming.readWhenSynced(() => countsByNode(directory, directory.loads(sworm))),
+    countChildren: (sworm) => initialSync.readWhenSynced(() => countsByNode(directory, directory.loads(sworm))),
     link: (sworm, options) => link(engine, sworm, reportOptions("link", Known.link, options)),
     unlink: (sworm, name) => changes.change(sworm, name, { _tag: "Link", link: undefined }),
-    givenUp: (sworm) => Effect.sync(() => givenUps.list(sworm)),
+    givenUp: (sworm) => Effect.sync(() => permanentFailures.list(sworm)),
     reset: (sworm, name, options) =>
-      Effect.suspend(() => resetting.reset(sworm, name, reportOptions("reset", Known.reset, options))),
+      Effect.suspend(() => resetter.reset(sworm, name, reportOptions("reset", Known.reset, options))),
     explain: (sworm, name) => explain(engine, sworm, name),
     plan: (sworm, change) =>
       Effect.sync(() => Option.fromUndefinedOr(plan(core, sworm, reportOptions("plan", Known.plan, change)))),
@@ -68,13 +68,13 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
 const CONCURRENTLY = { concurrency: "unbounded" } as const
 
 const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
-  const { core: { parts }, indexing, lives, names, readiness, rows, sends, sharing, sweeper, unmetOptions } = engine
+  const { core: { parts }, indexManager, lives, names, readiness, rows, sends, sharing, sweeper, unmetOptions } = engine
   yield* unmetOptions.require(hosted)
   yield* sends.check(hosted)
   const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
   if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
   if ([...hosted.types.values()].some(takesSnapshots)) {
-    yield* Effect.all([sharing.announce, indexing.host(hosted)], { concurrency: 2 })
+    yield* Effect.all([sharing.announce, indexManager.host(hosted)], { concurrency: 2 })
     yield* engine.projections.host(hosted.id)
     if (hosted.names === "durable") lives.announce()
     sweeper?.begin(hosted)
@@ -83,27 +83,30 @@ const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   parts.processes.host(hosted)
   parts.closingSworms.reopen(hosted.id)
   const { maxChildren, placement, types } = hosted
-  const markedTypes = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
-  const offer: Offer = { types: [...types.keys(), ...markedTypes], placement: placement.name, maxChildren }
+  const markedTypes = hosted.names === "durable" ? [...types.keys()].map(withSendsSuffix) : []
+  const offer: HostOffer = { types: [...types.keys(), ...markedTypes], placement: placement.name, maxChildren }
   readiness.noteHosting(parts.sections.write(swormKey(hosted.id), offer))
   yield* unmetOptions.check(hosted)
 })
 
-const unhost = ({ core: { parts }, names, redistribution }: EngineParts, sworm: string): Effect.Effect<unknown> => {
+const unhost = ({ core: { parts }, names, rebalancer }: EngineParts, sworm: string): Effect.Effect<unknown> => {
   parts.sections.write(swormKey(sworm), undefined)
   const stopHosting = Effect.sync(() => {
     names.unhost(sworm)
     parts.processes.unhost(sworm)
   })
-  return parts.closingSworms.close([sworm], Effect.ensuring(redistribution.handOffAll(sworm), stopHosting))
+  return parts.closingSworms.close([sworm], Effect.ensuring(rebalancer.handOffAll(sworm), stopHosting))
 }
 
-const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
+const start = (registerClient: RegisterClient, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
   const registration = registrationOf(request)
   const gate = outputGateOf(Fiber.getCurrent(), "register")
   return gate !== undefined || isTraced(Fiber.getCurrent())
-    ? Effect.andThen(gate ?? Effect.void, () => inRequestSpan("register", request, registering.register(registration)))
-    : registering.registerNow(registration)
+    ? Effect.andThen(
+      gate ?? Effect.void,
+      () => inRequestSpan("register", request, registerClient.register(registration))
+    )
+    : registerClient.registerNow(registration)
 }
 
 const registrationOf = (request: StartRequest): Registration => {
@@ -123,7 +126,7 @@ const which = (
   nodeId: string | undefined
 ): Array<Child> => {
   const children: Array<Child> = nodeId === undefined || nodeId === node.id ? [...processes.of(sworm)].map(childOf) : []
-  for (const [slot, { claim, section }] of presentNames(directory, sworm)) {
+  for (const [slot, { claim, section }] of runningNames(directory, sworm)) {
     const holder = nodeOf(section)
     if (holder === node.id || claim.spec === undefined || (nodeId !== undefined && holder !== nodeId)) continue
     const status = claim.mode === "prepared" ? "moving" : claim.extras?.isDown === true ? "restarting" : "running"

@@ -4,13 +4,13 @@
  * nodes start and are replaced one after another.
  */
 import { Context, Effect } from "effect"
-import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
+import type { Hosted, HostedType } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { warn } from "../util/log.ts"
-import { warnOfMistake } from "../util/mistakes.ts"
-import { type NodeSetup, SQL_STORE_EXAMPLE, takesSnapshots, whatIsLost, whyNotDurable } from "./durability.ts"
+import { warnOfMistake } from "../util/setupMistakes.ts"
+import { type NodeSetup, SQL_STORE_EXAMPLE, takesSnapshots, whatIsLost, whyNotDurable } from "./durabilityChecks.ts"
 
 const GRACE_PERIOD_MS = 60_000
 
@@ -88,8 +88,8 @@ export class UnmetOptions {
    * replica deserves no warning if the node has a snapshot store, or if the whole cluster runs in one program.
    */
   #needsReplicas({ options }: HostedType): boolean {
-    const { isOneProgram, snapshots } = this.#setup
-    return options.snapshot!.replicas > (snapshots !== undefined || isOneProgram ? 1 : 0)
+    const { isInMemoryCluster, snapshots } = this.#setup
+    return options.snapshot!.replicas > (snapshots !== undefined || isInMemoryCluster ? 1 : 0)
   }
 
   #missingReplicasWarning({ id }: Hosted, { name, options }: HostedType): string | undefined {

@@ -4,9 +4,9 @@
  * storage, because only the home acts on a name.
  */
 import { Effect } from "effect"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Core } from "../node/core.ts"
-import type { Slot } from "../node/directory/nameEntries.ts"
 
 /**
  * The number of a dead node's names that are searched in one batch. Between batches, this node reads messages, and its
@@ -31,12 +31,12 @@ interface OrphanSearch {
 export class ColdOrphans {
   readonly #core: Core
   readonly #isHome: IsHomeNode
-  readonly #onFound: (slot: Slot) => void
+  readonly #onFound: (slot: NameSlot) => void
   readonly #searches = new Map<SectionId, OrphanSearch>()
   #isSearching = false
 
   /** `onFound` is called with each name whose home is this node. */
-  constructor(core: Core, isHome: IsHomeNode, onFound: (slot: Slot) => void) {
+  constructor(core: Core, isHome: IsHomeNode, onFound: (slot: NameSlot) => void) {
     this.#core = core
     this.#isHome = isHome
     this.#onFound = onFound

@@ -3,11 +3,11 @@
  * processes that its own processes are linked to, and compares the timestamps of their failures. The check looks at the
  * current claims instead of at events, so a lost message can't cause a missed restart.
  */
+import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Link } from "../protocol/rules/claims.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import type { Slot } from "../node/directory/nameEntries.ts"
-import { reportFailure } from "../storage/snapshots/backups.ts"
+import { reportFailure } from "../storage/snapshots/stateLoss.ts"
 import { keyOf } from "../util/keyOf.ts"
 
 /** Restarts or deletes this node's processes when a process that they are linked to has failed. */
@@ -18,14 +18,14 @@ export class Links {
    * together have been applied.
    */
   readonly #namesToCheck = new Map<string, Set<string>>()
-  readonly #undecidedFailures = new Map<string, Pick<Slot, "name" | "sworm">>()
+  readonly #undecidedFailures = new Map<string, Pick<NameSlot, "name" | "sworm">>()
 
   constructor(core: Core) {
     this.#core = core
   }
 
   /** Restarts the processes that are linked to a name whose claim has changed, if that change shows a failure. */
-  onClaimChanged({ sworm, view }: Slot): void {
+  onClaimChanged({ sworm, view }: NameSlot): void {
     const link = view.claims[0]?.claim.extras?.link
     if (link !== undefined) this.#scheduleCheck(sworm, link.names)
   }
@@ -53,7 +53,7 @@ export class Links {
    * Checks the links of a permanently failed process again, if the check was postponed because another instance could
    * still continue. Without an argument, checks all such processes.
    */
-  recheckUndecided(changed?: Pick<Slot, "name" | "sworm">): void {
+  recheckUndecided(changed?: Pick<NameSlot, "name" | "sworm">): void {
     if (
       this.#undecidedFailures.size === 0 ||
       (changed && !this.#undecidedFailures.has(keyOf(changed.sworm, changed.name)))

@@ -1,21 +1,21 @@
 /**
  * Detects processes that kill their nodes. After a failover, the process is on probation under the rules of
- * `protocol/rules/suspicion.ts`: each attempt at its work (a timer, a send or `run`) is first recorded in its claim. If
- * this node dies, that record, the _mark_, tells the next node which work was running.
+ * `protocol/rules/quarantine.ts`: each attempt at its work (a timer, a send or `run`) is first recorded in its claim.
+ * If this node dies, that record, the _mark_, tells the next node which work was running.
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
-import type { Attempt, Probation } from "../process/attempts.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
+import type { Attempt, Probation } from "../process/probation.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
-import * as Rules from "../protocol/rules/suspicion.ts"
+import * as Rules from "../protocol/rules/quarantine.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { type Alarm, Alarms, later } from "../util/alarms.ts"
-import { about, logWarning } from "../util/log.ts"
+import { logWarning, withLogSubject } from "../util/log.ts"
 import { within } from "../util/timeLimit.ts"
-import { type Suspect, SuspectQueue } from "./suspectLine.ts"
+import { type Suspect, SuspectQueue } from "./suspectQueue.ts"
 
 /**
  * For at most this long after a failover, a process records each attempt at its work in the registry before the attempt
@@ -26,7 +26,7 @@ const WATCH_MS = 60_000
  * The longest time that a suspected process's work waits until the record of that attempt is stored. While the store is
  * unavailable, doing the work matters more than collecting evidence.
  */
-const MARK_TIMEOUT_MS = 5000
+const HEARTBEAT_TIMEOUT_MS = 5000
 /**
  * A `run` that never returns is active whenever its node dies, so the process is blamed only if the node dies within
  * this time after `run` began.
@@ -38,8 +38,8 @@ const ENDLESS_RUN_TRIAL_MS = 15_000
  * than a stall of this node.
  */
 const followsOutage = ({ parts }: Core, { atMs }: Rules.Suspicion): boolean => {
-  const isSince = (steadyMs = -Infinity): boolean => parts.nowMs() - steadyMs <= parts.wallMs() - atMs
-  return isSince(parts.authority?.failedMs) && !isSince(parts.workload.stallEndedMs)
+  const isSince = (monotonicMs = -Infinity): boolean => parts.nowMs() - monotonicMs <= parts.wallMs() - atMs
+  return isSince(parts.authority?.failedMs) && !isSince(parts.loadMonitor.stallEndedMs)
 }
 
 /**
@@ -52,8 +52,8 @@ export const countTakeover = (core: Core, process: LocalProcess, claim: Claim): 
     return withExtras(claim, { suspicion: { ...suspicion, atMs: process.wallMs(), mark: undefined } })
   }
   const { quarantine, run } = process.type.implementation ?? {}
-  const takesSends = process.hosted.names === "durable" && process.isAtomic
-  return suspicion !== undefined || timers.length > 0 || takesSends || run !== undefined
+  const supportsSends = process.hosted.names === "durable" && process.isAtomic
+  return suspicion !== undefined || timers.length > 0 || supportsSends || run !== undefined
     ? withExtras(claim, { suspicion: Rules.afterTakeover(suspicion, process.wallMs(), quarantine?.retriesEarly) })
     : claim
 }
@@ -124,7 +124,7 @@ class ProcessProbation implements Probation {
       : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${pause}, and then go on. ` +
         "If it is the cause, correct that; sworm restart resumes it sooner, and sworm end deletes it"
     parts.core.parts.fork(
-      about(process, logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
+      withLogSubject(process, logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
     )
   }
 
@@ -187,7 +187,7 @@ class ProcessProbation implements Probation {
       Effect.ignore(sections.stored(replica.versionOf(replica.own, nameKey(sworm, name)), "mark")),
       () => Effect.ignore(durable.settled(sworm, name, "mark"))
     )
-    fork(Effect.map(within(this.#parts.alarms, MARK_TIMEOUT_MS, stored, Effect.void), onStored))
+    fork(Effect.map(within(this.#parts.alarms, HEARTBEAT_TIMEOUT_MS, stored, Effect.void), onStored))
   }
 
   #awaitQuarantineEnd(): void {
@@ -254,13 +254,13 @@ class ProcessProbation implements Probation {
   }
 
   #endTrial(trial: ProbationTrial, suspicion: Rules.Suspicion): void {
-    const { alarms, core: { parts: { authority, workload } }, suspectQueue } = this.#parts
+    const { alarms, core: { parts: { authority, loadMonitor } }, suspectQueue } = this.#parts
     this.#trial = undefined
     if (trial.endAlarm !== undefined) alarms.cancel(trial.endAlarm)
     const { markedMs } = trial
     // If this node has stalled and lost its lease during the trial, that counts as a death, so the attempt stays
     // recorded in the registry. A lease that was lost through an outage of the database doesn't count.
-    const hasStalled = authority?.holds() === false && workload.stallEndedMs > (markedMs ?? 0)
+    const hasStalled = authority?.holds() === false && loadMonitor.stallEndedMs > (markedMs ?? 0)
     if (markedMs !== undefined && !hasStalled) this.#writeSuspicion(suspicion)
     suspectQueue.leave(trial)
   }

@@ -4,24 +4,24 @@
  * 1. The reconciler of the name's home finds that the holder is dead, and that no other instance is alive.
  * 2. Placement selects the node that starts the process: usually the home itself, and otherwise another node at the
  *    home's request.
- * 3. That node restores the latest snapshot (`storage/snapshots/recall.ts`); without one, the process starts from its
- *    args.
+ * 3. That node restores the latest snapshot (`storage/snapshots/stateRestorer.ts`); without one, the process starts
+ *    from its args.
  * 4. That node claims the name above all known epochs.
  *
  * Failures:
  * - The process does not start, or no node has room: the home retries with exponential backoff.
  * - The snapshot store is unavailable: the name waits without a time limit, and callers get the reason.
  * - The state does not decode here, because the nodes run different versions of the program: the home asks the other
- *   hosts. If no host can decode the state, the name waits, and callers get the reason (`unreadable.ts`).
+ *   hosts. If no host can decode the state, the name waits, and callers get the reason (`undecodableNames.ts`).
  */
 import { Effect, Exit } from "effect"
 import type { Acquired } from "../membership/backend.ts"
 import { Method } from "../messaging/requests/table.ts"
-import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import type { Slot } from "../node/directory/nameEntries.ts"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Host } from "../node/placement/hosts.ts"
 import { Quorum } from "../node/placement/quorum.ts"
+import { type RETRY, retrying, tryAgain } from "../node/retries.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { inOperationSpan } from "../process/tracing.ts"
@@ -30,24 +30,36 @@ import type { Claim } from "../protocol/rules/claims.ts"
 import type { Decision } from "../protocol/rules/decide.ts"
 import { isUnstored, LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { hasLife, overlap } from "../protocol/rules/lives.ts"
-import { headShowsEnded, isEmptyRow, type ProcessRow, sharesRegistration, withDetails } from "../protocol/rules/rows.ts"
+import { isTransactional, overlap } from "../protocol/rules/lives.ts"
+import {
+  headShowsDeleted,
+  isEmptyRow,
+  type ProcessRow,
+  sharesRegistration,
+  withDetails
+} from "../protocol/rules/rows.ts"
 import { withMergedStates } from "../protocol/rules/snapshots.ts"
 import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 import { startTimeoutMillis } from "../registry/limits.ts"
 import { rowOfLastInstance, withTimersOfRow } from "../storage/commit/rowTimers.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { replaceStale } from "../storage/names/staleClaims.ts"
-import type { UndecodableSnapshot } from "../storage/snapshots/gathering.ts"
-import type { SnapshotParts } from "../storage/snapshots/parts.ts"
-import { applyRecalled, isUndecodable, isUnread, type Recalled, type Recovery } from "../storage/snapshots/recall.ts"
+import type { UndecodableSnapshot } from "../storage/snapshots/snapshotCollector.ts"
+import {
+  applyRestored,
+  isUndecodable,
+  isUnread,
+  type Recovery,
+  type RestoredState
+} from "../storage/snapshots/stateRestorer.ts"
 import { orMissing } from "../storage/snapshots/storeRequests.ts"
+import type { SnapshotParts } from "../storage/snapshots/wiring.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
-import { isDone } from "../util/done.ts"
+import { isSuccessExit } from "../util/exits.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { countTakeover } from "./probations.ts"
+import { storeOutageReason, UndecodableNames } from "./undecodableNames.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
-import { storeOutageReason, UndecodableNames } from "./unreadable.ts"
 
 const RETRY_MIN_MS = 200
 export const RETRY_MAX_MS = 10_000
@@ -72,12 +84,12 @@ const SKIPPED_EPOCHS = 100_000
 export type TakeOver = Decision & { readonly _tag: "TakeOver" }
 
 /** The parts of the reconciler that failover needs. */
-export interface TakeoverParts extends Pick<SnapshotParts, "recall" | "rows"> {
+export interface TakeoverParts extends Pick<SnapshotParts, "restorer" | "rows"> {
   readonly core: Core
-  readonly decide: (slot: Slot, isHome?: () => boolean) => Decision | undefined
+  readonly decide: (slot: NameSlot, isHome?: () => boolean) => Decision | undefined
   readonly mayStart: () => boolean
   /** Makes the reconciler check again whether the name needs any action. */
-  readonly scheduleDecision: (slot: Slot) => void
+  readonly scheduleDecision: (slot: NameSlot) => void
   readonly durable: DurableNames
 }
 
@@ -97,7 +109,7 @@ interface TakeoverOptions {
    */
   readonly isHome?: () => boolean
   /** Whether a state that can't be decoded is discarded. `reset` sets this flag. */
-  readonly isAnew?: boolean
+  readonly isFromArgs?: boolean
   /** Whether any existing state is discarded. `reset` with `dropState` sets this flag. */
   readonly dropsState?: boolean
   /** The state that an unfinished move has left in a strict backend. */
@@ -135,10 +147,10 @@ export class Takeovers {
           ? Exit.succeed(false)
           : Effect.map(this.#onTakeOver(sworm, name, false), (result) => result === true)
     )
-    requests.answer(Method.resume, ({ isAnew, name, sworm }) => this.#onTakeOver(sworm, name, isAnew))
+    requests.answer(Method.resume, ({ isFromArgs, name, sworm }) => this.#onTakeOver(sworm, name, isFromArgs))
   }
 
-  isDue({ name, sworm }: Slot, { from }: TakeOver): boolean {
+  isDue({ name, sworm }: NameSlot, { from }: TakeOver): boolean {
     const backoff = this.#backoffs.size === 0 ? undefined : this.#backoffs.get(keyOf(sworm, name))
     if (backoff === undefined || backoff.untilMs <= this.#core.parts.nowMs()) return true
     return backoff.hosts !== undefined && backoff.hosts !== this.#core.hosts.of(sworm, from.spec?.type)
@@ -150,14 +162,14 @@ export class Takeovers {
   }
 
   /** Clears the backoff of a process that this node no longer needs to start. */
-  clearBackoff(slot: Slot): void {
+  clearBackoff(slot: NameSlot): void {
     if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(slot.sworm, slot.name))
     this.#undecodableNames.withdrawIfResolved(slot)
   }
 
   /** Schedules a retry with exponential backoff. The name can be unregistered meanwhile. */
   #retryLater(
-    slot: Slot,
+    slot: NameSlot,
     failure?: string,
     maxMs = RETRY_MAX_MS,
     hosts?: ReadonlyArray<Host>
@@ -185,14 +197,14 @@ export class Takeovers {
    * Starts the process on the node that placement selects: here, or elsewhere if the placement is sticky or this node
    * is full.
    */
-  takeOver(slot: Slot, decision: TakeOver): Effect.Effect<void> {
+  takeOver(slot: NameSlot, decision: TakeOver): Effect.Effect<void> {
     const { name, sworm } = slot
     const { isTraced, memory, node, processes, requests } = this.#core.parts
     const hosted = processes.hosted(sworm)
     if (hosted === undefined) return Effect.asVoid(this.#takeOverHere(slot, decision))
     const { type } = decision.from.spec!
     const select = (excludedNodes: ReadonlyArray<string>): string | undefined =>
-      this.#core.placing.target(hosted, name, type, node.id, excludedNodes)?.id
+      this.#core.nodeSelector.target(hosted, name, type, node.id, excludedNodes)?.id
     const isFull = (id: string): boolean => this.#core.hosts.at(sworm, id)?.isFull === true
     const attempt = (excludedNodes: ReadonlyArray<string>): Effect.Effect<void> => {
       // Placement doesn't know the nodes' memory. A node that is out of memory tries itself last, and the failure of that
@@ -221,7 +233,7 @@ export class Takeovers {
    * Asks other nodes to start a process whose state this node can't decode: they may run another version of the
    * program.
    */
-  #startElsewhere(slot: Slot, { from }: TakeOver, why: string): Effect.Effect<void> {
+  #startElsewhere(slot: NameSlot, { from }: TakeOver, why: string): Effect.Effect<void> {
     const { name, sworm } = slot
     const { node, processes, requests } = this.#core.parts
     const type = from.spec!.type
@@ -231,14 +243,16 @@ export class Takeovers {
     let hasUntriedHost = false
     const timeoutMs = startTimeoutMillis(from.spec)
     const resume = (host: string) =>
-      Effect.map(requests.ask(host, Method.resume, { sworm, name, isAnew: false }, timeoutMs), (reply) => {
+      Effect.map(requests.ask(host, Method.resume, { sworm, name, isFromArgs: false }, timeoutMs), (reply) => {
         hasUntriedHost ||= reply === false
         return reply === true
       })
     const tryNextHost = (excludedNodes: ReadonlyArray<string>): Effect.Effect<boolean> =>
       Effect.suspend(() => {
         const hosted = processes.hosted(sworm)
-        const target = hosted === undefined ? undefined : this.#core.placing.home(hosted, name, type, excludedNodes)?.id
+        const target = hosted === undefined
+          ? undefined
+          : this.#core.nodeSelector.home(hosted, name, type, excludedNodes)?.id
         if (target === undefined) return Exit.succeed(false)
         return Effect.flatMap(
           Effect.orElseSucceed(resume(target), () => false),
@@ -256,7 +270,7 @@ export class Takeovers {
    * Waits briefly for the claim of the node that has started the process, so that the reconciler doesn't act on
    * outdated data.
    */
-  #awaitNewClaim({ name, sworm }: Slot): Effect.Effect<void> {
+  #awaitNewClaim({ name, sworm }: NameSlot): Effect.Effect<void> {
     const { directory } = this.#core.parts
     return Effect.raceFirst(directory.changed(sworm, name), Effect.sleep(RETRY_MIN_MS))
   }
@@ -270,17 +284,17 @@ export class Takeovers {
     const why = directory.whyNot(sworm, nameOrAlias)
     if (why === undefined || storeOutageReason(why) !== undefined) return undefined
     const name = directory.resolve(sworm, nameOrAlias)?.name ?? nameOrAlias
-    const attempt = Effect.suspend((): Effect.Effect<ProcessRef | typeof AGAIN> => {
+    const attempt = Effect.suspend((): Effect.Effect<ProcessRef | typeof RETRY> => {
       const ref = directory.ref(sworm, name)
       if (ref !== undefined) return Effect.succeed(ref)
       // The request goes to a node that has reported the undecodable state and still hosts the sworm.
       const reporters = directory.undecodable.of(sworm, name)
       const reporter = this.#core.hosts.of(sworm).find(({ section }) => reporters.has(section))?.section
-      if (reporter === undefined) return again
-      const starting = reporter === node.section
-        ? this.#onTakeOver(sworm, name, true)
-        : Effect.ignore(requests.ask(nodeOf(reporter), Method.resume, { sworm, name, isAnew: true }, RESET_TIMEOUT_MS))
-      return Effect.andThen(starting, again)
+      if (reporter === undefined) return tryAgain
+      const starting = reporter === node.section ? this.#onTakeOver(sworm, name, true) : Effect.ignore(
+        requests.ask(nodeOf(reporter), Method.resume, { sworm, name, isFromArgs: true }, RESET_TIMEOUT_MS)
+      )
+      return Effect.andThen(starting, tryAgain)
     })
     return retrying(this.#core, `reset "${name}"`, RESET_TIMEOUT_MS, () => attempt)
   }
@@ -297,15 +311,15 @@ export class Takeovers {
    * Handles a request to start a process, from the name's home, which has selected this node. Returns whether the
    * process now runs here, or the error from decoding its state.
    */
-  #onTakeOver(sworm: string, name: string, isAnew: boolean, dropsState = false): Effect.Effect<boolean | string> {
+  #onTakeOver(sworm: string, name: string, isFromArgs: boolean, dropsState = false): Effect.Effect<boolean | string> {
     const slot = this.#core.parts.directory.slot(sworm, name)
     const isHome = (): boolean => this.#parts.mayStart()
     const decision = slot === undefined ? undefined : this.#parts.decide(slot, isHome)
     if (slot === undefined || decision?._tag !== "TakeOver") return Effect.succeed(false)
-    const take = () => this.#takeOverHere(slot, decision, { isHome, isAnew, dropsState })
+    const take = () => this.#takeOverHere(slot, decision, { isHome, isFromArgs, dropsState })
     const { node } = this.#core.parts
     const isHere = (): boolean => slot.entryOf(node.section)?.claim?.mode === "live"
-    const taken = this.#core.operations.run(sworm, name, take) ?? Effect.undefined
+    const taken = this.#core.nameLocks.run(sworm, name, take) ?? Effect.undefined
     return Effect.map(taken, (decodingError) => decodingError ?? isHere())
   }
 
@@ -313,7 +327,7 @@ export class Takeovers {
    * Starts a process on this node in a failover. On a strict backend, this node acquires the name first, so that no
    * other node can run the process after its state was read here.
    */
-  #takeOverHere(slot: Slot, decision: TakeOver, options: TakeoverOptions = {}): Effect.Effect<DecodingError> {
+  #takeOverHere(slot: NameSlot, decision: TakeOver, options: TakeoverOptions = {}): Effect.Effect<DecodingError> {
     const { name, sworm } = slot
     const { authority, directory } = this.#core.parts
     if (authority === undefined) return this.#startHere(slot, decision, options)
@@ -359,8 +373,8 @@ export class Takeovers {
     })
   }
 
-  #startHere(slot: Slot, decision: TakeOver, options: TakeoverOptions): Effect.Effect<DecodingError> {
-    const { dropsState = false, isAnew = false, isHome, moved } = options
+  #startHere(slot: NameSlot, decision: TakeOver, options: TakeoverOptions): Effect.Effect<DecodingError> {
+    const { dropsState = false, isFromArgs = false, isHome, moved } = options
     const { name, sworm } = slot
     const core = this.#core
     const spec = decision.from.spec!
@@ -376,9 +390,13 @@ export class Takeovers {
         ? currentDecision
         : undefined
     }
-    let dropped: Pick<Recalled, "after" | "epoch" | "ledger"> | undefined
+    let dropped: Pick<RestoredState, "after" | "epoch" | "ledger"> | undefined
     let stored: Recovery | undefined
-    const start = (decided: TakeOver, recalled?: Recalled, missing?: MissingState): Effect.Effect<DecodingError> => {
+    const start = (
+      decided: TakeOver,
+      restored?: RestoredState,
+      missing?: MissingState
+    ): Effect.Effect<DecodingError> => {
       const taken = (process: LocalProcess, latest: TakeOver): Effect.Effect<undefined> => {
         if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(sworm, name))
         const minEpoch = Math.max(epoch, latest.epoch, process.epoch, (dropped?.epoch ?? 0) + 1)
@@ -387,10 +405,12 @@ export class Takeovers {
         if (dropped !== undefined) process.snapshots?.ancestry.recordMerge(dropped.after, true)
         if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
         // A reset doesn't cancel a `stop`, because the caller may have received its response already.
-        if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.image.markStopping()
+        if (isFromArgs && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) {
+          process.image.markStopping()
+        }
         const detailedClaim = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
         const from = isOnGossip ? detailedClaim : withoutSnapshotIfEmpty(process, detailedClaim, stored?.row)
-        this.#writeClaim(process, { ...latest, from, epoch: minEpoch }, recalled, { missing, isAnew })
+        this.#writeClaim(process, { ...latest, from, epoch: minEpoch }, restored, { missing, isFromArgs })
         const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
         if (isDropped && latest.from.extras?.hasSends === true) {
           core.reports.sendsReset(process.ref, dropped?.ledger?.pending.length)
@@ -401,12 +421,12 @@ export class Takeovers {
       // A reset keeps the timers from the stored row. The claim of a lost node may have earlier timers, which would
       // make the name's record overdue.
       const timersOf = ({ from }: TakeOver): TimerList =>
-        extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOfRow(stored?.row, from) : from)
+        extrasOf(restored === undefined || from.extras?.timers.length ? withTimersOfRow(stored?.row, from) : from)
           .timers
       const timers = timersOf(decided)
-      const starting = core.launcher.start(sworm, name, spec, epoch, recalled, timers)
+      const starting = core.launcher.start(sworm, name, spec, epoch, restored, timers)
       // If `init` was synchronous and the registry is unchanged, the failover needn't be checked again.
-      if (isDone(starting) && slot.changes === changes) return taken(starting.value, decided)
+      if (isSuccessExit(starting) && slot.changes === changes) return taken(starting.value, decided)
       return Effect.matchEffect(starting, {
         onFailure: (error): Effect.Effect<DecodingError> => {
           // The failure isn't reported if it is expected, because another node has just taken the name, or this node
@@ -424,13 +444,13 @@ export class Takeovers {
         }
       })
     }
-    const recalled = moved !== undefined || this.#parts.recall.mayFind(slot, spec)
-      ? this.#parts.recall.recall(slot, spec, epoch, isAnew, moved)
+    const restored = moved !== undefined || this.#parts.restorer.mayFind(slot, spec)
+      ? this.#parts.restorer.restore(slot, spec, epoch, isFromArgs, moved)
       : this.#readTimersFromRow(slot, decision.from)
-    if (recalled === undefined) return start(decision)
-    const recovering = isAnew && !dropsState
-      ? Effect.flatMap(recalled, (recovery) => this.#parts.recall.setAside(slot, recovery))
-      : recalled
+    if (restored === undefined) return start(decision)
+    const recovering = isFromArgs && !dropsState
+      ? Effect.flatMap(restored, (recovery) => this.#parts.restorer.setAside(slot, recovery))
+      : restored
     return Effect.flatMap(recovering, (recovery): Effect.Effect<DecodingError> => {
       const { base, found } = stored = recovery
       const currentDecision = decideAgain()
@@ -440,7 +460,7 @@ export class Takeovers {
       const { registrations } = currentDecision
       // If the stored row shows that the process was deleted, this node writes the deletion to the registry. The
       // previous node was lost before it could do so.
-      if (base !== undefined && headShowsEnded(base.head, registrations)) {
+      if (base !== undefined && headShowsDeleted(base.head, registrations)) {
         core.names.apply(sworm, name, { _tag: "End", registrations, epoch: slot.view.highestEpoch, reason: "Ended" })
         return Effect.undefined
       }
@@ -448,15 +468,15 @@ export class Takeovers {
         this.#undecodableNames.publishStoreOutage(slot, found.unread)
         return this.#retryLater(slot, found.unread, STORE_RETRY_MAX_MS)
       }
-      if (isAnew && isUndecodable(found)) dropped = found.found
+      if (isFromArgs && isUndecodable(found)) dropped = found.found
       if (dropsState) {
         if (!isUndecodable(found)) dropped = found
         return start(currentDecision)
       }
       if (isUndecodable(found)) {
-        return isAnew ? start(currentDecision, undefined, found) : Effect.succeed(found.undecodable)
+        return isFromArgs ? start(currentDecision, undefined, found) : Effect.succeed(found.undecodable)
       }
-      const replicas = found === undefined ? this.#parts.recall.listedReplicas(slot) : []
+      const replicas = found === undefined ? this.#parts.restorer.listedReplicas(slot) : []
       if (replicas.length === 0) return start(currentDecision, found)
       const holders = slot.view.claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
       return start(currentDecision, undefined, { stateHolders: [...new Set([...holders, ...replicas])] })
@@ -467,9 +487,9 @@ export class Takeovers {
    * Reads the stored row of a durable process whose type no longer has a snapshot option, because the row may have
    * later timers than the claim.
    */
-  #readTimersFromRow(slot: Slot, claim: Claim): Effect.Effect<Recovery> | undefined {
+  #readTimersFromRow(slot: NameSlot, claim: Claim): Effect.Effect<Recovery> | undefined {
     const { durable, rows } = this.#parts
-    if (rows === undefined || !durable.storesNamesOf(slot.sworm) || !hasLife(claim) || isUnstored(claim)) {
+    if (rows === undefined || !durable.storesNamesOf(slot.sworm) || !isTransactional(claim) || isUnstored(claim)) {
       return undefined
     }
     return Effect.match(
@@ -485,55 +505,55 @@ export class Takeovers {
   #writeClaim(
     process: LocalProcess,
     { epoch: minEpoch, from, registrations }: TakeOver,
-    recalled: Recalled | undefined,
-    { isAnew, missing }: { readonly isAnew: boolean; readonly missing: MissingState | undefined }
+    restored: RestoredState | undefined,
+    { isFromArgs, missing }: { readonly isFromArgs: boolean; readonly missing: MissingState | undefined }
   ): void {
     const core = this.#core
     const { name, sworm } = process
     const { node, stamps, wallMs } = core.parts
     const { extras, groups, metadata, spec, start } = from
     // Other nodes may have used higher epochs during `init`.
-    const epoch = Math.max(minEpoch, (recalled?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
-    if (recalled !== undefined) process.snapshots?.ancestry.recordMerge(recalled.after, true)
+    const epoch = Math.max(minEpoch, (restored?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
+    if (restored !== undefined) process.snapshots?.ancestry.recordMerge(restored.after, true)
     // If the state came from a replica and is ahead of the store, this instance counts as having changes of its own,
     // because the previous instance may have rolled that last turn back.
-    if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
+    if (restored?.isAheadOfStore === true) process.snapshots?.countAsChanged()
     // A wake, whose claim is released to this node, can't afford a round trip to rule out a late write. On gossip, the
     // previous instance may still be running, so one commit rules nothing out.
     if (
       core.parts.authority !== undefined && from.successor !== node.section &&
-      process.snapshots?.storage.isCached(process)
+      process.snapshots?.storage.isStoreBacked(process)
     ) {
       process.snapshots.expectLateWrite()
     }
     // Without a snapshot, the lineage continues only for an `"eachCall"` process that never stored one, because that
     // process has acknowledged nothing. A reset begins a new lineage.
-    const continuesLineage = recalled?.isComplete ??
-      (!isAnew && process.isAtomic && extrasOf(from).replicas === undefined)
+    const continuesLineage = restored?.isComplete ??
+      (!isFromArgs && process.isAtomic && extrasOf(from).replicas === undefined)
     const claim: Claim = {
       epoch,
       start,
       registrations,
       mode: "live",
-      merged: recalled?.merged ?? [],
+      merged: restored?.merged ?? [],
       // A complete snapshot contains every acknowledged call, so the lineage continues, and callers without a response
       // may retry.
-      continuity: continuesLineage ? recalled?.continuity ?? from.continuity : stamps.next(wallMs()),
+      continuity: continuesLineage ? restored?.continuity ?? from.continuity : stamps.next(wallMs()),
       spec,
       metadata,
       groups,
       extras
     }
-    if (recalled?.isComplete === true) applyRecalled(core, process, recalled)
-    const renewed = extras === undefined ? claim : claimAfterTakeover(core, process, claim, recalled)
+    if (restored?.isComplete === true) applyRestored(core, process, restored)
+    const renewed = extras === undefined ? claim : claimAfterTakeover(core, process, claim, restored)
     const first = core.names.withEarlyChanges(process, renewed)
     core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
     const ref = { sworm, name, node: node.id, epoch }
     core.reports.emit({ _tag: "Started", ref })
-    if (recalled?.skipped !== undefined) {
-      core.reports.emit({ _tag: "StateDropped", ref, detail: `it was reset: ${recalled.skipped}` })
+    if (restored?.skipped !== undefined) {
+      core.reports.emit({ _tag: "StateDropped", ref, detail: `it was reset: ${restored.skipped}` })
     }
-    if (recalled !== undefined) core.reports.emit({ _tag: "Restored", ref, ageMs: recalled.ageMs })
+    if (restored !== undefined) core.reports.emit({ _tag: "Restored", ref, ageMs: restored.ageMs })
     if (missing === undefined) return
     if ("stateHolders" in missing) return this.#unreachableStates.report(ref, missing.stateHolders)
     const detail = `it starts from its args, because it was reset: ${missing.undecodable}`
@@ -555,7 +575,12 @@ const withoutSnapshotIfEmpty = (process: LocalProcess, claim: Claim, row: Proces
  * Returns the claim of a process after a failover. The claim's link records a failure, so that the linked processes
  * restart.
  */
-const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, recalled: Recalled | undefined): Claim => {
+const claimAfterTakeover = (
+  core: Core,
+  process: LocalProcess,
+  claim: Claim,
+  restored: RestoredState | undefined
+): Claim => {
   const { aliases, link, replicas } = extrasOf(claim)
   const { authority, hasSnapshotStore, isAlone } = core.parts
   // Aliases that another process has taken while this process slept are dropped, because a strict backend would reject
@@ -564,7 +589,7 @@ const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, rec
   for (const alias of lostAliases) core.reports.emit({ _tag: "AliasLost", ref: process.ref, alias })
   // A process that wakes from its stored row lists that snapshot in its claim now instead of at its first commit,
   // unless another instance may have replaced the row.
-  const isFromRow = hasSnapshotStore && replicas?.epoch === LOST_REPLICAS.epoch && recalled?.isAheadOfStore === false &&
+  const isFromRow = hasSnapshotStore && replicas?.epoch === LOST_REPLICAS.epoch && restored?.isAheadOfStore === false &&
     (authority !== undefined || isAlone())
   const after = process.snapshots?.ancestry.after
   return withExtras(claim, {

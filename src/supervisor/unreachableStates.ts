@@ -4,12 +4,12 @@
  * each of its nodes has left, restarted or been evicted.
  */
 import { Effect } from "effect"
-import { sectionOf } from "../membership/views.ts"
+import { sectionOf } from "../membership/memberViews.ts"
 import type { Core } from "../node/core.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import type { ProcessRef } from "../SwormError.ts"
-import { inSlices } from "../util/slices.ts"
+import { inSlices } from "../util/timeSlicing.ts"
 
 const POLL_MS = 1000
 /**

@@ -2,28 +2,28 @@
  * An index of the names that may need action after a change of members. Nearly all names have a single running instance
  * and need no action, and a full scan of millions of names on every change would be too slow.
  */
+import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
-import type { Slot } from "../node/directory/nameEntries.ts"
 
 /** Tracks the names that the reconciler must check again after a change of members. */
 export class UnsettledNames {
   readonly #core: Core
-  readonly #slots = new Set<Slot>()
+  readonly #slots = new Set<NameSlot>()
 
   constructor(core: Core) {
     this.#core = core
   }
 
   /** Adds a name to this index or removes it, after the name's registry entries have changed. */
-  update(slot: Slot): void {
+  update(slot: NameSlot): void {
     if (!this.#isSteady(slot)) this.#slots.add(slot)
     else if (this.#slots.size > 0) this.#slots.delete(slot)
   }
 
   /** Whether the name needs no action after a change of members, unless the node that runs its process dies. */
-  #isSteady(slot: Slot): boolean {
+  #isSteady(slot: NameSlot): boolean {
     const { node, processes } = this.#core.parts
     const { name, only, sworm } = slot
     if (only === undefined) return slot.isEmpty
@@ -37,7 +37,7 @@ export class UnsettledNames {
    * Yields the names that the reconciler must check after a change of members. `coldOrphans.ts` finds the names in cold
    * storage.
    */
-  *slots(): Generator<Slot> {
+  *slots(): Generator<NameSlot> {
     const { members, sections } = this.#core.parts
     for (const slot of this.#slots) if (!this.#isHeldElsewhere(slot)) yield slot
     for (const section of sections.replica.sections()) {
@@ -47,7 +47,7 @@ export class UnsettledNames {
   }
 
   /** Yields the names of a dead node that no other node has taken. */
-  *#orphansOf(section: SectionId): Generator<Slot> {
+  *#orphansOf(section: SectionId): Generator<NameSlot> {
     const { directory, sections } = this.#core.parts
     for (const key of sections.replica.keysOf(section, false)) {
       const parsed = parseKey(key)
@@ -57,7 +57,7 @@ export class UnsettledNames {
   }
 
   /** Whether the name is registered on another live node, and this node has no registry entry for it. */
-  #isHeldElsewhere(slot: Slot): boolean {
+  #isHeldElsewhere(slot: NameSlot): boolean {
     const { members, node } = this.#core.parts
     const { top } = slot
     return top !== undefined && !members.isGone(top.section) && slot.entryOf(node.section) === undefined

@@ -2,11 +2,11 @@
  * Explains what a registered process waits for while no node runs it. `explain` and the log use this function, which
  * changes nothing.
  */
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
+import { whyHostsDropSends } from "../node/placement/sendSupport.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import type { Hosted } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { Takeovers } from "./takeover.ts"
-import { whyHostsDropSends } from "../node/placement/sendHosts.ts"
 import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
 
 export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name: string): string => {
@@ -25,16 +25,16 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
   }
   const failure = takeovers.lastFailure(sworm, name)
   if (failure !== undefined) return `it waits for a start that succeeds; the last one failed: ${failure}`
-  if (core.operations.hasOperationInProgress(sworm, name)) {
+  if (core.nameLocks.isLocked(sworm, name)) {
     return `"${node.id}" is starting it, and waits for its state, its init, or the node that it has asked`
   }
-  const home = hosted === undefined || type === undefined ? undefined : core.placing.home(hosted, name, type)?.id
+  const home = hosted === undefined || type === undefined ? undefined : core.nodeSelector.home(hosted, name, type)?.id
   return `its node is gone or has released it: it waits for ${home === undefined ? "another" : `"${home}"`} to start it`
 }
 
 /** Returns the reason why no node may start the process now, if there is one. */
 const whyNoNodeMayStart = (
-  { hosts, placing, quorum }: Core,
+  { hosts, nodeSelector, quorum }: Core,
   hosted: Hosted | undefined,
   sworm: string,
   name: string,
@@ -53,11 +53,11 @@ const whyNoNodeMayStart = (
     return "a dead member may still run it: it starts when that member has certainly stopped"
   }
   if (type === undefined) return undefined
-  if (placement.isSticky !== true && placing.home(hosted, name, type) === undefined) {
+  if (placement.isSticky !== true && nodeSelector.home(hosted, name, type) === undefined) {
     return `${placement.name} accepts none of the ${hostCount} nodes that host it: it starts when an eligible node joins`
   }
   // Placement chooses a full node only if no node has room.
-  const next = placing.target(hosted, name, type, "")?.id
+  const next = nodeSelector.target(hosted, name, type, "")?.id
   return next !== undefined && hosts.at(sworm, next)?.hasRoom === false
     ? `no node that may run it has room: it starts when a node has room, or when another node hosts "${sworm}"`
     : undefined

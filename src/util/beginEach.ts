@@ -1,5 +1,5 @@
 import { Effect, Exit, FiberSet, Latch } from "effect"
-import { attempted, isOver } from "./done.ts"
+import { catchAsDefect, isCompleted } from "./exits.ts"
 import { onScheduler } from "./scheduler.ts"
 
 /** The effects of this many items are started before the loop yields to other fibers. */
@@ -31,8 +31,8 @@ export const beginEach = <T, A, E>(
     for (let next = 0; next < items.length;) {
       for (const end = Math.min(next + BATCH_SIZE, items.length); next < end; next++) {
         const at = next
-        const startedEffect = attempted(() => begin(items[at]!, at))
-        if (isOver(startedEffect)) exits[at] = startedEffect
+        const startedEffect = catchAsDefect(() => begin(items[at]!, at))
+        if (isCompleted(startedEffect)) exits[at] = startedEffect
         // The effect is forked immediately, because an effect that has begun must run even if this fiber is
         // interrupted.
         else forkStartedEffect(startedEffect, at)

@@ -23,7 +23,7 @@ export const exactMs = (clock: Clock.Clock): () => number => {
 }
 
 /** Returns the same clock as `exactMs`, rounded down to whole ms. */
-export const steadyMs = (clock: Clock.Clock): () => number => {
+export const monotonicMs = (clock: Clock.Clock): () => number => {
   const read = exactMs(clock)
   return isRuntimeClock(clock) ? () => Math.floor(read()) : () => Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)
 }

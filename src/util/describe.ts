@@ -1,6 +1,6 @@
 /** Describes failures for people. */
 import type { Exit } from "effect"
-import { textOf } from "../protocol/wire/failures.ts"
+import { textOf } from "../protocol/wire/failureText.ts"
 
 /** The text of a failure, for errors that people read. */
 export const describe = (exit: Exit.Exit<unknown, unknown>): string => {

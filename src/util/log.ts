@@ -3,7 +3,7 @@
  * logs. Names and errors are escaped, so that each call writes one line, followed at most by a stack trace.
  */
 import { Cause, Effect, type Scope } from "effect"
-import { asLine } from "../protocol/wire/text.ts"
+import { asLine } from "../protocol/wire/sanitizeText.ts"
 import { variable } from "./environment.ts"
 import { forkInScope } from "./forkInScope.ts"
 import { RateLimit } from "./rateLimit.ts"
@@ -72,7 +72,7 @@ export interface LogSubject {
 }
 
 /** Adds the annotations `sworm`, `name` and `node` to a line, so that operators can filter by them. */
-export const about = (subject: LogSubject | undefined, line: Effect.Effect<void>): Effect.Effect<void> => {
+export const withLogSubject = (subject: LogSubject | undefined, line: Effect.Effect<void>): Effect.Effect<void> => {
   if (subject === undefined) return line
   const { name, node, sworm } = subject
   return Effect.annotateLogs(line, {
@@ -145,7 +145,7 @@ export const withSuppressedCount = (text: string, count: number): string =>
  * last suppressed line is logged with the number of the others. `fork` runs the effect that waits for that time, and
  * interrupting the effect logs the line early.
  */
-export const rareWarnings = (
+export const throttledWarnings = (
   nowMs: () => number,
   fork: (effect: Effect.Effect<void>) => void,
   everyMs: number = WARN_EVERY_MS
@@ -157,12 +157,12 @@ export const rareWarnings = (
     const log = Effect.suspend(() => {
       suppressedByKind.delete(kind)
       limit.take(kind)
-      return about(lines.subject, warn(withSuppressedCount(lines.text, lines.count - 1), lines.cause))
+      return withLogSubject(lines.subject, warn(withSuppressedCount(lines.text, lines.count - 1), lines.cause))
     })
     fork(Effect.ensuring(Effect.sleep(inMs), log))
   }
   return (kind, text, cause, subject) => {
-    if (!suppressedByKind.has(kind) && limit.take(kind)) return fork(about(subject, warn(text, cause)))
+    if (!suppressedByKind.has(kind) && limit.take(kind)) return fork(withLogSubject(subject, warn(text, cause)))
     const countedKind = suppressedByKind.has(kind) || suppressedByKind.size < MAX_SUPPRESSED_KINDS ? kind : ""
     const lines = suppressedByKind.get(countedKind)
     if (lines === undefined) logLater(countedKind, { count: 1, text, cause, subject }, limit.dueInMs(kind))
@@ -176,8 +176,8 @@ const MAX_PROMPT_LATE_LINES = 100
 const LATE_LINE_MS = 1000
 
 /**
- * Returns a `fork` for `rareWarnings` that still logs after the scope has closed. The program may exit at any moment
- * then, so a line is held back only until the next turn of the event loop, unless the lines keep coming.
+ * Returns a `fork` for `throttledWarnings` that still logs after the scope has closed. The program may exit at any
+ * moment then, so a line is held back only until the next turn of the event loop, unless the lines keep coming.
  */
 export const forkLogInScope: Effect.Effect<(effect: Effect.Effect<void>) => void, never, Scope.Scope> =
   /* @__PURE__ */ Effect.gen(

@@ -5,7 +5,7 @@
  */
 import { Duration, Effect, Option } from "effect"
 import { InvalidInput } from "../SwormError.ts"
-import { logMistakes, warnOfMistake } from "./mistakes.ts"
+import { logMistakes, warnOfMistake } from "./setupMistakes.ts"
 
 /** The rule that says which values a numeric option accepts. */
 export interface Rule {

@@ -12,7 +12,7 @@
  */
 import { Effect, Fiber, Scheduler } from "effect"
 import type { After } from "./alarms.ts"
-import { WorkLane } from "./lane.ts"
+import { WorkLane } from "./workLane.ts"
 
 const SLICE_MS = 5
 /**

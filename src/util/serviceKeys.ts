@@ -1,6 +1,6 @@
 /** Service keys whose error says which layer is missing: types can't catch every layer that a program forgets. */
 import { Context, Effect, Effectable, Exit } from "effect"
-import { Probe } from "./probe.ts"
+import { Probe } from "./internalsProbe.ts"
 
 /** Returns a service, or throws an error that ends with `advice`. */
 export const requireService = <I, S>(services: Context.Context<never>, key: Context.Service<I, S>, advice: string): S =>

@@ -7,7 +7,7 @@ import { type Alarms, later } from "./alarms.ts"
  * instead. `watch` is called only if the effect has to wait, and returns a function that stops the watching. This takes
  * one fiber, where a race takes two.
  */
-export const runWatched = <A, E, L>(
+export const runAbortable = <A, E, L>(
   effect: Effect.Effect<A, E>,
   watch: (abort: (fallback: Effect.Effect<A, L>) => void) => () => void
 ): Effect.Effect<A, E | L> =>
@@ -40,7 +40,7 @@ export const within = <A, E, L>(
   effect: Effect.Effect<A, E>,
   onTimeout: Effect.Effect<A, L>
 ): Effect.Effect<A, E | L> =>
-  runWatched(effect, (abort: (fallback: Effect.Effect<A, L>) => void) => {
+  runAbortable(effect, (abort: (fallback: Effect.Effect<A, L>) => void) => {
     const alarm = alarms.in(limitMs, () => abort(onTimeout))
     return () => alarms.cancel(alarm)
   })

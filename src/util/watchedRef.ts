@@ -1,5 +1,5 @@
 import { Effect, MutableRef, Ref } from "effect"
-import { Probe } from "./probe.ts"
+import { Probe } from "./internalsProbe.ts"
 
 /** Receives the writes to a `Ref`. The watcher is an object, because a callback would cost each process a closure. */
 interface RefWatcher {

@@ -24,7 +24,8 @@ describe("a node that gets ten times as many calls as it can handle", () => {
       const total = (outcome: string): number => borne.reduce((sum, counts) => sum + (counts[outcome] ?? 0), 0)
       assert.isAbove(total("answered"), 0)
       assert.isAbove(total("overloaded"), total("answered"))
-      // a stall of the machine makes accepted calls late: `inbox.test.ts` checks in virtual time that nothing else does
+      // a stall of the machine makes accepted calls late: `inboundQueue.test.ts` checks in virtual time that nothing
+      // else does
       assert.includeMembers(["answered", "overloaded", "Timeout"], borne.flatMap(Object.keys))
       assert.match(busy.warnings().join("\n"), /\d+ calls were refused/)
       for (const node of [busy, ...others]) {

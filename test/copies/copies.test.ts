@@ -151,7 +151,7 @@ itVirtual("a route finds the dispatcher and the monitor of another copy's node",
   Effect.gen(function* () {
     assert.isDefined(route.dispatchOf(yield* page.rooms.node))
     const node = yield* Layer.build(durableNode)
-    const [first, second] = yield* Effect.provideContext(Effect.all([page.watchNode, route.watchNode]), node)
+    const [first, second] = yield* Effect.provideContext(Effect.all([page.monitorNode, route.monitorNode]), node)
     assert.isTrue(first === second)
   }))
 

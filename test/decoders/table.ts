@@ -1,15 +1,16 @@
 /** All decoders of external data, with valid input and the errors of each. */
 import { Effect, Exit, Schema } from "effect"
+import { parseList } from "../../adapters/discovery/addressLists.ts"
 import { type Decode, decodeRange, decodeStatus, decodeTxn, decodeWatch } from "../../adapters/etcd/messages.ts"
 import { Instances } from "../../adapters/discovery/consul.ts"
 import { hostsOf, ResourceEvent, ResourceList } from "../../adapters/discovery/kubernetesResponses.ts"
 import * as Datagram from "../../adapters/discovery/lan/datagram.ts"
-import { parseList } from "../../adapters/discovery/lists.ts"
 import { decodeSwim, decodeSync, encodeSwim, encodeSync } from "../../adapters/gossip/frames.ts"
 import { decodeFile, encodeFile } from "../../adapters/snapshots/format.ts"
 import { makeHello, parseHelloWithProofs, readHello } from "../../adapters/websocket/handshake.ts"
 import { signing } from "../../adapters/websocket/signing.ts"
-import { decodeHandled } from "../../src/process/image/handled.ts"
+import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/membership/strict/keyLayout.ts"
+import { decodeDedup } from "../../src/process/image/dedupTable.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { checkPatch, patchFormat } from "../../src/protocol/wire/patches.ts"
 import { relayFrame } from "../../src/protocol/wire/relayFrames.ts"
@@ -17,7 +18,6 @@ import * as Sends from "../../src/protocol/wire/sends.ts"
 import { decodeSettings, encodeSettings } from "../../src/protocol/rules/settings.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
 import { asArray, changeFormat } from "../../src/protocol/wire/wire.ts"
-import { decodeEntry, decodeMember, decodeName, decodeState } from "../../src/membership/strict/layout.ts"
 import { delivery, ledger, receipts } from "../protocol/sendSamples.ts"
 import { claim, entry, tombstone } from "../protocol/support.ts"
 import { onTheWire } from "./requests.ts"
@@ -138,7 +138,7 @@ export const decoders: Readonly<Record<string, Decoder>> = {
     changeFormat.encode({ _tag: "SetTimer", timer: extras.timers[0] }),
     changeFormat.encode({ _tag: "Link", link: extras.link })
   ),
-  "what was handled": frame((u) => decodeHandled(u, 0), [[["5/a", 1, 100, [0, 7]]], [["5/a", 1, 2]], [["5/a", 3]]]),
+  "what was handled": frame((u) => decodeDedup(u, 0), [[["5/a", 1, 100, [0, 7]]], [["5/a", 1, 2]], [["5/a", 3]]]),
   "a snapshot": frame(
     decodeSnapshot,
     encodeSnapshot({

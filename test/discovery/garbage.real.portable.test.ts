@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Stream } from "effect"
 import { consul, kubernetes, type Source, SourceError } from "@sworm/sworm/discovery"
-import { parseList } from "../../adapters/discovery/lists.ts"
+import { parseList } from "../../adapters/discovery/addressLists.ts"
 import { parseAddress } from "../../adapters/websocket/address.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { TransportError } from "../../src/SwormError.ts"

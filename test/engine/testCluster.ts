@@ -16,8 +16,8 @@ import {
 import { Engine } from "@sworm/sworm/backend"
 import * as Gossip from "@sworm/sworm/gossip"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { CoolFrom } from "../../src/node/directory/restingNames.ts"
 import type { StoreOptions } from "../../src/membership/strict/options.ts"
+import { ColdStorageThreshold } from "../../src/node/directory/coldStorageManager.ts"
 import { ProgramMemory, type ReadMemory } from "../../src/util/memory.ts"
 import type { App, ThingsClient } from "./support.ts"
 import * as Known from "../../src/util/knownOptions.ts"
@@ -75,7 +75,7 @@ export class TestCluster<Self, Client = ThingsClient> {
     const addresses = Effect.sync(() => [...this.ids].map(VirtualNetwork.addressOf))
     const discovery = options.discovery ?? (() => ({ addresses }))
     const store = options.store === undefined ? Layer.empty : Layer.succeed(SnapshotStore.SnapshotStore)(options.store)
-    const cooling = options.coolFrom === undefined ? Layer.empty : Layer.succeed(CoolFrom)(options.coolFrom)
+    const cooling = options.coolFrom === undefined ? Layer.empty : Layer.succeed(ColdStorageThreshold)(options.coolFrom)
     const namesOf = (id: string) => {
       const names = typeof options.names === "function" ? options.names(id) : options.names
       return names === undefined ? Layer.empty : Layer.succeed(NameStore.NameStore)(names)

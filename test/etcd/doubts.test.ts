@@ -7,12 +7,12 @@ import { nodeOf, registrationId, sectionId } from "../../src/protocol/rules/ids.
 import { nameKey } from "../../src/protocol/wire/wire.ts"
 import type { RegistryChange } from "../../src/Registry.ts"
 import { NameTaken } from "../../src/SwormError.ts"
-import { Port } from "../../src/util/port.ts"
 import { Topic } from "../../src/util/topic.ts"
 import type { Core } from "../../src/node/core.ts"
 import { Directory } from "../../src/node/directory/directory.ts"
-import { LostResponses } from "../../src/registry/lostAnswers.ts"
 import { Replica } from "../../src/protocol/rules/replica.ts"
+import { LostResponses } from "../../src/registry/lostResponses.ts"
+import { LateBound } from "../../src/util/lateBound.ts"
 
 const [asking, holding] = [sectionId("a", 1), sectionId("b", 1)]
 const [mine, other] = [registrationId(1, asking), registrationId(2, asking)]
@@ -40,7 +40,7 @@ const started = Effect.gen(function* () {
     coolFrom: 0,
     nowMs: () => 0,
     wallMs: () => 0,
-    listener: new Port()
+    listener: new LateBound()
   }, yield* Topic.make<RegistryChange>(1))
   const parts = {
     directory,

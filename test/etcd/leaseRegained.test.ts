@@ -4,7 +4,7 @@ import { Clock, Context, Duration, Effect, Exit, Layer, Option, Random, Referenc
 import { Rpc } from "effect/rpc"
 import { Membership, Process, type Registry, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { SETTLE_MS } from "../../src/handoff/stopping.ts"
+import { SETTLE_MS } from "../../src/handoff/stopProcesses.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"

@@ -4,7 +4,7 @@ import { Context, Effect, Layer, Schema, Scope, Stream } from "effect"
 import { Membership, Memory, Process, Registry, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { Buffer } from "node:buffer"
-import { CoolAfterMs, CoolFrom } from "../../src/node/directory/restingNames.ts"
+import { ColdStorageThreshold, CoolAfterMs } from "../../src/node/directory/coldStorageManager.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
@@ -42,7 +42,7 @@ const backends = {
   gossip: Effect.map(Layer.build(Layer.fresh(Layer.provideMerge(Hosting, Memory.layerTest))), partsOf),
   "a strict backend": Effect.flatMap(onEtcd, (start) => start("a")),
   "a strict backend with cold names": Effect.flatMap(onEtcd, (start) => start("a")).pipe(
-    Effect.provideService(CoolFrom, 0),
+    Effect.provideService(ColdStorageThreshold, 0),
     Effect.provideService(CoolAfterMs, 0)
   )
 }

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
 import type { EtcdClient } from "../../adapters/etcd/EtcdClient.ts"
 import * as Memory from "../../adapters/etcd/memory.ts"
-import { isSafeVersion, versionCheck } from "../../adapters/etcd/versions.ts"
+import { isSafeVersion, versionCheck } from "../../adapters/etcd/versionCheck.ts"
 
 describe("the check of etcd's version", () => {
   it("accepts versions with the fixes of their release line, and all later lines", () => {

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { expect, it } from "vitest"
-import { WORKFLOW_RELIANCES } from "../../adapters/workflow/probes.ts"
+import { WORKFLOW_RELIANCES } from "../../adapters/workflow/internalsProbes.ts"
 import { root } from "../../scripts/run.ts"
-import { NODE_RELIANCES } from "../../src/services/probes.ts"
+import { NODE_RELIANCES } from "../../src/services/internalsProbes.ts"
 import { ALTERATIONS } from "./alterations.ts"
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8")

@@ -35,19 +35,19 @@ export const supersedes = (rules: Rules, a: Held, b: Held): boolean =>
 export interface NameView {
   /** Uncovered claims, top first. */
   readonly claims: ReadonlyArray<Held>
-  readonly tombed: number
-  /** The registrations among `tombed` that have ended only for a copy that has failed. */
+  readonly deletedIds: number
+  /** The registrations among `deletedIds` that have ended only for a copy that has failed. */
   readonly lapsed: number
   /** The claims that such a lapse covers. */
   readonly suspended: ReadonlyArray<Held>
   /** The highest epoch of any tombstone or covered claim. */
-  readonly endedEpoch: number
+  readonly deletedEpoch: number
   /** E */
   readonly highest: number
 }
 
-export const isCovered = (rules: Rules, claim: Claim, tombed: number, tombEpoch: number): boolean =>
-  rules.registrations ? within(claim.regs, tombed) : tombEpoch >= claim.epoch
+export const isCovered = (rules: Rules, claim: Claim, deletedIds: number, tombEpoch: number): boolean =>
+  rules.registrations ? within(claim.regs, deletedIds) : tombEpoch >= claim.epoch
 
 export const nameView = (rules: Rules, node: Node): NameView =>
   (node.cache.name ??= makeNameView(rules, node)) as NameView
@@ -57,24 +57,24 @@ const makeNameView = (rules: Rules, node: Node): NameView => {
   let tombEpoch = 0
   let highest = rules.floor ? node.floor : 0
   for (const section of node.sections.values()) {
-    named |= section.tombed
+    named |= section.deletedIds
     tombEpoch = Math.max(tombEpoch, section.tombEpoch)
     if (section.claim !== undefined) highest = Math.max(highest, section.claim.epoch)
   }
   highest = Math.max(highest, tombEpoch)
   const lapsed = lapsedIn(named) & ~named
-  const tombed = endedIn(named) | lapsed
+  const deletedIds = endedIn(named) | lapsed
   const suspended: Array<Held> = []
-  let endedEpoch = tombEpoch
+  let deletedEpoch = tombEpoch
   const claims: Array<Held> = []
   for (const [section, { claim }] of node.sections) {
     if (claim === undefined) continue
-    if (!isCovered(rules, claim, tombed, tombEpoch)) claims.push({ section, claim })
-    else if (rules.mask) endedEpoch = Math.max(endedEpoch, claim.epoch)
-    if ((claim.regs & lapsed) !== 0 && within(claim.regs, tombed)) suspended.push({ section, claim })
+    if (!isCovered(rules, claim, deletedIds, tombEpoch)) claims.push({ section, claim })
+    else if (rules.mask) deletedEpoch = Math.max(deletedEpoch, claim.epoch)
+    if ((claim.regs & lapsed) !== 0 && within(claim.regs, deletedIds)) suspended.push({ section, claim })
   }
   claims.sort((a, b) => compare(rules, a, b))
-  return { claims, tombed, lapsed, suspended, endedEpoch, highest }
+  return { claims, deletedIds, lapsed, suspended, deletedEpoch, highest }
 }
 
 /** Ended registrations in the form that a tombstone lists them. */

@@ -24,8 +24,8 @@ export const write = (
   node: Node,
   change: { readonly claim?: Claim | undefined; readonly tombstone?: [number, number] }
 ): void => {
-  const { claim, tombEpoch, tombed, version } = node.own
-  const [regs, epoch] = change.tombstone ?? [tombed, tombEpoch]
+  const { claim, tombEpoch, deletedIds, version } = node.own
+  const [regs, epoch] = change.tombstone ?? [deletedIds, tombEpoch]
   node.sections.set(node.section, makeSection(version + 1, "claim" in change ? change.claim : claim, regs, epoch))
   node.cache = {}
 }

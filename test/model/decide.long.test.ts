@@ -51,17 +51,17 @@ const claimOf = (s: State, { epoch, life, merged, mode, regs, start, successor }
 })
 
 /** The model has no leases, so each of its lapses is that of a failure. */
-const entryOf = (s: State, { claim, tombed, tombEpoch }: Section): NameEntry => ({
+const entryOf = (s: State, { claim, deletedIds, tombEpoch }: Section): NameEntry => ({
   claim: claim === undefined ? undefined : claimOf(s, claim),
-  tombstone: tombed === 0 ? undefined : {
-    registrations: [...registrations(s, tombed), ...registrations(s, lapsedIn(tombed)).map(toLapseMarker)],
+  tombstone: deletedIds === 0 ? undefined : {
+    registrations: [...registrations(s, deletedIds), ...registrations(s, lapsedIn(deletedIds)).map(toLapseMarker)],
     epoch: tombEpoch,
     reason: s.ghost.failed.length > 0 ? "GivenUp" : "Unregistered"
   }
 })
 
 const decided = (s: State, node: Node): string => {
-  const entries = [...node.sections].filter(([, { claim, tombed }]) => claim !== undefined || tombed !== 0)
+  const entries = [...node.sections].filter(([, { claim, deletedIds }]) => claim !== undefined || deletedIds !== 0)
     .map(([id, section]) => [nameOf(id), entryOf(s, section)] as const)
   const status = node.copy?.status ?? "no"
   const decision = decide(viewOf(entries), entries.find(([id]) => id === nameOf(node.section))?.[1], {

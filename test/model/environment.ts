@@ -202,7 +202,7 @@ const asks = (s: State, id: number, add: Add): void => {
   }
   const at = endsAt(s, id)
   if (at >= 0) add("unregister", `R2 unregister ${id}@${at}`, (s) => unregister(s, id, at))
-  if (serves(node)) add("fail", `fail ${id}`, (s) => failCopy(s, id, nameView(s.world.rules, node).endedEpoch))
+  if (serves(node)) add("fail", `fail ${id}`, (s) => failCopy(s, id, nameView(s.world.rules, node).deletedEpoch))
   if (serves(node)) add("increment", `increment ${id}`, (s) => increment(s, id))
 }
 

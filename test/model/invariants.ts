@@ -21,10 +21,10 @@ const oneWhileHealthy = (s: State): void => {
 
 /** The claim that a node shows its users. */
 const shownOf = (s: State, node: Node): Held | undefined => {
-  const { claims, endedEpoch } = nameView(s.world.rules, node)
+  const { claims, deletedEpoch } = nameView(s.world.rules, node)
   const top = claims[0]
   if (top === undefined || isGone(node, top.section) || top.claim.mode !== "live") return undefined
-  return s.world.rules.lift && endedEpoch >= top.claim.epoch ? undefined : top
+  return s.world.rules.lift && deletedEpoch >= top.claim.epoch ? undefined : top
 }
 
 const epochsGrow = (s: State, id: number): void => {
@@ -135,7 +135,7 @@ const nothingLeft: Invariant = ({ isWhole, s }) => {
   if (!isWhole || !s.world.rules.keepTombs || up(s).length < NODES.length) return undefined
   for (const node of s.nodes) {
     if (node.sections.size > NODES.length) return "a dead section is never dropped"
-    if (nameView(s.world.rules, node).tombed !== 0) return "a tombstone is never dropped"
+    if (nameView(s.world.rules, node).deletedIds !== 0) return "a tombstone is never dropped"
     if (node.own.claim !== undefined && node.copy === undefined) return "a claim that serves no more is never erased"
     if (node.reserved !== undefined) return "the name stays reserved"
   }

@@ -72,7 +72,7 @@ const hasNews = (s: State, node: Node, from: Node): boolean => {
   for (const id of node.buried.keys()) if (!isGone(node, id)) return true
   for (const id of from.buried.keys()) {
     const mine = node.sections.get(id)
-    if (mine !== undefined && (mine.tombed !== 0 || mine.tombEpoch !== 0)) return true
+    if (mine !== undefined && (mine.deletedIds !== 0 || mine.tombEpoch !== 0)) return true
   }
   return false
 }
@@ -164,25 +164,27 @@ export const form = (s: State, id: number): void => {
 export const stopCovered = (s: State, id: number): void => {
   const { rules } = s.world
   const node = s.nodes[id]!
-  const { claim, tombEpoch, tombed } = node.own
-  const { endedEpoch, tombed: all } = nameView(rules, node)
-  if (!rules.mask) editForeign(s, id, all, endedEpoch)
-  if (claim === undefined || !isCovered(rules, claim, all, endedEpoch)) return
+  const { claim, tombEpoch, deletedIds } = node.own
+  const { deletedEpoch, deletedIds: all } = nameView(rules, node)
+  if (!rules.mask) editForeign(s, id, all, deletedEpoch)
+  if (claim === undefined || !isCovered(rules, claim, all, deletedEpoch)) return
   if (isSuspended(node, nameView(rules, node))) return
   end(s, id)
   const carries = rules.carry && rules.registrations
   write(edit(s, id), {
     claim: undefined,
-    tombstone: carries ? [tombed | claim.regs, Math.max(tombEpoch, endedEpoch, claim.epoch)] : [tombed, tombEpoch]
+    tombstone: carries
+      ? [deletedIds | claim.regs, Math.max(tombEpoch, deletedEpoch, claim.epoch)]
+      : [deletedIds, tombEpoch]
   })
 }
 
 /** Edits foreign sections, which no rule allows: H11. */
-const editForeign = (s: State, id: number, tombed: number, tombEpoch: number): void => {
+const editForeign = (s: State, id: number, deletedIds: number, tombEpoch: number): void => {
   const { rules } = s.world
   for (const [key, { claim, ...section }] of s.nodes[id]!.sections) {
-    if (key === s.nodes[id]!.section || claim === undefined || !isCovered(rules, claim, tombed, tombEpoch)) continue
-    edit(s, id).sections.set(key, makeSection(section.version, undefined, section.tombed, section.tombEpoch))
+    if (key === s.nodes[id]!.section || claim === undefined || !isCovered(rules, claim, deletedIds, tombEpoch)) continue
+    edit(s, id).sections.set(key, makeSection(section.version, undefined, section.deletedIds, section.tombEpoch))
   }
 }
 
@@ -195,7 +197,7 @@ const discharge = (s: State, id: number, from: Node): void => {
     const node = s.nodes[id]!
     const mine = node.sections.get(section)
     if (mine === undefined || mine.version > version || !isGone(node, section)) continue
-    if (mine.tombed === 0 && mine.tombEpoch === 0) continue
+    if (mine.deletedIds === 0 && mine.tombEpoch === 0) continue
     edit(s, id).sections.set(section, makeSection(mine.version, mine.claim, 0, 0))
   }
 }

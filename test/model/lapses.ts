@@ -18,30 +18,30 @@ const continuationOf = (s: State, origin: Bits, epoch: number): Bits => {
   return 1 << at
 }
 
-const stop = (s: State, id: number, named: Bits, endedEpoch: number): void => {
-  const { claim, tombed } = s.nodes[id]!.own
+const stop = (s: State, id: number, named: Bits, deletedEpoch: number): void => {
+  const { claim, deletedIds } = s.nodes[id]!.own
   end(s, id)
-  write(edit(s, id), { claim: undefined, tombstone: [tombed | named, Math.max(endedEpoch, claim!.epoch)] })
+  write(edit(s, id), { claim: undefined, tombstone: [deletedIds | named, Math.max(deletedEpoch, claim!.epoch)] })
 }
 
 /** A copy exceeds its restart limit, or crashes and is temporary. */
-export const failCopy = (s: State, id: number, endedEpoch: number): void => {
+export const failCopy = (s: State, id: number, deletedEpoch: number): void => {
   const { regs } = s.nodes[id]!.own.claim!
   note(s, { failed: [...s.ghost.failed, s.nodes[id]!.copy!.life] })
-  stop(s, id, s.world.rules.lapse ? lapsesOf(regs) : regs, endedEpoch)
+  stop(s, id, s.world.rules.lapse ? lapsesOf(regs) : regs, deletedEpoch)
   maybeEnded(s, originsOf(s, regs))
 }
 
 /** Ends all registrations with the origin of one that a caller has ended. Returns whether there are any. */
 export const r3Descendants = (look: Look): boolean => {
-  const { rules, s, view: { claims, endedEpoch, lapsed, suspended, tombed } } = look
+  const { rules, s, view: { claims, deletedEpoch, lapsed, suspended, deletedIds } } = look
   if (!rules.origin || s.continuations.length === 0) return false
-  const ended = tombed & ~lapsed
+  const ended = deletedIds & ~lapsed
   const descendants = bitsIn(regsOf([...claims, ...suspended]) & ~ended)
     .reduce((all, reg) => (originsOf(s, reg) & originsOf(s, ended)) === 0 ? all : all | reg, 0)
   if (descendants === 0) return false
   step(look, "R3 end descendants", (node, s) => {
-    write(node, { tombstone: [node.own.tombed | descendants, endedEpoch] })
+    write(node, { tombstone: [node.own.deletedIds | descendants, deletedEpoch] })
     stopCovered(s, node.id)
   })
   return true
@@ -52,7 +52,7 @@ export const r3Lapsed = (look: Look): void => {
   const { node, rules, view } = look
   const { regs } = node.own.claim!
   const fate = fateOf(look)
-  if (fate === "stops") step(look, "R3 stop", ({ id }, s) => stop(s, id, asEnded(rules, view, regs), view.endedEpoch))
+  if (fate === "stops") step(look, "R3 stop", ({ id }, s) => stop(s, id, asEnded(rules, view, regs), view.deletedEpoch))
   if (fate !== "continues") return
   step(look, "R3 continue", (node, s) => {
     const epoch = view.highest + 1

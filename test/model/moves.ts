@@ -57,8 +57,8 @@ const prepare = (
   const node = edit(s, id)
   if (node.copy !== undefined || nameView(rules, node).highest >= epoch) return
   if (rules.letGo && isAwaited(node)) return
-  const { endedEpoch, tombed } = nameView(rules, node)
-  if (isCovered(rules, offered, tombed, endedEpoch)) return
+  const { deletedEpoch, deletedIds } = nameView(rules, node)
+  if (isCovered(rules, offered, deletedIds, deletedEpoch)) return
   // without the rule, the copy serves at once: this is H7
   const mode = rules.prepared ? "prepared" : "live"
   write(node, { claim: makeClaim({ ...offered, epoch, mode }) })

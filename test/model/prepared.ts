@@ -96,9 +96,9 @@ const isBestLeft = ({ node, view }: Look): boolean =>
 
 /** The process serves again, or has ended. */
 export const r6Kept = (look: Look): void => {
-  const { node, view: { endedEpoch }, top } = look
+  const { node, view: { deletedEpoch }, top } = look
   const { epoch } = node.kept!
-  const hasEnded = top === undefined || endedEpoch >= epoch
+  const hasEnded = top === undefined || deletedEpoch >= epoch
   const isThere = !hasEnded && top.claim.mode === "live" && top.claim.epoch >= epoch && !isGone(node, top.section)
   if (isThere || hasEnded) step(look, "R6 keep no more", (node, s) => dropKept(s, node.id))
 }

@@ -44,15 +44,16 @@ export const excuseLost = (s: State): void => {
     const { acked, ended, open } = s.ghost
     const isKnown = NODES.some((id) =>
       s.nodes[id]!.up &&
-      [...s.nodes[id]!.sections.values()].some(({ claim, tombed }) =>
-        ((claim?.regs ?? 0) & reg) !== 0 || (tombed & reg) !== 0
+      [...s.nodes[id]!.sections.values()].some(({ claim, deletedIds }) =>
+        ((claim?.regs ?? 0) & reg) !== 0 || (deletedIds & reg) !== 0
       )
     )
     if ((acked & reg) !== 0 && !isKnown && isVoid(s, at, s.ghost.keptAcked)) {
       note(s, { acked: acked & ~reg, open: open | reg })
     }
     const isEnded = NODES.some((id) =>
-      s.nodes[id]!.up && [...s.nodes[id]!.sections.values()].some(({ tombed }) => (originsOf(s, tombed) & reg) !== 0)
+      s.nodes[id]!.up &&
+      [...s.nodes[id]!.sections.values()].some(({ deletedIds }) => (originsOf(s, deletedIds) & reg) !== 0)
     )
     if ((ended & reg) !== 0 && !isEnded && isVoid(s, at, s.ghost.keptEnded)) {
       note(s, { ended: ended & ~reg, acked: s.ghost.acked & ~reg, open: s.ghost.open | reg })

@@ -140,8 +140,8 @@ type Answer = readonly [holder: SectionId, entry: Section] | "taken" | "ended" |
 
 const answerOf = (s: State, node: Node, reg: Bits): Answer => {
   const { rules } = s.world
-  const { claims, tombed } = nameView(rules, node)
-  if (rules.retries && (tombed & reg) !== 0) return "ended"
+  const { claims, deletedIds } = nameView(rules, node)
+  if (rules.retries && (deletedIds & reg) !== 0) return "ended"
   const top = claims[0]
   if (top === undefined) return undefined
   if (!rules.retries || !claims.some(({ claim }) => (claim.regs & reg) !== 0)) return "taken"
@@ -247,8 +247,8 @@ export const lost = (s: State, tag: string, from: SectionId, to: SectionId): voi
 export const reservationStep = (s: State, id: number): boolean => {
   const node = s.nodes[id]!
   if (!node.up || node.reserved === undefined) return false
-  const { claims, tombed } = nameView(s.world.rules, node)
-  return claims.length > 0 || (tombed & node.reserved.reg) !== 0 || isGone(node, node.reserved.target)
+  const { claims, deletedIds } = nameView(s.world.rules, node)
+  return claims.length > 0 || (deletedIds & node.reserved.reg) !== 0 || isGone(node, node.reserved.target)
 }
 
 // ---- a whole registration at once
@@ -309,7 +309,7 @@ export const unregister = (s: State, id: number, at: number): void => {
   end(s, at)
   const node = edit(s, at)
   const epoch = rules.registrations ? highest : claims[0]!.claim.epoch + 1
-  write(node, { claim: undefined, tombstone: [node.own.tombed | regs, Math.max(node.own.tombEpoch, epoch)] })
+  write(node, { claim: undefined, tombstone: [node.own.deletedIds | regs, Math.max(node.own.tombEpoch, epoch)] })
   const copies = at === id ? storeElsewhere(s, at) : 2
   if (at !== id) store(s, id, s.nodes[at]!.section, s.nodes[at]!.own)
   if (copies > 0) ended(s, origins, copies)

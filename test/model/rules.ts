@@ -101,7 +101,7 @@ const keeperOf = (s: State, node: Node, claims: ReadonlyArray<Held>): Node | und
 // ---- R5
 
 const r5MyTop = (look: Look): void => {
-  const { node, rules, top, view: { claims, endedEpoch, highest } } = look
+  const { node, rules, top, view: { claims, deletedEpoch, highest } } = look
   const { claim } = top!
   if (node.copy!.status === "frozen") {
     // R6, R7: the move or merge for which the copy was frozen has failed
@@ -109,7 +109,7 @@ const r5MyTop = (look: Look): void => {
   }
   const lost = claims.filter(({ section }) => section !== node.section && isGone(node, section))
   const isTied = rules.boots && lost.some((held) => held.claim.epoch === claim.epoch)
-  if (isTied || (rules.lift && endedEpoch >= claim.epoch)) {
+  if (isTied || (rules.lift && deletedEpoch >= claim.epoch)) {
     return step(
       look,
       "R5 lift",
@@ -231,22 +231,22 @@ const r9DeadSections = (look: Look): void => {
   const { node, rules, view } = look
   let livingTombs = 0
   let livingEpoch = 0
-  for (const [id, { tombEpoch, tombed }] of node.sections) {
+  for (const [id, { tombEpoch, deletedIds }] of node.sections) {
     if (isGone(node, id)) continue
-    livingTombs |= tombed
+    livingTombs |= deletedIds
     livingEpoch = Math.max(livingEpoch, tombEpoch)
   }
   for (const [id, dead] of node.sections) {
     if (id === node.section || !isGone(node, id)) continue
-    const isEnded = dead.claim !== undefined && isCovered(rules, dead.claim, view.tombed, view.endedEpoch)
+    const isEnded = dead.claim !== undefined && isCovered(rules, dead.claim, view.deletedIds, view.deletedEpoch)
     const ended = Math.max(dead.tombEpoch, isEnded ? dead.claim!.epoch : 0)
-    const isOpen = !within(dead.tombed, livingTombs) || (rules.carry && ended > livingEpoch)
+    const isOpen = !within(dead.deletedIds, livingTombs) || (rules.carry && ended > livingEpoch)
     if (rules.tombs && isOpen && homeOf(node) === node.id) {
       step(look, `R9 copy tombs of ${id}`, (node) => {
-        const { tombEpoch, tombed } = node.own
-        const epoch = Math.max(tombEpoch, dead.tombEpoch, view.endedEpoch)
+        const { tombEpoch, deletedIds } = node.own
+        const epoch = Math.max(tombEpoch, dead.tombEpoch, view.deletedEpoch)
         write(node, {
-          tombstone: [tombed | dead.tombed | (isEnded ? asEnded(rules, view, dead.claim!.regs) : 0), epoch]
+          tombstone: [deletedIds | dead.deletedIds | (isEnded ? asEnded(rules, view, dead.claim!.regs) : 0), epoch]
         })
       })
     }
@@ -269,25 +269,25 @@ const r9DeadSections = (look: Look): void => {
 
 const r10Tomb = (look: Look): void => {
   const { node, rules } = look
-  const { tombEpoch, tombed } = node.own
-  if ((tombed === 0 && tombEpoch === 0) || !(rules.keepTombs ? isTombNeedless(look) : true)) return
+  const { tombEpoch, deletedIds } = node.own
+  if ((deletedIds === 0 && tombEpoch === 0) || !(rules.keepTombs ? isTombNeedless(look) : true)) return
   step(look, rules.keepTombs ? "R10 drop tombstone" : "R10 expire tombstone", (node, s) => {
     if (rules.floor) node.floor = Math.max(node.floor, tombEpoch)
     write(node, { tombstone: [0, 0] })
     // by then no earlier message is in flight, and no caller waits for a registration that has ended
     if (!rules.frameAge) return
     s.mail = []
-    s.ghost = { ...s.ghost, asked: s.ghost.asked.filter(([reg]) => !within(reg, tombed)) }
+    s.ghost = { ...s.ghost, asked: s.ghost.asked.filter(([reg]) => !within(reg, deletedIds)) }
   })
 }
 
 const isTombNeedless = (look: Look): boolean => {
   const { node, rules, view } = look
-  for (const [id, { claim, tombed, version }] of node.sections) {
+  for (const [id, { claim, deletedIds, version }] of node.sections) {
     const gone = isGone(node, id)
     if (!gone && !seenByAll(look, id, version)) return false
-    if (gone && tombed !== 0) return false
-    if (claim !== undefined && isCovered(rules, claim, view.tombed, view.endedEpoch)) return false
+    if (gone && deletedIds !== 0) return false
+    if (claim !== undefined && isCovered(rules, claim, view.deletedIds, view.deletedEpoch)) return false
   }
   if (view.claims.some(({ claim }) => claim.epoch <= node.own.tombEpoch)) return false
   if (!rules.buriedByAll) return true

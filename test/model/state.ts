@@ -70,17 +70,22 @@ export const epochOfClaim = (claimId: number): number => Math.floor(claimId / 64
 export interface Section {
   readonly version: number
   readonly claim: Claim | undefined
-  readonly tombed: Bits
+  readonly deletedIds: Bits
   readonly tombEpoch: number
   readonly key: string
 }
 
-export const makeSection = (version: number, claim: Claim | undefined, tombed: Bits, tombEpoch: number): Section => ({
+export const makeSection = (
+  version: number,
+  claim: Claim | undefined,
+  deletedIds: Bits,
+  tombEpoch: number
+): Section => ({
   version,
   claim,
-  tombed,
+  deletedIds,
   tombEpoch,
-  key: `${version}:${claim?.key ?? ""}:${tombed}:${tombEpoch}`
+  key: `${version}:${claim?.key ?? ""}:${deletedIds}:${tombEpoch}`
 })
 
 /** State that moves with a process. */

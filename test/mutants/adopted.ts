@@ -1,8 +1,8 @@
 /** Faults in how adopted names begin, end and come back. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const adopting = "src/registry/adopting.ts"
-const returning = "src/supervisor/returning.ts"
+const adopting = "src/registry/adopt.ts"
+const returning = "src/supervisor/rejoin.ts"
 const scopes = "test/engine/registry/adoptedScopes.long.test.ts"
 
 export const adoptedMutants: ReadonlyArray<Mutant> = [
@@ -11,35 +11,35 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "after a split, the later adoption wins without replace",
     rule: "R7",
     edits: edit("src/protocol/rules/decide.ts", "local.replaces === true", 'ownClaim.mode === "adopted"'),
-    test: ["test/engine/registry/replacing.long.test.ts", "without replace"]
+    test: ["test/engine/registry/replaceAdoption.long.test.ts", "without replace"]
   },
   {
     id: "adopted-replaced-returns",
     what: "a holder that was replaced while it was cut off gets its name back",
     rule: "R4",
-    edits: edit("src/registry/adopting.ts", "if (wasReplaced &&", "if (false &&"),
-    test: ["test/engine/registry/replacing.long.test.ts", "its replacement has closed"]
+    edits: edit("src/registry/adopt.ts", "if (wasReplaced &&", "if (false &&"),
+    test: ["test/engine/registry/replaceAdoption.long.test.ts", "its replacement has closed"]
   },
   {
     id: "adopted-earlier-survives",
     what: "after a split, the earlier of two adoptions may keep the name",
     rule: "R7",
     edits: edit("src/protocol/rules/decide.ts", "ownClaim.continuity > topClaim.claim.continuity", "false"),
-    test: ["test/engine/registry/replacing.long.test.ts", "sides of a partition have adopted"]
+    test: ["test/engine/registry/replaceAdoption.long.test.ts", "sides of a partition have adopted"]
   },
   {
     id: "adopted-replaces-process",
     what: "an adopt with replace ends a process",
     rule: "R1",
-    edits: edit("src/registry/replacing.ts", 'mode !== "adopted" || ', ""),
-    test: ["test/engine/registry/replacing.long.test.ts", "or alias of a regular process"]
+    edits: edit("src/registry/replaceAdoption.ts", 'mode !== "adopted" || ', ""),
+    test: ["test/engine/registry/replaceAdoption.long.test.ts", "or alias of a regular process"]
   },
   {
     id: "adopted-replaces-later",
     what: "an adopt that has waited replaces a later one",
     rule: "R1",
-    edits: edit("src/registry/replacing.ts", " || continuity > since", ""),
-    test: ["test/engine/registry/replacing.long.test.ts", "the later of two"]
+    edits: edit("src/registry/replaceAdoption.ts", " || continuity > since", ""),
+    test: ["test/engine/registry/replaceAdoption.long.test.ts", "the later of two"]
   },
   {
     id: "adopted-uninterruptible",
@@ -74,7 +74,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "a closed scope is the reason for NameTaken",
     rule: "R1, R2",
     edits: edit(
-      "src/registry/lostAnswers.ts",
+      "src/registry/lostResponses.ts",
       "currentEpoch === undefined || currentEpoch > epoch",
       "currentEpoch !== undefined && currentEpoch > epoch"
     ),
@@ -102,7 +102,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-erases-row",
     what: "an adopted name that dies with its node erases the state of its name",
     rule: "R4",
-    edits: edit("src/storage/snapshots/rowEnds.ts", ` && claim.mode !== "adopted"`, ""),
+    edits: edit("src/storage/snapshots/rowDeletion.ts", ` && claim.mode !== "adopted"`, ""),
     test: [scopes, "leaves the stored record and state"]
   },
   {

@@ -20,7 +20,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/process/replies.ts", "return exitForCaller(exit, envelope.refusal)", "return exit"),
     test: [
-      "test/engine/registry/endedNames.test.ts",
+      "test/engine/registry/deletedNames.test.ts",
       "isn't confused with a handler's error about a process of the same name in another sworm"
     ]
   },
@@ -120,7 +120,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/messaging/calls/receiver.ts", "    if (this.inbox.addDuplicate(caller, frame)) return\n", ""),
     test: [
-      "test/engine/messaging/refusals.long.test.ts",
+      "test/engine/messaging/rejections.long.test.ts",
       "calls that were rejected after a stall aren't executed, although their callers had resent them"
     ]
   },
@@ -136,7 +136,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a node that restarts numbers its requests from 1 again",
     rule: "H21",
     edits: edit("src/messaging/requests/exchange.ts", "callNumberBaseAtBoot(startedMs)", "callNumberBaseAtBoot(0)"),
-    test: ["test/engine/messaging/questions.test.ts", "from before its node restarted"]
+    test: ["test/engine/messaging/requests.test.ts", "from before its node restarted"]
   },
   {
     id: "mailbox-overtaken",

@@ -4,7 +4,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const casts = "src/protocol/rules/casts.ts"
-const caster = "src/messaging/calls/caster.ts"
+const caster = "src/messaging/calls/castSender.ts"
 const receiver = "src/messaging/calls/castReceiver.ts"
 const mover = "src/handoff/source.ts"
 const tests = "test/engine/messaging/casts.test.ts"
@@ -71,7 +71,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     what: "a move doesn't transfer which casts of each sender were handled",
     rule: "H22",
     edits: edit(
-      "src/process/image/handled.ts",
+      "src/process/image/dedupTable.ts",
       "encodeCasts(casts)",
       "encodeCasts([])"
     ),
@@ -95,7 +95,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     id: "early-casts-not-moved",
     what: "casts that arrived too early don't move with their process",
     rule: "H22",
-    edits: edit(mover, ", dispatch.casts.takeEarly(process))", ", [])"),
+    edits: edit(mover, ", dispatch.casts.takeOutOfOrder(process))", ", [])"),
     test: [tests, "[H22] a cast that arrived too early moves along, and is handled after the one before it"]
   },
   {
@@ -103,7 +103,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move doesn't wait for casts that arrive with the commit",
     rule: "H22",
     edits: edit(
-      "src/process/arrival.ts",
+      "src/process/incomingMove.ts",
       'status === "prepared" || this.#nextPartDeadlineMs',
       'status === "prepared" && this.#nextPartDeadlineMs'
     ),

@@ -64,13 +64,13 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         claims,
-        "if (includesAll(tombed, heldClaim.claim.registrations))",
-        "if (heldClaim.claim.epoch <= endedEpoch)"
+        "if (includesAll(deletedIds, heldClaim.claim.registrations))",
+        "if (heldClaim.claim.epoch <= deletedEpoch)"
       ),
       ...edit(
         decide,
-        "view.tombed.length > 0 && includesAll(view.tombed, ownClaim.registrations)",
-        "ownClaim.epoch <= view.endedEpoch"
+        "view.deletedIds.length > 0 && includesAll(view.deletedIds, ownClaim.registrations)",
+        "ownClaim.epoch <= view.deletedEpoch"
       )
     ],
     seeds: [28],
@@ -157,7 +157,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "lift-dropped",
     what: "a claim doesn't raise its epoch above all ended ones",
     rule: "R5, H17",
-    edits: edit(decide, "if (hasTiedEpoch || view.endedEpoch >= topClaim.claim.epoch)", "if (hasTiedEpoch)"),
+    edits: edit(decide, "if (hasTiedEpoch || view.deletedEpoch >= topClaim.claim.epoch)", "if (hasTiedEpoch)"),
     seeds: [66],
     test: ["test/protocol/claims.test.ts", "[H17]"]
   },
@@ -167,8 +167,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R5, H8",
     edits: edit(
       decide,
-      "if (hasTiedEpoch || view.endedEpoch >= topClaim.claim.epoch)",
-      "if (view.endedEpoch >= topClaim.claim.epoch)"
+      "if (hasTiedEpoch || view.deletedEpoch >= topClaim.claim.epoch)",
+      "if (view.deletedEpoch >= topClaim.claim.epoch)"
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -211,7 +211,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R8",
     edits: edit(decide, `mode !== "prepared" && (mode`, "(mode"),
     test: [
-      "test/protocol/withdrawnCopies.test.ts",
+      "test/protocol/withdrawnInstances.test.ts",
       "3. keeps a claim that was released to nobody, or to a node without an instance"
     ]
   },
@@ -230,7 +230,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a new claim ignores the epoch floor",
     rule: "floor, H5",
     edits: edit(
-      "src/node/names.ts",
+      "src/node/ownClaims.ts",
       "Math.max(this.#parts.directory.view(sworm, name).highestEpoch, this.#parts.sections.floor) + 1",
       "this.#parts.directory.view(sworm, name).highestEpoch + 1"
     ),
@@ -241,11 +241,11 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a claim is visible before it has raised its epoch above ended ones, so that epochs go back",
     rule: "usable, H17",
     edits: edit(
-      "src/node/directory/nameEntries.ts",
-      `top.claim.mode !== "released" && top.claim.epoch > endedEpoch`,
-      `top.claim.mode !== "released" && endedEpoch >= 0`
+      "src/node/directory/nameSlot.ts",
+      'top.claim.mode !== "released" && top.claim.epoch > deletedEpoch',
+      'top.claim.mode !== "released" && deletedEpoch >= 0'
     ),
-    test: ["test/engine/registry/whenTombsGo.test.ts", "[H17]"]
+    test: ["test/engine/registry/tombstoneRemoval.test.ts", "[H17]"]
   },
   {
     id: "quorum-ignored",
@@ -340,7 +340,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "asleep-before-burial",
     what: "a durable name leaves memory while a member has an older claim of it in a dead section",
     rule: "R9",
-    edits: edit("src/storage/names/leavingMemory.ts", "sinceMs <= passiveBeforeMs && ", ""),
+    edits: edit("src/storage/names/sleep.ts", "sinceMs <= passiveBeforeMs && ", ""),
     test: ["test/engine/storage/names/replacedNodes.test.ts", "stays in memory until every member has dropped"]
   },
   {
@@ -358,35 +358,35 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "long-wait-silent",
     what: "released names that wait for a minute are left out of the log",
     rule: "R4",
-    edits: edit("src/supervisor/reconciler.ts", "      this.longWaits.track(slot)\n", ""),
-    test: ["test/engine/supervisor/longWaits.test.ts", "for a quorum are counted in the log"]
+    edits: edit("src/supervisor/reconciler.ts", "      this.longWaitLog.track(slot)\n", ""),
+    test: ["test/engine/supervisor/longWaitLog.test.ts", "for a quorum are counted in the log"]
   },
   {
     id: "sole-copy-locked-out",
     what: "the only copy stays below the token of a fenced value",
     rule: "H5",
-    edits: edit("src/supervisor/soleCopies.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
+    edits: edit("src/supervisor/soleInstances.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "writes after a failover and a restart of all nodes"]
   },
   {
     id: "overtakes-in-split",
     what: "a refused copy raises its epoch although a dead member may run another",
     rule: "H5",
-    edits: edit("src/supervisor/soleCopies.ts", " &&\n      isOnlyPartitionSide(core, process.hosted)", ""),
+    edits: edit("src/supervisor/soleInstances.ts", " &&\n      isOnlyPartitionSide(core, process.hosted)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on one side of a partition"]
   },
   {
     id: "overtakes-unasked",
     what: "a refused copy raises its epoch although a member has not confirmed it",
     rule: "H5",
-    edits: edit("src/supervisor/soleCopies.ts", "confirmations.includes(false) || ", ""),
+    edits: edit("src/supervisor/soleInstances.ts", "confirmations.includes(false) || ", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on a node that has not noticed a partition"]
   },
   {
     id: "overtakes-later-cluster",
     what: "a refused copy raises its epoch above that of a later cluster",
     rule: "H5",
-    edits: edit("src/supervisor/soleCopies.ts", " && isFromThisOrEarlierCluster(core, stored)", ""),
+    edits: edit("src/supervisor/soleInstances.ts", " && isFromThisOrEarlierCluster(core, stored)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "of the earlier of two clusters"]
   },
   {

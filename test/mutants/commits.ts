@@ -19,7 +19,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     id: "order-not-committed",
     what: "metadata, groups and aliases pass by the row",
     rule: "commits: 2",
-    edits: edit("src/registry/changes.ts", "isOrder(change) && ", "false && "),
+    edits: edit("src/registry/registrationChanges.ts", "isPendingChange(change) && ", "false && "),
     test: [rules, "setMetadata, join, alias"]
   },
   {
@@ -27,7 +27,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     what: "an outdated copy ends its name although the store has refused that",
     rule: "commits: 3",
     edits: edit(
-      "src/process/ending.ts",
+      "src/process/selfDeletion.ts",
       "Effect.map(settled, (outcome) => outcome === STORED)",
       "Effect.as(settled, true)"
     ),
@@ -61,7 +61,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/storage/commit/rowWriter.ts",
       "const hasChangeByOtherInstance =",
-      "if (row === undefined) outdated.endedElsewhere(process)\nconst hasChangeByOtherInstance ="
+      "if (row === undefined) outdated.deletedElsewhere(process)\nconst hasChangeByOtherInstance ="
     ),
     test: [rules, "deletion, not by a missing row"]
   },

@@ -63,7 +63,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "look-up-always-trusted",
     what: "a wake never reads its record again",
     rule: "stores",
-    edits: edit("src/storage/names/waking.ts", "wasVacant?.() === true", "wasVacant !== undefined"),
+    edits: edit("src/storage/names/waker.ts", "wasVacant?.() === true", "wasVacant !== undefined"),
     test: ["test/engine/storage/names/strictWakes.test.ts", "has its record read again when it wakes"]
   },
   {
@@ -77,14 +77,14 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "logical-reader-standby",
     what: "a reader of logical changes counts as a standby",
     rule: "stores",
-    edits: edit("adapters/postgres/checks.ts", "!isLogical && !BACKUP", "!BACKUP"),
-    test: ["test/postgres/checks.test.ts", "a server is warned about only if"]
+    edits: edit("adapters/postgres/serverChecks.ts", "!isLogical && !BACKUP", "!BACKUP"),
+    test: ["test/postgres/serverChecks.test.ts", "a server is warned about only if"]
   },
   {
     id: "lost-claim-rewritten",
     what: "a returning node writes the timers of a lost turn",
     rule: "stores",
-    edits: edit("src/membership/strict/sections.ts", "hasLife(entry?.claim) ? before : ", ""),
+    edits: edit("src/membership/strict/sections.ts", "isTransactional(entry?.claim) ? before : ", ""),
     test: [
       "test/engine/storage/lives/lostTurns.test.ts",
       "a returning node discards a first timer that the database has lost"
@@ -96,7 +96,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     rule: "stores",
     edits: edit(
       "src/membership/strict/sections.ts",
-      "?.tombstone) {\n      return true",
+      "?.tombstone\n    ) {\n      return true",
       "?.tombstone) {\n      return false"
     ),
     test: ["test/engine/storage/lives/lostTurns.test.ts", "deletion that the database has lost"]
@@ -105,7 +105,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "lost-section-kept",
     what: "a node keeps entries of another that the database has lost",
     rule: "stores",
-    edits: edit("src/membership/strict/mirror.ts", "!this.#replicaMatches(section, listed)", "false"),
+    edits: edit("src/membership/strict/storeMirror.ts", "!this.#replicaMatches(section, listed)", "false"),
     test: ["test/engine/storage/lives/lostTurns.test.ts", "writes that the database has lost"]
   },
   {
@@ -120,7 +120,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a fenced write whose answer was lost is reported as refused",
     rule: "stores",
     edits: edit("adapters/postgres/fencedStore.ts", " && isSame(stored.token, token)", ""),
-    test: ["test/postgres/lostAnswers.test.ts", "has an unknown outcome"]
+    test: ["test/postgres/lostResponses.test.ts", "has an unknown outcome"]
   },
   {
     id: "bad-row-fails-batch",

@@ -22,7 +22,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     what: "a node with a new lease continues its processes from before",
     rule: "etcd",
     edits: edit(
-      "src/handoff/redistribution.ts",
+      "src/handoff/rebalancer.ts",
       "    if (core.parts.authority?.holds() === false) closeReassigned()\n",
       ""
     ),

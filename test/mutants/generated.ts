@@ -12,7 +12,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "every timer fires five seconds late",
     ...ofPrograms,
     edits: edit(
-      "src/process/timers/timetable.ts",
+      "src/process/timers/timerScheduler.ts",
       "[timer.id, Retries.dueMs(process, timer)]",
       "[timer.id, Retries.dueMs(process, timer) + 5000]"
     )

@@ -8,7 +8,7 @@ export const inboxMutants: ReadonlyArray<Mutant> = [
     id: "inbox-returns-wrong-message",
     what: "an inbox takes its oldest ended send for the returned one, although earlier sends have receipts",
     rule: "inboxes",
-    edits: edit("adapters/inbox/turn.ts", "ended.pop()", "ended.shift()"),
+    edits: edit("adapters/inbox/inboxTurn.ts", "ended.pop()", "ended.shift()"),
     test
   },
   {

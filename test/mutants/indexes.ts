@@ -10,7 +10,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "index-outlives-lease",
     what: "a host without an index trusts its check of an earlier lease",
     rule,
-    edits: edit("src/storage/indexes/indexing.ts", "authority?.holds() === false", "authority === null"),
+    edits: edit("src/storage/indexes/indexManager.ts", "authority?.holds() === false", "authority === null"),
     test: [UNSEEN, "got its lease back"]
   },
   {
@@ -24,7 +24,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "index-entry-dropped",
     what: "a host removes the entry of an index that it lacks, and leaves the build valid",
     rule,
-    edits: edit("src/storage/indexes/indexing.ts", "this.#hasIndexFor(sworm, entry)", "true"),
+    edits: edit("src/storage/indexes/indexManager.ts", "this.#hasIndexFor(sworm, entry)", "true"),
     test: [UNSEEN, "unknown host removes an entry"]
   },
   {
@@ -63,7 +63,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "index-not-voided",
     what: "a program without an index leaves its build valid",
     rule,
-    edits: edit("src/storage/indexes/indexing.ts", "if (!this.#hasIndexFor(sworm, prefix))", "if (false)"),
+    edits: edit("src/storage/indexes/indexManager.ts", "if (!this.#hasIndexFor(sworm, prefix))", "if (false)"),
     test: [TESTS, "has run alone"]
   },
   {

@@ -1,8 +1,8 @@
 /** Mutants of messages with a key: callers, payloads, and how long answers are remembered. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const answers = "src/protocol/rules/keyedAnswers.ts"
-const calls = "src/process/keyedCalls.ts"
+const answers = "src/protocol/rules/responseCache.ts"
+const calls = "src/process/idempotentCalls.ts"
 const tests = "test/engine/process/keyOptions.test.ts"
 
 export const keyMutants: ReadonlyArray<Mutant> = [
@@ -45,7 +45,7 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     id: "answers-swept-early",
     what: "the sweeper drops answers when their task is due, although a deploy has raised rememberKeys",
     rule: "H21",
-    edits: edit("src/storage/snapshots/expiredAnswers.ts", "ageMs < rememberMs", "false"),
+    edits: edit("src/storage/snapshots/expiredResponses.ts", "ageMs < rememberMs", "false"),
     test: ["test/engine/storage/data/expiry.test.ts", "later deploy has raised rememberKeys"]
   },
   {

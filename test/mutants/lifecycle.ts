@@ -19,7 +19,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     what: "the key of a half-done call gets no answer",
     rule,
     edits: edit(
-      "src/process/keyedCalls.ts",
+      "src/process/idempotentCalls.ts",
       "remember(process, rememberedResponses, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)",
       ""
     ),
@@ -29,7 +29,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "half-done-timer-unreported",
     what: "a half-done timer is consumed without a report",
     rule,
-    edits: edit("src/process/timers/timetable.ts", "this.report({ ...mark, id },", "void ({ ...mark, id },"),
+    edits: edit("src/process/timers/timerScheduler.ts", "this.report({ ...mark, id },", "void ({ ...mark, id },"),
     test: [halfDone, "is reported once"]
   },
   {
@@ -43,7 +43,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "hook-cast-waits",
     what: "a cast from init waits for its own process",
     rule,
-    edits: edit("src/messaging/calls/caster.ts", "isInHook(from) && mayDeadlock", "false"),
+    edits: edit("src/messaging/calls/castSender.ts", "isInHook(from) && mayDeadlock", "false"),
     test: [hooks, "doesn't block init during a wake"]
   },
   {
@@ -82,7 +82,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "refused-timer-repeats",
     what: "a copy that can't commit repeats the handler of a timer",
     rule,
-    edits: edit("src/process/timers/timetable.ts", " || snapshots?.isRefused === true", ""),
+    edits: edit("src/process/timers/timerScheduler.ts", " || snapshots?.isRefused === true", ""),
     test: [schedules, "once at most for one due time"]
   },
   {

@@ -89,21 +89,21 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "conflict-before-init",
     what: "a superseded instance whose deferred init has not returned reports a lost state",
     rule: "order of a move",
-    edits: edit("src/supervisor/conflict.ts", "type.hasState && !image.awaitsInit", "type.hasState"),
+    edits: edit("src/supervisor/conflictResolver.ts", "type.hasState && !image.awaitsInit", "type.hasState"),
     test: [`${folder}/awaitingInit.long.test.ts`, "reports no loss if that instance is superseded"]
   },
   {
     id: "merge-before-init",
     what: "a deferred init replaces the result of a merge",
     rule: "order of a move",
-    edits: edit("src/supervisor/merging.ts", "process.isMovable ||", "process.isServing ||"),
+    edits: edit("src/supervisor/conflictMerger.ts", "process.isMovable ||", "process.isServing ||"),
     test: [`${folder}/awaitingInit.long.test.ts`, "is resolved after init if that instance survives"]
   },
   {
     id: "correction-before-init",
     what: "a deferred init replaces an operator's correction",
     rule: "order of a move",
-    edits: edit("src/services/inspection/corrections.ts", "process.deferredStart !== undefined", "false"),
+    edits: edit("src/services/inspection/stateCorrections.ts", "process.deferredStart !== undefined", "false"),
     test: [`${folder}/awaitingInit.long.test.ts`, "rejects an operator's correction"]
   },
   {
@@ -118,7 +118,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "a stream shows changes that it makes during beginHandoff, which the next instance lacks",
     rule: "streams",
     edits: edit(
-      "src/handoff/packing.ts",
+      "src/handoff/packProcess.ts",
       "process.lifecycle.noteFinalImage()\n    const isStillValid",
       "const isStillValid"
     ),
@@ -128,7 +128,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "stream-commit-waits-for-move",
     what: "the commit of a stream's finalizer waits for the move that has ended the stream",
     rule: "streams",
-    edits: edit("src/process/ownTurns.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
+    edits: edit("src/process/selfTurns.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
     test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once at"]
   },
   {
@@ -140,6 +140,6 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       "Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)",
       "Effect.timeoutOption(commit, COMMIT_MS)"
     ),
-    test: ["test/engine/process/places/looseChanges.test.ts", "if the store returns in time"]
+    test: ["test/engine/process/places/changesOutsideTurns.test.ts", "if the store returns in time"]
   }
 ]

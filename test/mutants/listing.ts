@@ -1,10 +1,10 @@
 /** Mutants of the operations that have to find all names: lists, messages to groups, and the searches for timers. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const listing = "src/storage/names/listing.ts"
-const merged = "test/engine/storage/names/listing.test.ts"
+const listing = "src/storage/names/nameLister.ts"
+const merged = "test/engine/storage/names/nameLister.test.ts"
 const directory = "src/node/directory/directory.ts"
-const orders = "test/engine/node/directory/nameOrders.test.ts"
+const orders = "test/engine/node/directory/sortedNameCache.test.ts"
 const storeHosts = "src/storage/names/storeHosts.ts"
 const silentHosts = "test/engine/storage/names/silentHosts.test.ts"
 const groupMessages = "src/messaging/calls/groupMessages.ts"
@@ -17,7 +17,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "cold-names-unlisted",
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
-    edits: edit(directory, "of this.#restingNames.keys()", "of []"),
+    edits: edit(directory, "of this.#coldStorage.keys()", "of []"),
     test: ["test/etcd/stored.test.ts", "is sorted by UTF-8, and supports pages, filters"]
   },
   {
@@ -38,7 +38,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "thawed-name-unlisted",
     what: "a name that is new, or leaves cold storage while the order is built, is not listed",
     rule: "lists",
-    edits: edit(directory, "this.orders.add(sworm.id, slot.name)", ""),
+    edits: edit(directory, "this.sortedNames.add(sworm.id, slot.name)", ""),
     test: [orders, "whatever changes during its build"]
   },
   {
@@ -52,7 +52,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "arrived-name-unlisted",
     what: "a name that goes to cold storage as it arrives is not listed",
     rule: "lists",
-    edits: edit(directory, " || orders.has(sworm) ?", " ?"),
+    edits: edit(directory, " || sortedNames.has(sworm) ?", " ?"),
     test: ["test/engine/node/directory/coldLists.long.test.ts", "since the last list"]
   },
   {
@@ -80,7 +80,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "exists-needs-registrar",
     what: "on a strict backend, exists fails while the registrar of the name is silent",
     rule: "lists",
-    edits: edit("src/registry/lookups.ts", "onFailure: withoutRegistrar", "onFailure: () => again"),
+    edits: edit("src/registry/lookups.ts", "onFailure: withoutRegistrar", "onFailure: () => tryAgain"),
     test: [silentHosts, "need the registrar of a name"]
   },
   {
@@ -115,7 +115,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "only-keeper-wakes",
     what: "only one host wakes due names",
     rule: "timers",
-    edits: edit(dueNames, "!isHome && this.#waking.wakingHostOfName(sworm, name)?.id !== node.id", "true"),
+    edits: edit(dueNames, "!isHome && this.#waker.wakingHostOfName(sworm, name)?.id !== node.id", "true"),
     test: [overdue, "both sides of a network partition"]
   },
   {
@@ -140,7 +140,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "batch-jobs-forgotten",
     what: "ensureAll doesn't remember its cron jobs",
     rule: "timers",
-    edits: edit("src/messaging/calls/manyAtOnce.ts", "registry.stored?.found?.(sworm, exit.value.name)", "return"),
+    edits: edit("src/messaging/calls/batchMethods.ts", "registry.stored?.found?.(sworm, exit.value.name)", "return"),
     test: [cronJobs, "are woken when a host leaves"]
   },
   {

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const rules = "test/engine/storage/lives/rules.test.ts"
-const lateEnds = "test/engine/storage/lives/lateEnds.long.test.ts"
+const lateEnds = "test/engine/storage/lives/lateDeletions.long.test.ts"
 const lateErasures = "test/engine/storage/lives/lateErasures.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
@@ -10,7 +10,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "early-change-of-stranger",
     what: "any caller's change of a starting process is acknowledged at once",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", " && fiber.getRef(CurrentProcess) === process", ""),
+    edits: edit("src/registry/registrationChanges.ts", " && fiber.getRef(CurrentProcess) === process", ""),
     test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "acknowledges no change"]
   },
   {
@@ -31,21 +31,21 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "own-end-waits-for-move",
     what: "a handler's unregister waits for the move that waits for the handler",
     rule: "H28",
-    edits: edit("src/registry/ends.ts", "process?.lifecycle.cancelFreeze()", ""),
+    edits: edit("src/registry/deletions.ts", "process?.lifecycle.cancelFreeze()", ""),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "ends"]
   },
   {
     id: "hook-waits-for-itself",
     what: "a change by init or stop waits for the operation that waits for that hook",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", "isOperationWaitingForCaller || isStopping", "false"),
+    edits: edit("src/registry/registrationChanges.ts", "isOperationWaitingForCaller || isStopping", "false"),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "is refused"]
   },
   {
     id: "waiting-renewal-is-late",
     what: "a renewal that waits for a move doesn't count",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", "this.#leases.prolong(sworm, name)", "void 0"),
+    edits: edit("src/registry/registrationChanges.ts", "this.#leases.prolong(sworm, name)", "void 0"),
     test: ["test/engine/storage/lives/leases.test.ts", "were queued during a failed move"]
   },
   {
@@ -95,7 +95,11 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-never-converted",
     what: "a registration without a number gets none",
     rule: "lives: 1",
-    edits: edit("src/storage/commit/committer.ts", "if (!hasLife(claim)) lives.convert", "if (false) lives.convert"),
+    edits: edit(
+      "src/storage/commit/committer.ts",
+      "if (!isTransactional(claim)) lives.convert",
+      "if (false) lives.convert"
+    ),
     test: [rules, "a registration becomes transactional"]
   },
   {
@@ -109,14 +113,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-begins-empty",
     what: "a life begins with an empty row although the name has a state",
     rule: "lives: 2",
-    edits: edit("src/storage/names/lives.ts", "stored.recalled !== undefined", "false"),
+    edits: edit("src/storage/names/lives.ts", "stored.restored !== undefined", "false"),
     test: [rules, "switches to durable names"]
   },
   {
     id: "erasure-hits-next-registration",
     what: "the tombstone of a lost node erases the row of the next registration",
     rule: "H26",
-    edits: edit("src/storage/commit/erasure.ts", "= isLocalRegistration ?", "= true ?"),
+    edits: edit("src/storage/commit/rowEraser.ts", "= isLocalRegistration ?", "= true ?"),
     test: [lateErasures, "affect the next registration"]
   },
   {
@@ -130,7 +134,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "read-of-lost-commit",
     what: "a state is shown with the entries of a store that has gone back",
     rule: "stores",
-    edits: edit("src/process/processEntries.ts", "isBefore({ id }, head)", "false"),
+    edits: edit("src/process/processCollections.ts", "isBefore({ id }, head)", "false"),
     test: ["test/engine/storage/lives/lostTurns.test.ts", "has lost before the next commit"]
   },
   {
@@ -151,7 +155,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "refused-sleep-loops",
     what: "an idle copy that its row refuses never takes that row",
     rule: "stores",
-    edits: edit("src/storage/names/leavingMemory.ts", "mustReload &&", "false &&"),
+    edits: edit("src/storage/names/sleep.ts", "mustReload &&", "false &&"),
     test: ["test/engine/storage/lives/lostEntries.long.test.ts", "database has lost one of its turns"]
   },
   {
@@ -165,14 +169,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-ends-without-record",
     what: "the last transaction of a life leaves out its record",
     rule: "lives: 3",
-    edits: edit("src/storage/snapshots/rowEnds.ts", "base, row, { items, record })", "base, row, { items })"),
+    edits: edit("src/storage/snapshots/rowDeletion.ts", "base, row, { items, record })", "base, row, { items })"),
     test: [rules, "is deleted in one transaction"]
   },
   {
     id: "unregister-ends-old-life",
     what: "`unregister` succeeds with a life that had ended before",
     rule: "lives: 3",
-    edits: edit("src/registry/ends.ts", 'outcome === "over" ? null', "false ? null"),
+    edits: edit("src/registry/deletions.ts", 'outcome === "over" ? null', "false ? null"),
     test: [rules, "not the one that its node knows"]
   },
   {
@@ -181,7 +185,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives: 3",
     edits: edit(
       "src/storage/commit/committer.ts",
-      "return this.#parts.sharing.isCached(process) ?",
+      "return this.#parts.sharing.isStoreBacked(process) ?",
       "return this.storesClaimChangesInRow(process) ?"
     ),
     lives: true,
@@ -199,14 +203,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "forgotten-life-returns",
     what: "a copy writes its record again after the store has forgotten its end",
     rule: "lives: 4",
-    edits: edit("src/protocol/rules/durableNames.ts", "atMs - livedMs >= END_RETENTION_MS", "false"),
+    edits: edit("src/protocol/rules/durableNames.ts", "atMs - livedMs >= DELETION_RETENTION_MS", "false"),
     test: [rules, "a long-deleted process stays deleted"]
   },
   {
     id: "life-replaces-row",
     what: "after a refusal a copy replaces the row of its life",
     rule: "lives: 5",
-    edits: edit("src/storage/commit/resolution.ts", 'isReset ? "replace" : "take"', '"replace"'),
+    edits: edit("src/storage/commit/conflictResolution.ts", 'isReset ? "replace" : "take"', '"replace"'),
     test: [lateEnds, "while another clears a collection"]
   },
   {
@@ -220,35 +224,35 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "reset-forgets-senders",
     what: "a process that is reset handles a repeated send again",
     rule: "lives",
-    edits: edit("src/process/ending.ts", "this.forgetsSenders ? emptiedLedger", "true ? emptiedLedger"),
+    edits: edit("src/process/selfDeletion.ts", "this.forgetsSenders ? emptiedLedger", "true ? emptiedLedger"),
     test: ["test/engine/storage/sends/repeated.test.ts", "not handled again after a reset"]
   },
   {
     id: "cleared-row-repeated",
     what: "a copy takes a row with a cleared collection for the one that it knows",
     rule: "commits: 2",
-    edits: edit("src/storage/commit/resolution.ts", " + collectionsOf(type.declared).size", ""),
+    edits: edit("src/storage/commit/conflictResolution.ts", " + collectionsOf(type.declared).size", ""),
     test: [lateEnds, "while another clears a collection"]
   },
   {
     id: "expiry-ends-all",
     what: "an expiry ends all registrations that its node knows",
     rule: "R2",
-    edits: edit("src/registry/ends.ts", "claim: names.entry(sworm, name)?.claim ?? ownClaim", "claim: undefined"),
+    edits: edit("src/registry/deletions.ts", "claim: names.entry(sworm, name)?.claim ?? ownClaim", "claim: undefined"),
     test: [lateEnds, "next registration of its name"]
   },
   {
     id: "cached-copy-reregisters",
     what: "a cached copy registers itself again after another has stored its expiry",
     rule: "R3",
-    edits: edit("src/supervisor/reconciler.ts", "|| !this.#parts.sharing.isCached(process)", "|| true"),
+    edits: edit("src/supervisor/reconciler.ts", "|| !this.#parts.sharing.isStoreBacked(process)", "|| true"),
     test: [lateEnds, "instance whose lease has restarted"]
   },
   {
     id: "ending-process-returned",
     what: "`whereisOrRegister` returns a process that is ending",
     rule: "lives",
-    edits: edit("src/registry/livingNames.ts", " && !isDeletedOrAboutToBe(process)", ""),
+    edits: edit("src/registry/livenessChecks.ts", " && !isDeletedOrAboutToBe(process)", ""),
     test: ["test/engine/storage/lives/ensuring.long.test.ts", "a stop that waits for a send"]
   },
   {
@@ -256,9 +260,9 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "`whereisOrRegister` reads the row only while a known member is away",
     rule: "lives",
     edits: edit(
-      "src/registry/livingNames.ts",
-      "|| !hasLife(ownClaim))",
-      "|| !hasLife(ownClaim) || isClusterWhole(members))"
+      "src/registry/livenessChecks.ts",
+      "|| !isTransactional(ownClaim))",
+      "|| !isTransactional(ownClaim) || isClusterWhole(members))"
     ),
     test: ["test/engine/storage/lives/ensuring.long.test.ts", "on a node that it never saw"]
   },
@@ -271,7 +275,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "this.#lastStoredResponses?.includes(answer)",
       "answer === undefined"
     ),
-    test: ["test/engine/storage/lives/waitingAnswers.test.ts", "while a join was stored"]
+    test: ["test/engine/storage/lives/waitingResponses.test.ts", "while a join was stored"]
   },
   {
     id: "old-alias-followed",
@@ -317,27 +321,27 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "after a failed end, the image is stored again without the reply that waits for that end",
     rule: "lives",
     edits: edit("src/storage/commit/committer.ts", "deletionReply ?? [], ", ""),
-    test: ["test/engine/storage/lives/waitingAnswers.test.ts", "waited for a failed deletion"]
+    test: ["test/engine/storage/lives/waitingResponses.test.ts", "waited for a failed deletion"]
   },
   {
     id: "reset-stores-outdated-end",
     what: "a reset stores the end that an outdated copy has decided",
     rule: "lives",
-    edits: edit("src/process/lifecycle.ts", "process.ending.isUnconfirmed", "process.ending.isCommitting"),
+    edits: edit("src/process/lifecycle.ts", "process.selfDeletion.isUnconfirmed", "process.selfDeletion.isCommitting"),
     test: [lateEnds, "the stop of an outdated instance"]
   },
   {
     id: "old-look-up-shared",
     what: "a caller takes the answer of a look-up that began before its call",
     rule: "lives",
-    edits: edit("src/storage/names/waking.ts", 'woken !== "absent" || hasWaited', "true"),
+    edits: edit("src/storage/names/waker.ts", 'woken !== "absent" || hasWaited', "true"),
     test: [rules, "doesn't share a look-up"]
   },
   {
     id: "deletion-not-frozen",
     what: "a process handles calls while the store deletes it",
     rule: "R2",
-    edits: edit("src/registry/ends.ts", 'if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")', ""),
+    edits: edit("src/registry/deletions.ts", 'if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")', ""),
     test: ["test/engine/storage/lives/callsDuringDeletion.test.ts", "fails without running"]
   }
 ]

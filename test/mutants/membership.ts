@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const swim = "adapters/gossip/swim/swim.ts"
-const detector = "adapters/gossip/swim/detector.ts"
+const detector = "adapters/gossip/swim/failureDetector.ts"
 
 export const membershipMutants: ReadonlyArray<Mutant> = [
   {
@@ -51,7 +51,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "names that can't start are copied with the next cleanup after an eviction, when their node may have erased them",
     rule: "R11",
     edits: edit("adapters/gossip/backend.ts", "queueMicrotask(events.tend)", "undefined"),
-    test: ["test/engine/supervisor/returningForgets.test.ts", "quorum survives if its node is evicted"]
+    test: ["test/engine/supervisor/rejoinForgets.test.ts", "quorum survives if its node is evicted"]
   },
   {
     id: "dead-peer-not-told",
@@ -62,7 +62,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       `(swim.members.get(peer)?.status ?? "dead") === "dead"`,
       "!swim.members.has(peer)"
     ),
-    test: ["test/engine/membership/missedNews.test.ts", "two nodes that consider each other dead reunite"]
+    test: ["test/engine/membership/missedUpdates.test.ts", "two nodes that consider each other dead reunite"]
   },
   {
     id: "older-run-believed",
@@ -99,7 +99,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R1, R13, H13",
     edits: [
       ...edit(
-        "src/membership/views.ts",
+        "src/membership/memberViews.ts",
         `({ status, synced }) => synced && status !== "leaving"`,
         `({ status }) => status !== "leaving"`
       ),
@@ -139,11 +139,11 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "timestamps follow the wall clock back when it is set",
     rule: "H30",
     edits: edit(
-      "src/protocol/rules/stamp.ts",
+      "src/protocol/rules/hybridClock.ts",
       "this.#last = Math.max(this.#last + 1, nowMs * STAMPS_PER_MS)",
       "this.#last = nowMs * STAMPS_PER_MS"
     ),
-    test: ["test/protocol/stamp.test.ts", "[H30]"]
+    test: ["test/protocol/hybridClock.test.ts", "[H30]"]
   },
   {
     id: "lag-not-forgiven",
@@ -214,7 +214,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit("adapters/gossip/membership/redialing.ts", "      runRedialLoop(id, redial(id))\n", ""),
     test: [
-      "test/engine/membership/afterACut.long.test.ts",
+      "test/engine/membership/afterPartition.long.test.ts",
       "of a few seconds, all nodes immediately form one cluster again"
     ]
   },
@@ -262,7 +262,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "each of several dials to one node replaces the connection of the one before",
     rule: "R14",
     edits: edit(
-      "adapters/websocket/dialling.ts",
+      "adapters/websocket/dialHandshake.ts",
       "existingConnection.peer.boot === boot",
       "existingConnection.peer.boot > boot"
     ),
@@ -284,12 +284,12 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "a copy moves away while the other copy of a split waits for it to merge its state",
     rule: "R7",
     edits: edit(
-      "src/handoff/redistribution.ts",
+      "src/handoff/rebalancer.ts",
       "isContested(process) ? CONFLICT_RECHECK_MS : 0",
       "isContested(process) ? 0 : 0"
     ),
     test: [
-      "test/engine/membership/afterACut.long.test.ts",
+      "test/engine/membership/afterPartition.long.test.ts",
       "duplicate instances are merged before any process is moved"
     ]
   }

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const mover = "src/handoff/source.ts"
-const merging = "src/supervisor/merging.ts"
+const merging = "src/supervisor/conflictMerger.ts"
 
 export const moveMutants: ReadonlyArray<Mutant> = [
   {
@@ -22,7 +22,10 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/services/engine.ts", "Scope.fork(yield* Effect.scope)", "Effect.scope"),
     seeds: [],
-    test: ["test/engine/handoff/leaving.test.ts", "ends immediately if many changes of another node arrive meanwhile"]
+    test: [
+      "test/engine/handoff/gracefulLeave.test.ts",
+      "ends immediately if many changes of another node arrive meanwhile"
+    ]
   },
   {
     id: "prepared-never-goes-live",
@@ -80,7 +83,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "kept-not-said",
     what: "a process that continues from a source's stored state doesn't say so, and an earlier offer replaces it",
     rule: "R6, H7",
-    edits: edit("src/supervisor/takeover.ts", "merged: recalled?.merged ?? []", "merged: []"),
+    edits: edit("src/supervisor/takeover.ts", "merged: restored?.merged ?? []", "merged: []"),
     test: ["test/engine/handoff/offersTakenBack.test.ts", "the late instance learns of the running one"]
   },
   {
@@ -173,8 +176,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/storage/snapshots/finalStates.ts",
-      "return this.#core.closings.closeInForeground(",
-      'return cause === "moved" ? Exit.void : this.#core.closings.closeInForeground('
+      "return this.#core.closingProcesses.closeInForeground(",
+      'return cause === "moved" ? Exit.void : this.#core.closingProcesses.closeInForeground('
     ),
     seeds: [1]
   },
@@ -183,7 +186,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the answers to earlier calls don't move with a process",
     rule: "H21, H22",
     edits: edit(
-      "src/process/image/handled.ts",
+      "src/process/image/dedupTable.ts",
       "if (includesResponses) {",
       "if (includesResponses && !isComplete) {"
     ),
@@ -206,8 +209,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H21",
     edits: edit(
       mover,
-      "const handled = encodeHandled(parts, sworm, name, process, { floors })",
-      "const handled = [[], [], floors]"
+      "const handled = encodeDedup(parts, sworm, name, process, { watermarks })",
+      "const handled = [[], [], watermarks]"
     ),
     test: [
       "test/engine/handoff/together.test.ts",
@@ -218,14 +221,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "group-waits-for-slow",
     what: "a process with a slow init delays those that move with it",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", "!core.launcher.asyncInitTypes.has(process.type)", "true"),
+    edits: edit("src/handoff/packProcess.ts", "!core.launcher.asyncInitTypes.has(process.type)", "true"),
     test: ["test/engine/handoff/together.test.ts", "isn't delayed by a process whose init never ends on the target"]
   },
   {
     id: "settled-at-work",
     what: "a superseded copy sends its state while it handles a message",
     rule: "R7",
-    edits: edit("src/supervisor/conflict.ts", 'lifecycle.freeze("merge")', 'lifecycle.freeze("end")'),
+    edits: edit("src/supervisor/conflictResolver.ts", 'lifecycle.freeze("merge")', 'lifecycle.freeze("end")'),
     test: [
       "test/engine/supervisor/settledTogether.long.test.ts",
       "are merged after their current messages, with the changes that these make"
@@ -235,7 +238,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "settle-waits-for-busy",
     what: "a superseded copy that handles a message delays those that are sent with it",
     rule: "R7",
-    edits: edit("src/supervisor/conflict.ts", ' || !process.lifecycle.freezesImmediately("merge")', ""),
+    edits: edit("src/supervisor/conflictResolver.ts", ' || !process.lifecycle.freezesImmediately("merge")', ""),
     test: ["test/engine/supervisor/settledTogether.long.test.ts", "are merged without waiting for one that is busy"]
   },
   {
@@ -341,7 +344,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the surviving copy doesn't take over the other's groups",
     rule: "R7, H28",
     edits: edit(merging, "groups: union(claim.groups, theirs.claim.groups)", "groups: claim.groups"),
-    test: ["test/engine/supervisor/merging.long.test.ts", "[H28]"]
+    test: ["test/engine/supervisor/conflictMerger.long.test.ts", "[H28]"]
   },
   {
     id: "timeout-for-each-sworm",
@@ -354,14 +357,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "deserted-closes-prepared",
     what: "a deserted sworm closes a prepared copy, which alone has the last changes",
     rule: "R6, H20",
-    edits: edit("src/handoff/stopping.ts", "shouldAwaitMoveSources && process", "false && process"),
+    edits: edit("src/handoff/stopProcesses.ts", "shouldAwaitMoveSources && process", "false && process"),
     test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "keeps its last change"]
   },
   {
     id: "arrival-outlasts-quorum",
     what: "a prepared copy that begins to serve without a quorum keeps running",
     rule: "R6, H20",
-    edits: edit("src/handoff/redistribution.ts", "!core.quorum.holds(process.hosted)", "false"),
+    edits: edit("src/handoff/rebalancer.ts", "!core.quorum.holds(process.hosted)", "false"),
     test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "stops soon"]
   },
   {
@@ -375,7 +378,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "target-not-asked",
     what: "the parked state of a target whose live claim was never stored is not fetched",
     rule: "R6",
-    edits: edit("src/storage/snapshots/gathering.ts", "view.claims.filter(isSameLineage)", "[lastClaim]"),
+    edits: edit("src/storage/snapshots/snapshotCollector.ts", "view.claims.filter(isSameLineage)", "[lastClaim]"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
   },
   {
@@ -445,28 +448,28 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "silent-target-asked-again",
     what: "a leaving node waits for a silent target once for each process",
     rule: "R6",
-    edits: edit("src/handoff/refusals.ts", "AVOID_UNRESPONSIVE_MS = 20_000", "AVOID_UNRESPONSIVE_MS = 0"),
+    edits: edit("src/handoff/rejectedOffers.ts", "AVOID_UNRESPONSIVE_MS = 20_000", "AVOID_UNRESPONSIVE_MS = 0"),
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "cut off from the store"]
   },
   {
     id: "no-second-target",
     what: "a leaving node gives up when its first offers time out",
     rule: "R6",
-    edits: edit("src/handoff/leaving.ts", " || hasSecondTarget()", ""),
+    edits: edit("src/handoff/gracefulLeave.ts", " || hasSecondTarget()", ""),
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "stalls"]
   },
   {
     id: "dead-target-ends-leave",
     what: "a leaving node gives up when the target of its pending offers has been declared dead",
     rule: "R6",
-    edits: edit("src/handoff/leaving.ts", " || hasLostTarget(before.members)", ""),
+    edits: edit("src/handoff/gracefulLeave.ts", " || hasLostTarget(before.members)", ""),
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "declared dead"]
   },
   {
     id: "full-target-preferred",
     what: "a leaving node prefers a full node to one that was silent",
     rule: "R6",
-    edits: edit("src/handoff/refusals.ts", "?.hasRoom !== false", " !== undefined"),
+    edits: edit("src/handoff/rejectedOffers.ts", "?.hasRoom !== false", " !== undefined"),
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "the other node is full"]
   },
   {
@@ -505,7 +508,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "half-turn-parked",
     what: "a parked state has half the changes of an interrupted handler",
     rule: "H20",
-    edits: edit("src/storage/snapshots/backups.ts", ", state: process.handlers.settledState", ""),
+    edits: edit("src/storage/snapshots/stateLoss.ts", ", state: process.handlers.settledState", ""),
     test: ["test/engine/supervisor/parkedStates.long.test.ts", "from its state between two turns"]
   },
   {
@@ -520,7 +523,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the claim of a parked state is erased for a target that has never served",
     rule: "R6, R8",
     edits: edit("src/protocol/rules/decide.ts", "continuity !== ownClaim.continuity", "true"),
-    test: ["test/protocol/withdrawnCopies.test.ts", "2. keeps the source's claim if the target"]
+    test: ["test/protocol/withdrawnInstances.test.ts", "2. keeps the source's claim if the target"]
   },
   {
     id: "prepared-state-dropped",
@@ -533,14 +536,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "replaced-state-unreported",
     what: "nothing reports a parked state whose successor has been deleted",
     rule: "reports",
-    edits: edit("src/storage/snapshots/finalStates.ts", "!wasFetched && view.endedEpoch !== epoch", "false"),
+    edits: edit("src/storage/snapshots/finalStates.ts", "!wasFetched && view.deletedEpoch !== epoch", "false"),
     test: ["test/engine/supervisor/parkedStates.long.test.ts", "a state that the other side has replaced"]
   },
   {
     id: "drain-remembers-rejections",
     what: "a second drain skips a node that has rejected a move in the first",
     rule: "R6",
-    edits: edit("src/handoff/drain.ts", "this.#mover.refusals.clear()", ""),
+    edits: edit("src/handoff/drain.ts", "this.#mover.rejectedOffers.clear()", ""),
     test: ["test/engine/handoff/secondDrain.test.ts", "a second drain"]
   }
 ]

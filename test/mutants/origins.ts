@@ -13,28 +13,32 @@ export const originMutants: ReadonlyArray<Mutant> = [
     id: "star-with-cookies",
     what: "a page that only the star admits calls with the cookies of its visitor",
     rule: "access",
-    edits: edit("adapters/web/guard.ts", 'trust === "anonymous" ? withoutCredentials(request) : request', "request"),
+    edits: edit(
+      "adapters/web/requestGuard.ts",
+      'trust === "anonymous" ? withoutCredentials(request) : request',
+      "request"
+    ),
     test: ["test/web/origins.test.ts", "The origin * admits every page, but"]
   },
   {
     id: "star-past-middleware",
     what: "such a page gets in although a middleware has seen those cookies",
     rule: "access",
-    edits: edit("adapters/web/guard.ts", " || hasUnfilteredCredentials", ""),
+    edits: edit("adapters/web/requestGuard.ts", " || hasUnfilteredCredentials", ""),
     test: ["test/web/origins.test.ts", "Under the origin *, the server's"]
   },
   {
     id: "forwarded-not-begun",
     what: "a handler's own `NotAllowed` is marked as a refusal over plain HTTP",
     rule: "at most once",
-    edits: edit("adapters/web/statuses.ts", " && !isDeclared(error)", ""),
-    test: ["test/web/plain.test.ts", "that no handler has seen"]
+    edits: edit("adapters/web/httpStatuses.ts", " && !isDeclared(error)", ""),
+    test: ["test/web/plainHttp.test.ts", "that no handler has seen"]
   },
   {
     id: "finished-stream-again",
     what: "an `EventSource` runs a finished stream again",
     rule: "at most once",
-    edits: edit("adapters/web/events.ts", 'headers["last-event-id"] === FINISHED_ID', "false"),
-    test: ["test/web/events.test.ts", "A finished stream is not run again"]
+    edits: edit("adapters/web/serverSentEvents.ts", 'headers["last-event-id"] === FINISHED_ID', "false"),
+    test: ["test/web/serverSentEvents.test.ts", "A finished stream is not run again"]
   }
 ]

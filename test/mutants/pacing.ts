@@ -11,21 +11,24 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       "this.#readsStore(slot, decision) && this.takeoverQueue.enqueueIfBusy(sworm, name)",
       "false"
     ),
-    test: ["test/engine/storage/names/paced.long.test.ts", "read their states a few at a time"]
+    test: ["test/engine/storage/names/wakeLimiter.long.test.ts", "read their states a few at a time"]
   },
   {
     id: "init-holds-place",
     what: "a failover keeps its place in line during `init`",
     rule: "pacing",
     edits: edit("src/services/listeners.ts", "reconciler.takeoverQueue.releasePermit(process.sworm, process.name)", ""),
-    test: ["test/engine/storage/names/paced.long.test.ts", "wait for each other's init"]
+    test: ["test/engine/storage/names/wakeLimiter.long.test.ts", "wait for each other's init"]
   },
   {
     id: "calls-wait-in-line",
     what: "a name for which a caller waits starts after all others",
     rule: "pacing",
-    edits: edit("src/registry/lookups.ts", "this.#core.wanted.note(sworm, name)", ""),
-    test: ["test/engine/storage/names/paced.long.test.ts", "start first if a caller on another node waits for them"]
+    edits: edit("src/registry/lookups.ts", "this.#core.awaitedNames.note(sworm, name)", ""),
+    test: [
+      "test/engine/storage/names/wakeLimiter.long.test.ts",
+      "start first if a caller on another node waits for them"
+    ]
   },
   {
     id: "due-name-skipped",
@@ -52,7 +55,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "hanging-wake-holds-up",
     what: "names whose waking hangs keep their places",
     rule: "pacing",
-    edits: edit("src/storage/names/pacedWaking.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
+    edits: edit("src/storage/names/wakeLimiter.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
     test: ["test/engine/storage/names/dueNames.long.test.ts", "wait for those whose records can't be read in time"]
   },
   {
@@ -67,7 +70,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "a publish wakes all members at once",
     rule: "pacing",
     edits: edit(
-      "src/storage/names/pacedWaking.ts",
+      "src/storage/names/wakeLimiter.ts",
       "const MAX_CONCURRENT_WAKES = 256",
       "const MAX_CONCURRENT_WAKES = Infinity"
     ),
@@ -79,11 +82,11 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     rule: "groups",
     edits: [
       ...edit(
-        "src/storage/names/listing.ts",
+        "src/storage/names/nameLister.ts",
         "this.#newerGroups(sworm, name)?.includes(group) !== false",
         "this.#newerGroups(sworm, name) === undefined"
       ),
-      ...edit("src/storage/names/listing.ts", "this.#core.parts.directory.claimedIn(sworm, group)", "[]")
+      ...edit("src/storage/names/nameLister.ts", "this.#core.parts.directory.claimedIn(sworm, group)", "[]")
     ],
     test: ["test/engine/storage/names/groups.test.ts", "reaches a member that wakes while the store is listed"]
   },
@@ -98,7 +101,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "cast-dropped-silently",
     what: "a cast whose process is not found in time is neither logged nor counted",
     rule: "H22",
-    edits: edit("src/messaging/calls/caster.ts", "drops.add(sworm, name, message.tag, why)", ""),
+    edits: edit("src/messaging/calls/castSender.ts", "drops.add(sworm, name, message.tag, why)", ""),
     test: ["test/engine/storage/names/groups.test.ts", "is logged and counted if the name can't be woken in time"]
   },
   {
@@ -127,7 +130,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "an alias whose record does not decode counts as not registered",
     rule: "durable names",
     edits: edit(
-      "src/storage/names/waking.ts",
+      "src/storage/names/waker.ts",
       "yield* this.#durable.decode(aliased)",
       "yield* Effect.orElseSucceed(this.#durable.decode(aliased), () => undefined)"
     ),
@@ -137,7 +140,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "ensure-fails-first",
     what: "`ensure` begins with a call that fails",
     rule: "durable names",
-    edits: edit("src/messaging/calls/ensured.ts", "timeoutMs, register }", "timeoutMs }"),
+    edits: edit("src/messaging/calls/callWithEnsure.ts", "timeoutMs, register }", "timeoutMs }"),
     test: ["test/engine/storage/lives/newNames.test.ts", "is sent once, and reads the store once"]
   },
   {

@@ -31,7 +31,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "fallback-answers-read",
     what: "a handler with Reads answers with its fallback while the store is away",
     rule,
-    edits: edit("src/process/readers.ts", "Effect.tap(Deferred.await(reader)),", ""),
+    edits: edit("src/process/collectionReaders.ts", "Effect.tap(Deferred.await(reader)),", ""),
     test: [TESTS, "even if the code catches the error"]
   },
   {
@@ -49,7 +49,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "reads-swept-generation",
     what: "a read accepts the answer of a commit that has cleared its collection",
     rule,
-    edits: edit("src/process/processEntries.ts", " && hasSameGeneration(this.generations)", ""),
+    edits: edit("src/process/processCollections.ts", " && hasSameGeneration(this.generations)", ""),
     test: [TESTS, "before a slow read"]
   },
   {
@@ -64,7 +64,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "a waiting commit that is interrupted takes the place of the running one with it",
     rule,
     edits: edit("src/process/commitLock.ts", "filter((other) => other !== place)", "slice(2)"),
-    test: ["test/engine/util/plain.test.ts", "stays held"]
+    test: ["test/engine/util/fiberless.test.ts", "stays held"]
   },
   {
     id: "scan-ignores-clear",
@@ -84,14 +84,14 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "left-out-state-missing",
     what: "a state that an answer had no room for counts as missing",
     rule,
-    edits: edit("adapters/sql/snapshots.ts", "isResponseFull ?", "false ?"),
+    edits: edit("adapters/sql/snapshotStore.ts", "isResponseFull ?", "false ?"),
     test: ["test/sql/statements.test.ts", "large states"]
   },
   {
     id: "page-mixes-commits",
     what: "the requests of one page read different commits",
     rule,
-    edits: edit("src/process/processEntries.ts", "earlierPages.id !== id", "false"),
+    edits: edit("src/process/processCollections.ts", "earlierPages.id !== id", "false"),
     test: [LARGE, "sees a single commit"]
   }
 ]

@@ -21,8 +21,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H15",
     edits: edit(
       registrar,
-      "if (!sections.synced || members.view().hash !== viewHash) return again",
-      "if (!sections.synced || members.view().hash === undefined) return again"
+      "if (!sections.synced || members.view().hash !== viewHash) return tryAgain",
+      "if (!sections.synced || members.view().hash === undefined) return tryAgain"
     ),
     test: ["test/engine/registry/lateRegistrations.long.test.ts", "[H15]"]
   },
@@ -42,7 +42,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a node is refused because the other has outdated information",
     rule: "R1",
     edits: edit(
-      "src/registry/outdatedRefusals.ts",
+      "src/registry/requestWithCatchUp.ts",
       "Effect.catchIf(\n    firstAttempt,\n    isRejection,",
       "Effect.catchIf(firstAttempt, (error) => isRejection(error) && isRejection === undefined,"
     ),
@@ -53,7 +53,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a name is given to the first choice of placement, though that node is full",
     rule: "R1",
     edits: edit(
-      "src/node/placement/placing.ts",
+      "src/node/placement/nodeSelector.ts",
       "|| hasRoom(candidates, firstPick.id)) return firstPick",
       ") return firstPick\n    if (firstPick !== undefined) return firstPick"
     ),
@@ -76,8 +76,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H14",
     edits: edit(
       registrar,
-      "      if (registered === AGAIN) return again\n",
-      "      if (registered === AGAIN) return again\n      if (registered.version > 0) return Exit.succeed(registered)\n"
+      "      if (registered === RETRY) return tryAgain\n",
+      "      if (registered === RETRY) return tryAgain\n      if (registered.version > 0) return Exit.succeed(registered)\n"
     ),
     test: ["test/engine/registry/lateRegistrations.long.test.ts", "of the first ten"]
   },
@@ -99,7 +99,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H12",
     edits: edit(
       "src/registry/knownOutcome.ts",
-      "  if (view.tombed.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))\n",
+      "  if (view.deletedIds.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))\n",
       ""
     ),
     test: ["test/engine/registry/lateRegistrations.long.test.ts", "[H12]"]
@@ -109,12 +109,12 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a registration that may have succeeded is refused by a node that doesn't know it yet",
     rule: "R1, H12",
     edits: edit(
-      "src/registry/lostAnswers.ts",
+      "src/registry/lostResponses.ts",
       "if (silentRegistrars.size === 0 ||",
       "if (silentRegistrars.size >= 0 ||"
     ),
     test: [
-      "test/engine/registry/lostAnswers.test.ts",
+      "test/engine/registry/lostResponses.test.ts",
       "isn't rejected because of a deleted registration that its caller still sees"
     ]
   },
@@ -134,7 +134,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a claim that ends is erased without a tombstone",
     rule: "R2, H2, H4",
     edits: edit(
-      "src/protocol/rules/transitions.ts",
+      "src/protocol/rules/claimTransitions.ts",
       "tombstone: { registrations: addEndedRegistrations(tombstone, event.registrations), epoch, reason }",
       "tombstone: epoch < 0 ? { registrations: [], epoch, reason } : tombstone"
     ),
@@ -156,10 +156,10 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     id: "closing-not-marked",
     what: "a name is free while its last copy still closes",
     rule: "R2",
-    edits: edit("src/node/closings.ts", "    if (!closesAsynchronously) ", "    if (closesAsynchronously) "),
+    edits: edit("src/node/closingProcesses.ts", "    if (!closesAsynchronously) ", "    if (closesAsynchronously) "),
     seeds: [40],
     test: [
-      "test/engine/registry/endedNames.test.ts",
+      "test/engine/registry/deletedNames.test.ts",
       "[R2] while a process closes after its registration has ended"
     ]
   },
@@ -212,7 +212,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R2",
     edits: edit(
       "src/registry/notifyRegistrars.ts",
-      '?.status === "alive" ? again : Effect.void',
+      '?.status === "alive" ? tryAgain : Effect.void',
       '?.status === "alive" ? Effect.void : Effect.void'
     ),
     test: ["test/engine/registry/freedNames.test.ts", "although the connection to it breaks"]
@@ -232,7 +232,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     id: "failed-state-kept",
     what: "unregister leaves the snapshot of a failed process",
     rule: "R2",
-    edits: edit("src/services/listeners.ts", "if (mayHaveSnapshots) erasure", "if (false) erasure"),
+    edits: edit("src/services/listeners.ts", "if (mayHaveSnapshots) rowEraser", "if (false) rowEraser"),
     test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "drops the record and the stored state"]
   },
   {

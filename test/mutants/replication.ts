@@ -5,7 +5,7 @@ const replica = "src/protocol/rules/replica.ts"
 const deltas = "src/protocol/rules/deltas.ts"
 const replication = "adapters/gossip/replication/replication.ts"
 const garbageCollector = "src/registry/garbageCollector.ts"
-const collection = "src/protocol/rules/garbage.ts"
+const collection = "src/protocol/rules/garbageCollection.ts"
 
 /** An edit of `deltas.ts` that can tell the node's own section from the others. */
 const inOthers = (before: string, after: string): Mutant["edits"] => [
@@ -68,7 +68,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit(replication, "        if (message.hash !== this.replica.digestHash()) break\n", "")
     ],
-    test: ["test/engine/membership/missedNews.test.ts", "[R12]"]
+    test: ["test/engine/membership/missedUpdates.test.ts", "[R12]"]
   },
   {
     id: "never-compared",
@@ -122,12 +122,12 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         replication,
-        "this.replica.sweep(Math.min(this.#versionStoredByAll.version, ...peerVersions))",
-        "this.replica.sweep(Math.max(this.replica.version(ownSection), ...peerVersions))"
+        "this.replica.sweep(Math.min(this.#versionStoredByAll.version, ...reportedVersions))",
+        "this.replica.sweep(Math.max(this.replica.version(ownSection), ...reportedVersions))"
       ),
       ...edit(replication, "    if (nowMs - this.#versionStoredByAll.sinceMs < SWEEP_AFTER_MS) return\n", "")
     ],
-    test: ["test/engine/registry/whenTombsGo.test.ts", "[R12] [H11]"]
+    test: ["test/engine/registry/tombstoneRemoval.test.ts", "[R12] [H11]"]
   },
   {
     id: "never-swept",
@@ -135,10 +135,10 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R12",
     edits: edit(
       replication,
-      "this.replica.sweep(Math.min(this.#versionStoredByAll.version, ...peerVersions))",
-      "this.replica.sweep(Math.min(0, ...peerVersions))"
+      "this.replica.sweep(Math.min(this.#versionStoredByAll.version, ...reportedVersions))",
+      "this.replica.sweep(Math.min(0, ...reportedVersions))"
     ),
-    test: ["test/engine/registry/endedNames.long.test.ts", "names keep being registered and unregistered"]
+    test: ["test/engine/registry/deletedNames.long.test.ts", "names keep being registered and unregistered"]
   },
   {
     id: "dead-dropped-at-once",
@@ -156,7 +156,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R9",
     edits: edit(collection, `    if (!isSuperseded) return { _tag: "Claim" }`, `    if (!isSuperseded) return NOTHING`),
     seeds: [10],
-    test: ["test/protocol/garbage.test.ts", "[R9]"]
+    test: ["test/protocol/garbageCollection.test.ts", "[R9]"]
   },
   {
     id: "dead-tombs-dropped",
@@ -167,14 +167,14 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       `  return {\n    _tag: "Tombstone",\n`,
       `  if (epoch >= 0) return NOTHING\n  return {\n    _tag: "Tombstone",\n`
     ),
-    test: ["test/protocol/garbage.test.ts", "[R9]"]
+    test: ["test/protocol/garbageCollection.test.ts", "[R9]"]
   },
   {
     id: "superseded-by-prepared",
     what: "a dead node's claim is dropped for one that is only prepared",
     rule: "R9, H10",
     edits: edit(collection, `other.claim.mode !== "prepared" && !deadSections.isGone(`, "!deadSections.isGone("),
-    test: ["test/protocol/garbage.test.ts", "[R9]"]
+    test: ["test/protocol/garbageCollection.test.ts", "[R9]"]
   },
   {
     id: "burial-not-minded",
@@ -185,7 +185,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       'if (delta.section === this.own || this.#droppedVersions.has(delta.section)) return "all"',
       `if (delta.section === this.own) return "all"`
     ),
-    test: ["test/protocol/garbage.test.ts", "[R9]"]
+    test: ["test/protocol/garbageCollection.test.ts", "[R9]"]
   },
   {
     id: "tombs-by-age",
@@ -203,7 +203,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
         "if (members !== undefined && round.sinceMs > -Infinity) {"
       )
     ],
-    test: ["test/protocol/garbage.test.ts", "[R10]"]
+    test: ["test/protocol/garbageCollection.test.ts", "[R10]"]
   },
   {
     id: "tombs-unseen",
@@ -214,7 +214,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (convergence?.haveAll(round.versions, round.sinceMs, isLiving) ?? true) {",
       "if (members !== undefined && round.sinceMs > -Infinity) {"
     ),
-    test: ["test/engine/registry/whenTombsGo.test.ts", "[R10] [H4]"]
+    test: ["test/engine/registry/tombstoneRemoval.test.ts", "[R10] [H4]"]
   },
   {
     id: "tombs-without-floor",
@@ -225,7 +225,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "    convergence?.raiseFloor(tombstone.epoch)\n",
       "    void convergence\n"
     ),
-    test: ["test/engine/registry/whenTombsGo.test.ts", "[R10] [H5]"]
+    test: ["test/engine/registry/tombstoneRemoval.test.ts", "[R10] [H5]"]
   },
   {
     id: "tombs-never-dropped",
@@ -233,14 +233,14 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R10",
     edits: edit(garbageCollector, '    this.#core.names.apply(sworm, name, { _tag: "Drop", but: [] })\n', ""),
     seeds: [20],
-    test: ["test/engine/registry/whenTombsGo.test.ts", "[R10]"]
+    test: ["test/engine/registry/tombstoneRemoval.test.ts", "[R10]"]
   },
   {
     id: "return-remembering",
     what: "a forgotten node continues with its old data about others",
     rule: "R11, H24",
     edits: edit("adapters/gossip/backend.ts", "          replication.replica.dropSectionsOfOtherNodes()\n", ""),
-    test: ["test/engine/supervisor/returningForgets.test.ts", "[R11] [H24]"]
+    test: ["test/engine/supervisor/rejoinForgets.test.ts", "[R11] [H24]"]
   },
   {
     id: "tombs-of-busy-names",
@@ -251,7 +251,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       'this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(agedCount) })\n',
       ""
     ),
-    test: ["test/engine/registry/endedNames.long.test.ts", "leaves tombstones that are dropped one after the other"]
+    test: ["test/engine/registry/deletedNames.long.test.ts", "leaves tombstones that are dropped one after the other"]
   },
   {
     id: "return-not-below",
@@ -276,24 +276,24 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (survivor.section !== self) return declineDecision",
       "if (survivor.section !== self) return undefined"
     ),
-    test: ["test/protocol/withdrawnCopies.test.ts", "declines the name, even while another instance"]
+    test: ["test/protocol/withdrawnInstances.test.ts", "declines the name, even while another instance"]
   },
   {
     id: "return-claiming",
     what: "a forgotten node claims names that others have taken meanwhile",
     rule: "R11, H24",
     edits: edit(
-      "src/supervisor/returning.ts",
+      "src/supervisor/rejoin.ts",
       `mode === "register" && others.every((other) => isWaiting(other.claim, node.section))`,
       `mode === "register" && others.length >= 0`
     ),
-    test: ["test/engine/supervisor/returning.test.ts", "[H24]"]
+    test: ["test/engine/supervisor/rejoin.test.ts", "[H24]"]
   },
   {
     id: "return-epochs",
     what: "a returning node doesn't tell others which epochs were used on its side",
     rule: "R11, H5",
-    edits: edit("src/supervisor/returning.ts", "      publishDeletions(core, knownNames)\n", ""),
+    edits: edit("src/supervisor/rejoin.ts", "      publishDeletions(core, knownNames)\n", ""),
     test: [
       "test/engine/registry/tombstoneLimit.long.test.ts",
       "leaves no process with an epoch below those that it has used"
@@ -312,7 +312,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       )
     ],
     test: [
-      "test/engine/registry/whenTombsGo.test.ts",
+      "test/engine/registry/tombstoneRemoval.test.ts",
       "an evicted node's data about other nodes is not accepted until it has rejoined"
     ]
   },
@@ -326,7 +326,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       ") return false"
     ),
     test: [
-      "test/engine/registry/whenTombsGo.test.ts",
+      "test/engine/registry/tombstoneRemoval.test.ts",
       "a queued registry update is dropped if its sender is evicted meanwhile"
     ]
   },
@@ -353,7 +353,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "an eviction is believed from any node, also from one that was cut off itself",
     rule: "R11",
     edits: edit(
-      "adapters/gossip/swim/reunion.ts",
+      "adapters/gossip/swim/partitionHealing.ts",
       "if (roster.hasStayedAlive(id, now)) return true",
       "if (id !== undefined) return true"
     ),
@@ -364,7 +364,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "a node that has joined a forgotten one is believed",
     rule: "R11",
     edits: edit(
-      "adapters/gossip/swim/reunion.ts",
+      "adapters/gossip/swim/partitionHealing.ts",
       "if (knownMember !== undefined && knownMember.boot >= sender.boot && knownMember.synced) return false",
       "if (now >= 0) return false"
     ),

@@ -6,22 +6,26 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "refusal-interrupts-run",
     what: "`run` is interrupted before `beginHandoff` refuses",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", 'freeze("consult")', 'freeze("move")'),
-    test: ["test/engine/handoff/refusedMoves.test.ts", "is not interrupted by a move that it refuses"]
+    edits: edit("src/handoff/packProcess.ts", 'freeze("consult")', 'freeze("move")'),
+    test: ["test/engine/handoff/rejectedMoves.test.ts", "is not interrupted by a move that it refuses"]
   },
   {
     id: "first-answer-final",
     what: "a move carries the state from before the end of `run`",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", "Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))", "true"),
-    test: ["test/engine/handoff/refusedMoves.test.ts", "state changes that run makes as it ends"]
+    edits: edit("src/handoff/packProcess.ts", "Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))", "true"),
+    test: ["test/engine/handoff/rejectedMoves.test.ts", "state changes that run makes as it ends"]
   },
   {
     id: "early-refusal-binds",
     what: "a refusal during `run` keeps a process on a node that leaves",
     rule: "R6",
-    edits: edit("src/handoff/leaving.ts", "if (declinedDuringRun.delete(process)) declinedMove.delete(process)", ""),
-    test: ["test/engine/handoff/refusedMoves.test.ts", "when its node leaves"]
+    edits: edit(
+      "src/handoff/gracefulLeave.ts",
+      "if (declinedDuringRun.delete(process)) declinedMove.delete(process)",
+      ""
+    ),
+    test: ["test/engine/handoff/rejectedMoves.test.ts", "when its node leaves"]
   },
   {
     id: "held-lines-uncounted",
@@ -41,21 +45,21 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "reset-drop-silent",
     what: "`reset` drops a state silently",
     rule: "reports",
-    edits: edit("src/supervisor/resetting.ts", "this.#reportDrop(process.ref)", ""),
+    edits: edit("src/supervisor/reset.ts", "this.#reportDrop(process.ref)", ""),
     test: ["test/engine/supervisor/reports.test.ts", "a state that reset drops"]
   },
   {
     id: "conflict-drop-silent",
     what: "a conflict drops a state silently",
     rule: "reports",
-    edits: edit("src/storage/snapshots/mergeInto.ts", "merged === mine || !isBehind", "false"),
+    edits: edit("src/storage/snapshots/mergeInstance.ts", "merged === mine || !isBehind", "false"),
     test: ["test/engine/supervisor/reports.test.ts", "a state that a conflict drops"]
   },
   {
     id: "staying-drop-silent",
     what: "a state that refuses to move ends silently with its node",
     rule: "reports",
-    edits: edit("src/handoff/losses.ts", "isDeliberate: true", "isDeliberate: false"),
+    edits: edit("src/handoff/lossReports.ts", "isDeliberate: true", "isDeliberate: false"),
     test: ["test/engine/supervisor/reports.test.ts", "to move when its node leaves"]
   },
   {
@@ -69,15 +73,15 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "initial-state-called-lost",
     what: "a crash reports the loss of a state that init creates again",
     rule: "reports",
-    edits: edit("src/storage/snapshots/backups.ts", " || image.isInitial(handlers.settledState)", ""),
+    edits: edit("src/storage/snapshots/stateLoss.ts", " || image.isInitial(handlers.settledState)", ""),
     test: ["test/engine/supervisor/lossesByFailure.test.ts", "a crash"]
   },
   {
     id: "stored-state-called-lost",
     what: "a state that has a snapshot is reported as lost",
     rule: "reports",
-    edits: edit("src/storage/snapshots/backups.ts", '"complete" : "earlier"', '"complete" : "none"'),
-    test: ["test/engine/handoff/unfitStates.test.ts", "its last snapshot continues when its node leaves"]
+    edits: edit("src/storage/snapshots/stateLoss.ts", '"complete" : "earlier"', '"complete" : "none"'),
+    test: ["test/engine/handoff/unencodableStates.test.ts", "its last snapshot continues when its node leaves"]
   },
   {
     id: "failover-told-as-move",
@@ -137,14 +141,14 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "sleepers-counted-without-rest",
     what: "an open dashboard counts millions of names without a rest",
     rule: "reports",
-    edits: edit("adapters/observe/sleepers.ts", "RECOUNT_DELAY_FACTOR = 20", "RECOUNT_DELAY_FACTOR = 0"),
+    edits: edit("adapters/observe/sleepingCounts.ts", "RECOUNT_DELAY_FACTOR = 20", "RECOUNT_DELAY_FACTOR = 0"),
     test: ["test/observe/conditions.test.ts", "sleeping processes costs less"]
   },
   {
     id: "waiting-name-unseen",
     what: "a name that no node can start is no condition",
     rule: "reports",
-    edits: edit("src/services/inspection/problems.ts", "reconciler.longWaits.describe(sworm.id)", "undefined"),
+    edits: edit("src/services/inspection/problems.ts", "reconciler.longWaitLog.describe(sworm.id)", "undefined"),
     test: ["test/observe/unattended.long.test.ts", "whose init dies"]
   },
   {
@@ -158,7 +162,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "spent-timer-unseen",
     what: "a timer that is answered with errors is no condition",
     rule: "reports",
-    edits: edit("src/node/reports.ts", "if (isSpent)", "if (false)"),
+    edits: edit("src/node/eventReporter.ts", "if (isSpent)", "if (false)"),
     test: ["test/observe/unattended.long.test.ts", "a timer whose handler keeps"]
   },
   {
@@ -179,7 +183,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "hanging-timer-unseen",
     what: "a timer whose handler never ends is not reported",
     rule: "reports",
-    edits: edit("src/process/timers/timetable.ts", "firedMs: process.nowMs(),", ""),
+    edits: edit("src/process/timers/timerScheduler.ts", "firedMs: process.nowMs(),", ""),
     test: ["test/observe/unattended.long.test.ts", "whose handler hangs"]
   },
   {
@@ -200,21 +204,21 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "passive-try-again",
     what: "`restart` of a passive process advises to try again",
     rule: "reports",
-    edits: edit("src/services/inspection/restarting.ts", "? PASSIVE_REASON :", "? BUSY_REASON :"),
+    edits: edit("src/services/inspection/restartProcess.ts", "? PASSIVE_REASON :", "? BUSY_REASON :"),
     test: ["test/engine/process/turns/operating.test.ts", "has nothing to restart"]
   },
   {
     id: "store-away-unrepeatable",
     what: "a call with a key is not `Repeatable` while a store is away",
     rule: "reports",
-    edits: edit("src/messaging/calls/repeatable.ts", "new KeyedStoreUnavailable(", "new StoreUnavailable("),
+    edits: edit("src/messaging/calls/repeatableErrors.ts", "new KeyedStoreUnavailable(", "new StoreUnavailable("),
     test: ["test/engine/process/turns/operating.test.ts", "which is Repeatable if the message has a key"]
   },
   {
     id: "reset-without-copy",
     what: "`reset` overwrites an unreadable state without a copy",
     rule: "rule 1",
-    edits: edit("src/supervisor/takeover.ts", "isAnew && !dropsState", "false"),
+    edits: edit("src/supervisor/takeover.ts", "isFromArgs && !dropsState", "false"),
     test: ["test/engine/process/turns/operating.test.ts", "reset keeps a copy of it"]
   }
 ]

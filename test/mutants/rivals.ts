@@ -16,14 +16,14 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     id: "blank-survivor-wins",
     what: "a surviving copy that has stored nothing drops the other's state",
     rule: "rule 5",
-    edits: edit("src/storage/snapshots/mergeInto.ts", "isBlank(process, claim) && other", "false && other"),
+    edits: edit("src/storage/snapshots/mergeInstance.ts", "isBlank(process, claim) && other", "false && other"),
     test: [bothRegister, "before the other record arrives"]
   },
   {
     id: "blank-superseded-wins",
     what: "a superseded copy that has stored nothing replaces the other's state",
     rule: "rule 5",
-    edits: edit("src/supervisor/conflict.ts", "survivorClaim?.continuity ?? 0", "0"),
+    edits: edit("src/supervisor/conflictResolver.ts", "survivorClaim?.continuity ?? 0", "0"),
     test: [bothRegister, "before the other record arrives"]
   },
   {

@@ -56,7 +56,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     id: "sweep-overtakes-claim",
     what: "after a long turn, a room closes the connections whose claim still waits",
     rule: "rooms: 3",
-    edits: edit("adapters/room/closer.ts", "version === 0", "version < 0"),
+    edits: edit("adapters/room/connectionCloser.ts", "version === 0", "version < 0"),
     test: ["test/room/leaving.long.test.ts", "No connection is lost before"]
   },
   {
@@ -72,7 +72,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     id: "grace-ends-in-long-turn",
     what: "a room closes a connection whose claim has timed out or has lost its feed during a long turn",
     rule: "rooms: 3",
-    edits: edit("adapters/room/closer.ts", "endsAtMs: nowMs + RECLAIM_MS", "endsAtMs: nowMs"),
+    edits: edit("adapters/room/connectionCloser.ts", "endsAtMs: nowMs + RECLAIM_MS", "endsAtMs: nowMs"),
     test: ["test/room/leaving.long.test.ts", "A client stays if its keep-alive"]
   },
   {
@@ -107,7 +107,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     id: "failing-allow-admits",
     what: "a request is accepted if allow dies",
     rule: "rooms: logins",
-    edits: edit("adapters/web/allowing.ts", "Cause.pretty(cause)), undefined)", "Cause.pretty(cause)), true)"),
+    edits: edit("adapters/web/authorization.ts", "Cause.pretty(cause)), undefined)", "Cause.pretty(cause)), true)"),
     rooms: true,
     seeds: [9]
   },

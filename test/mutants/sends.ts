@@ -1,7 +1,7 @@
 /** Faults in the rules of stored sends. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const lane = "src/storage/sends/lane.ts"
+const lane = "src/storage/sends/sendLane.ts"
 const outbox = "src/storage/sends/outbox.ts"
 const receiving = "src/storage/sends/receiving.ts"
 const requirements = "src/storage/sends/requirements.ts"
@@ -11,7 +11,7 @@ const names = "src/protocol/rules/durableNames.ts"
 const sends = "test/engine/storage/sends/sends.test.ts"
 const repeated = "test/engine/storage/sends/repeated.test.ts"
 const bounds = "test/engine/storage/sends/bounds.long.test.ts"
-const ends = "test/engine/storage/sends/ends.long.test.ts"
+const ends = "test/engine/storage/sends/deletions.long.test.ts"
 const layers = "test/engine/storage/sends/layers.test.ts"
 const busy = "test/engine/storage/sends/busySenders.long.test.ts"
 const pure = "test/protocol/sends.test.ts"
@@ -92,7 +92,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-forgotten-unasked",
     what: "a receiver forgets a sender that doesn't answer",
     rule: "sends: once",
-    edits: edit("src/storage/sends/senders.ts", 'outcome._tag !== "Unknown"', "true"),
+    edits: edit("src/storage/sends/senderCleanup.ts", 'outcome._tag !== "Unknown"', "true"),
     test: [repeated, "sender can't store the receipt"]
   },
   {
@@ -142,7 +142,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-half-handled",
     what: "a send that comes back keeps its changes",
     rule: "sends: return",
-    edits: edit("src/storage/sends/steps.ts", "this.#process.image.rollBackStep(this.#turn, before)", ""),
+    edits: edit("src/storage/sends/turnSteps.ts", "this.#process.image.rollBackStep(this.#turn, before)", ""),
     test: [sends, "is returned with the error"]
   },
   {
@@ -184,7 +184,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-dies-unseen",
     what: "a send whose handler dies after the timeout of its delivery never comes back",
     rule: "sends: return",
-    edits: edit(receiving, "deaths.add({ series, number }) || ", ""),
+    edits: edit(receiving, "defectCounts.add({ series, number }) || ", ""),
     test: [sends, "and has changed nothing"]
   },
   {
@@ -315,7 +315,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-overload-answered",
     what: "a keyed call whose turn had no room is remembered as answered",
     rule: "sends: bounds",
-    edits: edit("src/process/keyedCalls.ts", " || turn?.error !== undefined", ""),
+    edits: edit("src/process/idempotentCalls.ts", " || turn?.error !== undefined", ""),
     test: [bounds, "handler continues after the error"]
   },
   {
@@ -361,7 +361,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-unregister-at-once",
     what: "unregister and the end of a lease don't wait for pending sends",
     rule: "sends: ends",
-    edits: edit("src/registry/ends.ts", "return process.owner.sends?.settle(process)", "return undefined"),
+    edits: edit("src/registry/deletions.ts", "return process.owner.sends?.settle(process)", "return undefined"),
     test: [ends, "delivers its sends first"]
   },
   {
@@ -375,7 +375,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-reset-silent",
     what: "reset drops the sends of a running process without a report",
     rule: "sends: ends",
-    edits: edit("src/process/ending.ts", "process.owner.sends?.dropped(process)", ""),
+    edits: edit("src/process/selfDeletion.ts", "process.owner.sends?.dropped(process)", ""),
     test: [ends, "drops the pending sends of a running process"]
   },
   {

@@ -6,14 +6,14 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "store-sheds-nothing",
     what: "calls are admitted however long the queue of the store is",
     rule: "pacing",
-    edits: edit("src/process/mailbox.ts", "process.workload.store.isSlow &&", "false &&"),
+    edits: edit("src/process/mailbox.ts", "process.loadMonitor.store.isSlow &&", "false &&"),
     test: ["test/engine/load/busyStore.long.test.ts", "and rejected calls don't run"]
   },
   {
     id: "store-sheds-no-wake",
     what: "an overloaded store is asked for every name that is called",
     rule: "pacing",
-    edits: edit("src/storage/names/waking.ts", "store.whyStartRejected(timeoutMs)", '""'),
+    edits: edit("src/storage/names/waker.ts", "store.whyStartRejected(timeoutMs)", '""'),
     test: ["test/engine/load/busyStore.long.test.ts", "new names"]
   },
   {
@@ -27,14 +27,14 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "catch-up-ignores-pace",
     what: "a start gives the watch of a busy store no more time",
     rule: "pacing",
-    edits: edit("src/membership/strict/authority.ts", "3 * (leaseClock.now().steadyMs - sinceMs)", "0"),
+    edits: edit("src/membership/strict/authority.ts", "3 * (leaseClock.now().monotonicMs - sinceMs)", "0"),
     test: ["test/engine/load/busyStore.long.test.ts", "is as slow as the transactions"]
   },
   {
     id: "queued-write-repeated",
     what: "a write is given up in a queue that moves",
     rule: "pacing",
-    edits: edit("src/node/patience.ts", "return isLong ?", "return false ?"),
+    edits: edit("src/node/adaptiveTimeout.ts", "return isLong ?", "return false ?"),
     test: ["test/engine/load/busyStore.long.test.ts", "a burst"]
   },
   {
@@ -147,7 +147,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "slow-wake-reads-twice",
     what: "a slow wake reads its row again",
     rule: "pacing",
-    edits: edit("src/storage/snapshots/recall.ts", ", PREFETCH_TTL_MS)", ")"),
+    edits: edit("src/storage/snapshots/stateRestorer.ts", ", PREFETCH_TTL_MS)", ")"),
     test: ["test/engine/load/busySleepers.long.test.ts", "wakes processes for calls"]
   },
   {
@@ -161,14 +161,14 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "queued-read-repeated",
     what: "a read is given up in a queue that moves",
     rule: "pacing",
-    edits: edit("src/node/patience.ts", "record === undefined && isLong", "false"),
+    edits: edit("src/node/adaptiveTimeout.ts", "record === undefined && isLong", "false"),
     test: ["test/engine/load/busySleepers.long.test.ts", "reads of a burst"]
   },
   {
     id: "sleeps-fill-store",
     what: "all idle names write their rows to an overloaded store at once",
     rule: "pacing",
-    edits: edit("src/storage/names/leavingMemory.ts", "workload.store.isOverloaded ?", "false ?"),
+    edits: edit("src/storage/names/sleep.ts", "loadMonitor.store.isOverloaded ?", "false ?"),
     test: ["test/engine/load/busySleepers.long.test.ts", "fall asleep"]
   },
   {

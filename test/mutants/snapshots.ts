@@ -4,9 +4,9 @@ import { edit, type Mutant } from "./mutant.ts"
 const table = "src/protocol/rules/snapshots.ts"
 const when = "src/process/processSnapshots.ts"
 const where = "src/storage/snapshots/replication.ts"
-const recall = "src/storage/snapshots/recall.ts"
+const recall = "src/storage/snapshots/stateRestorer.ts"
 const catchUp = "test/engine/storage/snapshots/outdatedState.long.test.ts"
-const ancestry = "test/engine/storage/snapshots/ancestry.long.test.ts"
+const ancestry = "test/engine/storage/snapshots/stateAncestry.long.test.ts"
 const tests = "test/engine/storage/snapshots/snapshots.long.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
@@ -80,7 +80,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     edits: [
       {
         file: recall,
-        find: "candidate.epoch > view.endedEpoch",
+        find: "candidate.epoch > view.deletedEpoch",
         replace: "true"
       },
       {
@@ -88,7 +88,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
         find: "    if (topClaim === undefined) return this.table.drop(key)\n",
         replace: "    if (topClaim === undefined) return\n"
       },
-      { file: "src/storage/snapshots/heldReplicas.ts", find: "heldSnapshot.epoch <= view.endedEpoch ||", replace: "" }
+      { file: "src/storage/snapshots/heldReplicas.ts", find: "heldSnapshot.epoch <= view.deletedEpoch ||", replace: "" }
     ],
     test: [tests, "is deleted with its registration: a new one starts from its args"]
   },
@@ -97,8 +97,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a move doesn't transfer the callers' floors",
     rule: "R6, H21",
     edits: edit(
-      "src/process/image/handled.ts",
-      "  for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)\n",
+      "src/process/image/dedupTable.ts",
+      "  for (const [caller, watermark] of watermarks) dispatch.calls.raiseWatermark(caller, watermark)\n",
       ""
     ),
     test: ["test/engine/registry/onceOnly.test.ts", "executed after one or two moves"]
@@ -156,7 +156,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-copy-not-checked",
     what: "the target of a move trusts that its source was not outdated",
     rule: "H23",
-    edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || cursor.hasMovedHere"),
+    edits: edit("src/storage/commit/conflictResolution.ts", "|| isReset", "|| isReset || cursor.hasMovedHere"),
     test: [catchUp, "moves have raised its epoch"]
   },
   {
@@ -177,7 +177,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "conflict-drops-ancestry",
     what: "the survivor of a conflict learns only of the ancestors that the loser's claim lists",
     rule: "H23",
-    edits: edit("src/supervisor/merging.ts", "request.unlistedAncestry", "undefined"),
+    edits: edit("src/supervisor/conflictMerger.ts", "request.unlistedAncestry", "undefined"),
     test: [ancestry, "loses a conflict"]
   },
   {

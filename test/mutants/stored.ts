@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ended = "test/engine/process/turns/ended.test.ts"
-const finalEnds = "test/etcd/finalEnds.test.ts"
+const finalEnds = "test/etcd/finalDeletions.test.ts"
 const registeredAgain = "test/engine/process/turns/registeredAgain.test.ts"
 const reported = "test/engine/process/turns/reported.long.test.ts"
 const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
@@ -22,14 +22,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a refused alias takes the timers back",
     rule: "timers",
     edits: edit("src/membership/strict/sections.ts", "{ timers: extras?.timers ?? [] }", "{}"),
-    test: ["test/engine/storage/lives/refusedAliases.test.ts", "leaves the timers"]
+    test: ["test/engine/storage/lives/rejectedAliases.test.ts", "leaves the timers"]
   },
   {
     id: "row-timers-hide-refusal",
     what: "a claim with deferred timers keeps a refused alias",
     rule: "timers",
-    edits: edit("src/node/names.ts", "deferredEntry.written === written", "true"),
-    test: ["test/engine/storage/lives/refusedAliases.test.ts", "exists once it is acknowledged"]
+    edits: edit("src/node/ownClaims.ts", "deferredEntry.written === written", "true"),
+    test: ["test/engine/storage/lives/rejectedAliases.test.ts", "exists once it is acknowledged"]
   },
   {
     id: "row-timers-lost-by-deploy",
@@ -63,7 +63,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "remembered-entry-goes-back",
     what: "a reader gets a remembered entry after a newer one from the store",
     rule: "collections",
-    edits: edit("src/process/processEntries.ts", " || mayHaveReadNewerCommit", ""),
+    edits: edit("src/process/processCollections.ts", " || mayHaveReadNewerCommit", ""),
     test: ["test/engine/storage/data/remembered.test.ts", "than it has seen in the store"]
   },
   {
@@ -84,7 +84,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "late-end-removes",
     what: "the late end of a registration removes the state of the next one",
     rule: "rule 1",
-    edits: edit("src/storage/names/storedEnds.ts", "return record?.claim === undefined ?", "return true ?"),
+    edits: edit("src/storage/names/storedDeletions.ts", "return record?.claim === undefined ?", "return true ?"),
     test: [registeredAgain, "fails its earlier registration over"]
   },
   {
@@ -98,28 +98,28 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "late-expiry-in-record",
     what: "an expiry that reaches the record after a failover ends the name",
     rule: "rule 1",
-    edits: edit("src/protocol/rules/durableNames.ts", "before.claim.epoch > endedEpoch", "false"),
+    edits: edit("src/protocol/rules/durableNames.ts", "before.claim.epoch > deletedEpoch", "false"),
     test: [finalEnds, "the next owner renews"]
   },
   {
     id: "renewal-judged-by-other-name",
     what: "a renewal fails because of the node's last write for another name",
     rule: "H28",
-    edits: edit("src/node/names.ts", "return this.versionWith(sworm, name)", "return this.#version"),
-    test: ["test/etcd/endedNames.test.ts", "hold up renewals"]
+    edits: edit("src/node/ownClaims.ts", "return this.versionWith(sworm, name)", "return this.#version"),
+    test: ["test/etcd/deletedNames.test.ts", "hold up renewals"]
   },
   {
     id: "outdated-end-leaves-state",
     what: "the state stays if an outdated copy ends the name",
     rule: "rule 1",
-    edits: edit("src/storage/names/storedEnds.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
+    edits: edit("src/storage/names/storedDeletions.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
     test: [secondCluster, "a deletion by an outdated instance"]
   },
   {
     id: "slow-conflict-divides-image",
     what: "after a long conflict, a state arrives without its answers, timers and sends",
     rule: "rule 1",
-    edits: edit("src/supervisor/conflict.ts", "return process.isAtomic ||", "return"),
+    edits: edit("src/supervisor/conflictResolver.ts", "return process.isAtomic ||", "return"),
     test: ["test/engine/process/turns/slowConflict.test.ts", "takes most of settleTimeout"]
   },
   {
@@ -127,9 +127,9 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "the late end of a registration makes the state of the next one invalid",
     rule: "rule 1",
     edits: edit(
-      "src/storage/snapshots/recall.ts",
+      "src/storage/snapshots/stateRestorer.ts",
       "!isRowDeletedByTombstones(stored, view) || isLineageClaimed(candidate)",
-      "candidate.epoch > view.endedEpoch"
+      "candidate.epoch > view.deletedEpoch"
     ),
     test: [registeredAgain, "fails its earlier registration over"]
   },
@@ -177,14 +177,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "replica-overwrites-store",
     what: "a copy that has started from a replica replaces a newer row",
     rule: "rule 1",
-    edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || !cursor.hasOrigin"),
+    edits: edit("src/storage/commit/conflictResolution.ts", "|| isReset", "|| isReset || !cursor.hasOrigin"),
     test: [unreadStore, "picks up a newer stored state"]
   },
   {
     id: "registered-state-as-other",
     what: "the state from which a name was registered counts as that of another copy",
     rule: "rule 1",
-    edits: edit("src/registry/start.ts", "process?.snapshots?.ancestry.recordMerge(recalled.after, true)", "void 0"),
+    edits: edit("src/registry/start.ts", "process?.snapshots?.ancestry.recordMerge(restored.after, true)", "void 0"),
     test: [unreadStore, "keeps its changes if the store has only"]
   },
   {
@@ -192,7 +192,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "the snapshots of a copy that can't send its state are dropped",
     rule: "rule 1",
     edits: edit(
-      "src/supervisor/merging.ts",
+      "src/supervisor/conflictMerger.ts",
       "      if (mergeLastSnapshot !== undefined) return Effect.as(mergeLastSnapshot, RETRY_LATER_REPLY)\n",
       ""
     ),
@@ -203,7 +203,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a write that is under way brings the state of an ended name back",
     rule: "R2",
     edits: edit(
-      "src/storage/commit/erasure.ts",
+      "src/storage/commit/rowEraser.ts",
       "if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true)",
       "if (false)"
     ),
@@ -213,7 +213,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "end-without-marker",
     what: "the removal of a state lets a copy behind a partition write",
     rule: "R2",
-    edits: edit("src/storage/commit/erasure.ts", "if (mayRunElsewhere && ", "if (false && "),
+    edits: edit("src/storage/commit/rowEraser.ts", "if (mayRunElsewhere && ", "if (false && "),
     test: [ended, "acknowledges nothing after the deletion"]
   },
   {
@@ -221,8 +221,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a name is registered again while its state is being removed",
     rule: "R2",
     edits: edit(
-      "src/storage/commit/erasure.ts",
-      "this.#core.closings.hold(pending.sworm, pending.name, ",
+      "src/storage/commit/rowEraser.ts",
+      "this.#core.closingProcesses.hold(pending.sworm, pending.name, ",
       "this.#core.parts.fork("
     ),
     test: [ended, "deletes no data of the next registration"]
@@ -231,7 +231,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "removal-not-retried",
     what: "a state stays if the store is away when its name ends",
     rule: "R2",
-    edits: edit("src/storage/commit/erasure.ts", "if (!isErased) this.#scheduleRetry(nextAttempt, pauseMs)", ""),
+    edits: edit("src/storage/commit/rowEraser.ts", "if (!isErased) this.#scheduleRetry(nextAttempt, pauseMs)", ""),
     test: [ended, "is removed when the store is back"]
   },
   {
@@ -239,7 +239,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a registration leaves the state of the one before in the store",
     rule: "R2",
     edits: edit(
-      "src/storage/snapshots/recall.ts",
+      "src/storage/snapshots/stateRestorer.ts",
       "erase(this.#core, rows, process, end, freshStart.base)",
       "Effect.undefined"
     ),
@@ -272,7 +272,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a leaving node counts a state that the store has as lost",
     rule: "reports",
     edits: edit(
-      "src/storage/snapshots/backups.ts",
+      "src/storage/snapshots/stateLoss.ts",
       " || (isAtomic && stored === undefined)",
       ""
     ),

@@ -65,7 +65,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "move-drops-streamed-entries",
     what: "a move takes a stream's change of the state along, without its entries",
     rule: "changes of a stream",
-    edits: edit("src/handoff/packing.ts", "isPending(process.image.parts.lastWrite)", "false"),
+    edits: edit("src/handoff/packProcess.ts", "isPending(process.image.parts.lastWrite)", "false"),
     test: [streams, "don't move without its entries"]
   },
   {
@@ -74,11 +74,11 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     rule: "changes of a stream",
     edits: [
       ...edit(
-        "src/handoff/packing.ts",
+        "src/handoff/packProcess.ts",
         "process.lifecycle.noteFinalImage()\n    const isStillValid",
         "const isStillValid"
       ),
-      ...edit("src/handoff/packing.ts", "))) process.lifecycle.noteFinalImage()", "))) void 0")
+      ...edit("src/handoff/packProcess.ts", "))) process.lifecycle.noteFinalImage()", "))) void 0")
     ],
     test: ["test/simulation/programs/scenarios.long.test.ts", "a stream changes the state during a move"]
   },

@@ -5,7 +5,7 @@ const tests = "test/engine/storage/names/onStrictBackend.test.ts"
 const wakes = "test/engine/storage/names/strictWakes.test.ts"
 const firstCalls = "test/engine/storage/names/firstCalls.long.test.ts"
 const copied = "test/etcd/copiedStore.test.ts"
-const beside = "src/storage/names/besideAuthority.ts"
+const beside = "src/storage/names/strictBackendSync.ts"
 
 export const strictNameMutants: ReadonlyArray<Mutant> = [
   {
@@ -26,7 +26,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "joining-nodes-wait",
     what: "nodes that restart together wait until another sees them",
     rule: "R13",
-    edits: edit("src/membership/strict/admission.ts", "!synced && id === peer.id", "false && id === peer.id"),
+    edits: edit("src/membership/strict/joinAdmission.ts", "!synced && id === peer.id", "false && id === peer.id"),
     test: [copied, "all restart"]
   },
   {
@@ -83,14 +83,14 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "alias-stays-reserved",
     what: "a call by an alias keeps the alias as a name while its process wakes",
     rule: "sleep",
-    edits: edit("src/storage/names/waking.ts", "found.name !== name || found.claim", "found.claim"),
+    edits: edit("src/storage/names/waker.ts", "found.name !== name || found.claim", "found.claim"),
     test: [firstCalls, "frees an alias"]
   },
   {
     id: "reservation-swept",
     what: "the sweep frees a name during its look-up",
     rule: "sleep",
-    edits: edit("src/services/listeners.ts", " || waking.isLookingUp(sworm, name)", ""),
+    edits: edit("src/services/listeners.ts", " || waker.isLookingUp(sworm, name)", ""),
     test: [firstCalls, "keeps the name during a slow look-up"]
   },
   {
@@ -98,7 +98,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "a late look-up acquires the name of a running process, above the epoch of its claim",
     rule: "sleep",
     edits: edit(
-      "src/storage/names/waking.ts",
+      "src/storage/names/waker.ts",
       "name)) return comingResult\n    const outcome",
       "name) && false) return comingResult\n    const outcome"
     ),
@@ -151,7 +151,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "wake-not-forwarded",
     what: "a node takes a sleeping name that another is to run",
     rule: "sleep",
-    edits: edit("src/storage/names/waking.ts", "if (target === node.id ||", "if (true ||"),
+    edits: edit("src/storage/names/waker.ts", "if (target === node.id ||", "if (true ||"),
     test: [wakes, "takes two transactions"]
   },
   {
@@ -165,15 +165,19 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "woken-name-absent",
     what: "a linearizable look-up misses a name whose claim is on its way",
     rule: "sleep",
-    edits: edit("src/services/registry.ts", ".ref)) return AGAIN", ".ref)) return { ref, guarantee: 'linearizable' }"),
+    edits: edit("src/services/registry.ts", ".ref)) return RETRY", ".ref)) return { ref, guarantee: 'linearizable' }"),
     test: [wakes, "look-up before its claim is stored"]
   },
   {
     id: "erasures-share-version",
     what: "the erasures of one transaction have one version, and the mark of one takes a later entry along",
     rule: "sleep",
-    edits: edit("src/membership/strict/mirror.ts", "return [key, version, undefined]", "return [key, to, undefined]"),
-    test: ["test/engine/membership/strict/mirror.test.ts", "erased together with others"]
+    edits: edit(
+      "src/membership/strict/storeMirror.ts",
+      "return [key, version, undefined]",
+      "return [key, to, undefined]"
+    ),
+    test: ["test/engine/membership/strict/storeMirror.test.ts", "erased together with others"]
   },
   {
     id: "option-not-asked",

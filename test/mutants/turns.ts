@@ -3,16 +3,16 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const commits = "src/process/processSnapshots.ts"
 const listsOtherClaim = edit(
-  "src/supervisor/outdatedCopies.ts",
+  "src/supervisor/outdatedInstances.ts",
   "merged: claim.merged",
   "merged: [...claim.merged, `${epoch}/${holder}`]"
 )
-const ancestry = "src/process/ancestry.ts"
-const timed = "src/process/timers/timetable.ts"
-const recall = "src/storage/snapshots/recall.ts"
+const ancestry = "src/process/stateAncestry.ts"
+const timed = "src/process/timers/timerScheduler.ts"
+const recall = "src/storage/snapshots/stateRestorer.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
 const atomic = "test/engine/process/turns/atomic.long.test.ts"
-const undone = "test/engine/process/turns/undone.test.ts"
+const undone = "test/engine/process/turns/rollbacks.test.ts"
 const outdated = "test/engine/process/turns/outdated.long.test.ts"
 const failingTimers = "test/engine/process/turns/failingTimers.long.test.ts"
 const timers = "test/engine/process/turns/timers.long.test.ts"
@@ -24,7 +24,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "cron-set-again-skips",
     what: "setting the same schedule again drops a run that is due",
     rule: "rule 4",
-    edits: edit("src/process/timers/timetable.ts", "timer.cron !== undefined &&", "false &&"),
+    edits: edit("src/process/timers/timerScheduler.ts", "timer.cron !== undefined &&", "false &&"),
     test: ["test/engine/process/turns/cron.long.test.ts", "sets the same schedule"]
   },
   {
@@ -34,7 +34,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/protocol/rules/timers.ts",
       "a.atMs === b.atMs && isSameMessage(a, b)",
-      "a.atMs === b.atMs && ownId(a) === ownId(b)"
+      "a.atMs === b.atMs && userTimerId(a) === userTimerId(b)"
     ),
     test: ["test/engine/process/turns/replacedTimers.test.ts", "for the same time"]
   },
@@ -43,7 +43,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "`dueAt` in `init` misses the timers of the earlier claim",
     rule: "rule 4",
     edits: edit(
-      "src/process/timers/timetable.ts",
+      "src/process/timers/timerScheduler.ts",
       "List.onePerId(isReadOnly ?",
       'List.onePerId(this.process.status === "starting" ? [] : isReadOnly ?'
     ),
@@ -53,7 +53,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "read-shows-unstored-timer",
     what: "`dueAt` in a read shows the changes of a running turn",
     rule: "rule 3",
-    edits: edit("src/process/timers/timetable.ts", "isReadOnly ?", "false ?"),
+    edits: edit("src/process/timers/timerScheduler.ts", "isReadOnly ?", "false ?"),
     test: ["test/engine/process/turns/readTimers.test.ts", "the stored timers while a turn"]
   },
   {
@@ -111,7 +111,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "if (outcome === undefined) return this.#awaitNameStore(process)",
       "if (outcome === undefined || process.epoch > 0) return this.#awaitNameStore(process)"
     ),
-    test: ["test/etcd/finalEnds.test.ts", "does not confirm a stop that is not stored"]
+    test: ["test/etcd/finalDeletions.test.ts", "does not confirm a stop that is not stored"]
   },
   {
     id: "interrupted-kept",
@@ -184,14 +184,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "answered-turn-undone",
     what: "a turn is undone although its key has an answer",
     rule: "rule 2",
-    edits: edit("src/process/keyedCalls.ts", "envelope.turn?.markResponseRemembered()", ""),
+    edits: edit("src/process/idempotentCalls.ts", "envelope.turn?.markResponseRemembered()", ""),
     test: [undone, "at whichever step"]
   },
   {
     id: "unfit-error-forgotten",
     what: "a key runs again after an error that doesn't encode",
     rule: "rule 2",
-    edits: edit("src/process/keyedCalls.ts", "reason.error instanceof CallError ?", "true ?"),
+    edits: edit("src/process/idempotentCalls.ts", "reason.error instanceof CallError ?", "true ?"),
     test: [undone, "with an error that doesn't encode"]
   },
   {
@@ -299,7 +299,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a timer leaves the claim before its handler has ended",
     rule: "rule 4",
     edits: edit(
-      "src/process/timers/timetable.ts",
+      "src/process/timers/timerScheduler.ts",
       "return includesFiring(this.process.image.timers, envelope.firing!)",
       "if (!includesFiring(this.process.image.timers, envelope.firing!)) return false\n" +
         "    this.handlerEnded(envelope, Exit.void, true)\n    return true"
@@ -367,7 +367,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "state-ends-before-name",
     what: "the state of a durable name is removed before its end is stored",
     rule: "rule 1",
-    edits: edit("src/storage/commit/erasure.ts", "return isFinal ?", "return true ?"),
+    edits: edit("src/storage/commit/rowEraser.ts", "return isFinal ?", "return true ?"),
     test: ["test/engine/process/turns/halfEnded.test.ts", "the name store is unavailable"]
   },
   {
@@ -382,7 +382,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "an outdated copy with `resolveConflict` overwrites the state of one that has left memory",
     rule: "rule 5",
     edits: edit(
-      "src/storage/commit/resolution.ts",
+      "src/storage/commit/conflictResolution.ts",
       "isOrphan && !isAlreadyIncluded",
       "isOrphan && !hasResolveConflict && !isAlreadyIncluded"
     ),
@@ -399,14 +399,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "outdated-for-ever",
     what: "an outdated copy waits for a side that is lost",
     rule: "rule 5",
-    edits: edit("src/supervisor/outdatedCopies.ts", "if (snapshot === otherSnapshot?.snapshot) return true", ""),
+    edits: edit("src/supervisor/outdatedInstances.ts", "if (snapshot === otherSnapshot?.snapshot) return true", ""),
     test: ["test/engine/process/turns/ordered.long.test.ts", "an outdated instance continues from the store"]
   },
   {
     id: "stale-after-merge",
     what: "a copy restarts from its state before a merge",
     rule: "rule 5",
-    edits: edit("src/storage/snapshots/mergeInto.ts", "  process.snapshots?.merged()\n", ""),
+    edits: edit("src/storage/snapshots/mergeInstance.ts", "  process.snapshots?.merged()\n", ""),
     test: [outdated, "before it has stored a merge"]
   },
   {
@@ -424,7 +424,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a copy that continues from a state without timers keeps those of its unstored turn",
     rule: "rule 2",
     edits: [
-      ...edit("src/storage/snapshots/mergeInto.ts", "agendaOfClaim(claimed, wallMs())", "mine.agenda"),
+      ...edit("src/storage/snapshots/mergeInstance.ts", "timerStateOfClaim(claimed, wallMs())", "mine.timerState"),
       ...edit("src/process/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
     ],
     test: [outdated, "without the turn's timer"]
@@ -434,7 +434,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timers/timetable.ts", 'origin === "move" ? List.withoutWake(claimedTimers) : ', ""),
+      ...edit(
+        "src/process/timers/timerScheduler.ts",
+        'origin === "move" ? List.withoutWakeTimer(claimedTimers) : ',
+        ""
+      ),
       ...edit("src/process/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
     ],
     test: [outdated, "if it moves first"]
@@ -443,7 +447,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "node-snapshot-as-own",
     what: "a copy takes a later snapshot of its node for its own",
     rule: "rule 5",
-    edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || row.holder === node.section"),
+    edits: edit("src/storage/commit/conflictResolution.ts", "|| isReset", "|| isReset || row.holder === node.section"),
     test: [outdated, "an instance that moves to where"]
   },
   {
@@ -475,7 +479,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "restart-keeps-unstored",
     what: "a process that has restarted gets the timers of an image that it lacks",
     rule: "timers",
-    edits: edit("src/process/atomic.ts", ": stored?.image.agenda })", ": this.parts.agenda })"),
+    edits: edit("src/process/atomic.ts", ": stored?.image.timerState\n    })", ": this.parts.timerState })"),
     test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer of run"]
   },
   {
@@ -503,7 +507,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "run-postpones-timer",
     what: "`run` replaces the timer that has woken its process",
     rule: "timers",
-    edits: edit("src/process/timers/timetable.ts", "image.timers.some(isAboutToFire)", "false"),
+    edits: edit("src/process/timers/timerScheduler.ts", "image.timers.some(isAboutToFire)", "false"),
     test: ["test/engine/process/turns/replacedTimers.test.ts", "whenever it wakes"]
   },
   {
@@ -529,7 +533,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "mayReplaceObjects && ",
       "mayReplaceObjects && this.history.turns.length < 2 && "
     ),
-    test: ["test/engine/process/turns/undone.test.ts", "commits nothing if"]
+    test: ["test/engine/process/turns/rollbacks.test.ts", "commits nothing if"]
   },
   {
     id: "order-waits-for-first-turn",
@@ -542,7 +546,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "mutation-unnoticed-later",
     what: "only the first turns of a type are checked for a mutated state",
     rule: "turns",
-    edits: edit("src/process/codeMistakes.ts", "if (count > CHECKED_TURNS ||", "if (count >= CHECKED_TURNS ||"),
+    edits: edit("src/process/stateMisuseChecks.ts", "if (count > CHECKED_TURNS ||", "if (count >= CHECKED_TURNS ||"),
     test: ["test/engine/process/turns/sharedState.test.ts", "even after many turns"]
   }
 ]

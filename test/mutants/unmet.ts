@@ -9,7 +9,7 @@ export const unmetMutants: ReadonlyArray<Mutant> = [
     id: "names-in-memory-silent",
     what: "durable names are kept in memory beside a lasting store of states, without a warning",
     rule: "reports",
-    edits: edit("src/services/durability.ts", "isPersistent(names)", "names !== undefined"),
+    edits: edit("src/services/durabilityChecks.ts", "isPersistent(names)", "names !== undefined"),
     test: [tests, "only the names or only the states are stored persistently"]
   },
   {

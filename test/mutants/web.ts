@@ -37,7 +37,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "refusal-clears-doubt",
     what: "a call that may have run fails with the refusal of its repetition",
     rule: "at most once",
-    edits: edit("adapters/remote/sending.ts", "mayHaveRun && isKeyed &&", "mayHaveRun && !isKeyed &&"),
+    edits: edit("adapters/remote/sender.ts", "mayHaveRun && isKeyed &&", "mayHaveRun && !isKeyed &&"),
     test: [once, "keeps mayHaveRun when its retry"]
   },
   {
@@ -58,7 +58,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "list-shows-all",
     what: "a list has names that `allow` refuses",
     rule: "access",
-    edits: edit("adapters/web/listing.ts", "(yield* isVisible(name))", "true"),
+    edits: edit("adapters/web/listNames.ts", "(yield* isVisible(name))", "true"),
     test: ["test/web/virtual/names.test.ts", "comes page by page"]
   },
   {

@@ -1,7 +1,7 @@
 /** Faults in the workflow engine, and in the commits and logs on which it stands. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const ownTurns = "test/engine/process/turns/ownTurns.test.ts"
+const ownTurns = "test/engine/process/turns/selfTurns.test.ts"
 const cluster = "test/workflow/cluster.long.test.ts"
 const compensations = "test/workflow/compensations.test.ts"
 const innocents = "test/workflow/innocents.test.ts"
@@ -21,7 +21,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "unrecorded-secrets-shown",
     what: "a value that an earlier release has stored is shown",
     rule: "workflows",
-    edits: edit("adapters/workflow/entries.ts", "secrets ?? undefined", "secrets ?? []"),
+    edits: edit("adapters/workflow/journalEntries.ts", "secrets ?? undefined", "secrets ?? []"),
     test: [reasons, "without a record of its secrets"]
   },
   {
@@ -67,7 +67,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "running-execution-unmarked",
     what: "a running execution waits for a call after the loss of all nodes",
     rule: "workflows",
-    edits: edit("adapters/workflow/turns.ts", 'status === "Running" || isExpired ||', "isExpired ||"),
+    edits: edit("adapters/workflow/stateChanges.ts", 'status === "Running" || isExpired ||', "isExpired ||"),
     test: [cluster, "continue by themselves after restarts of all"]
   },
   {
@@ -109,15 +109,15 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "undone-goes-on",
     what: "a replay begins a step after the compensations of a failure have begun",
     rule: "workflows",
-    edits: edit("adapters/workflow/undoing.ts", "if (pass.isFinalizing)", "if (true)"),
-    test: ["test/workflow/undoing.test.ts", "a corrected program"]
+    edits: edit("adapters/workflow/compensationGuard.ts", "if (pass.isFinalizing)", "if (true)"),
+    test: ["test/workflow/compensationGuard.test.ts", "a corrected program"]
   },
   {
     id: "timeout-forgotten",
     what: "a replay runs an activity that a timeout has cut off",
     rule: "workflows",
     edits: edit("adapters/workflow/timeouts.ts", "endedSleeps.length === 0 ||", "true ||"),
-    test: ["test/workflow/undoing.test.ts", "has timed out"]
+    test: ["test/workflow/compensationGuard.test.ts", "has timed out"]
   },
   {
     id: "resume-forgets-timeout",
@@ -131,7 +131,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a replay succeeds after the compensations of a failure have begun",
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "!succeedsOrSuspends ||", "true ||"),
-    test: ["test/workflow/undoing.test.ts", "its end"]
+    test: ["test/workflow/compensationGuard.test.ts", "its end"]
   },
   {
     id: "ended-activity-uncompensated",
@@ -187,6 +187,6 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a pass is parked within a finalizer of the user",
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "if (branches.fibers.finalizers.wouldRunOnSuspension) return false", ""),
-    test: ["test/workflow/parking.long.test.ts", "releases its permit"]
+    test: ["test/workflow/parkedPass.long.test.ts", "releases its permit"]
   }
 ]

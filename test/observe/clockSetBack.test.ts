@@ -4,7 +4,7 @@ import { Cron, Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm } from "@sworm/sworm"
 import { Simulation } from "@sworm/sworm/testing"
-import { watchNode } from "../../adapters/observe/nodeWatch.ts"
+import { monitorNode } from "../../adapters/observe/nodeMonitor.ts"
 
 const MONTH_MS = 30 * 86_400_000
 
@@ -19,7 +19,7 @@ const JobLayer = Jobs.toLayer(Job, {
   }),
   handlers: { Run: () => Effect.void }
 })
-const App = Layer.merge(Layer.provide(Jobs.layer, JobLayer), Layer.effectDiscard(watchNode))
+const App = Layer.merge(Layer.provide(Jobs.layer, JobLayer), Layer.effectDiscard(monitorNode))
 
 it.each([["every", MONTH_MS, 1], ["cron", MONTH_MS, 1], ["every", 30_000, 0], ["cron", -MONTH_MS, 0]])(
   "with a timer of `%s`, a clock that is set back by %i ms causes %i warnings, immediately and at the next start",

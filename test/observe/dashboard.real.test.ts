@@ -2,18 +2,21 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Handoff, Membership } from "@sworm/sworm"
-import { mergeEvents, pageOf } from "../../adapters/observe/happened.ts"
+import { mergeEvents, pageOf } from "../../adapters/observe/eventHistory.ts"
 import { messagesOf } from "../../adapters/observe/messageTimes.ts"
 import { chartsOf, endOf } from "../../adapters/observe/overview.ts"
-import { type ClusterRecord, type Point, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { type ClusterRecord, type MetricsPoint, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { TestCluster } from "../engine/testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../engine/support.ts"
 
 const clusterOf = (...ids: ReadonlyArray<string>) => {
   const simulated = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
   const ask = <A>(id: string, of: (record: ClusterRecord) => Effect.Effect<A>): Promise<A> =>
-    simulated.get(id, () => Effect.flatMap(Membership.Membership, (membership) => of(lookInside(membership)!.record)))
+    simulated.get(
+      id,
+      () => Effect.flatMap(Membership.Membership, (membership) => of(nodeInternalsOf(membership)!.record))
+    )
   const charts = (id: string, minutes = 1) =>
     ask(id, (record) => Effect.map(record.nodes, (nodes) => chartsOf(nodes, minutes, endOf(nodes, record.slot()))))
   const events = (id: string) => ask(id, (record) => Effect.map(record.nodes, mergeEvents))
@@ -137,7 +140,7 @@ describe("the dashboard's data", () => {
 
   it("has series of at most 180 points for any number of minutes, and loses no call", () => {
     const slot = 359_590_000
-    const points = Array.from({ length: 720 }, (_, n): Point => ({
+    const points = Array.from({ length: 720 }, (_, n): MetricsPoint => ({
       slot: slot - 720 + n,
       calls: 5,
       errors: 0,

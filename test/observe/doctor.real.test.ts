@@ -5,7 +5,7 @@ import { Membership } from "@sworm/sworm"
 import { type ClusterState, diagnose, type Finding } from "../../adapters/observe/doctor.ts"
 import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
 import type { Condition } from "../../src/services/inspection/conditions.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { Stage, startCluster, Thing, thingsOf, TIMEOUT_MS, until } from "../engine/support.ts"
 
 const member = (id: string, more: Partial<Membership.Member> = {}): Membership.Member => ({
@@ -136,7 +136,7 @@ describe("the reports of the nodes", () => {
     Effect.gen(function* () {
       const stage = new Stage()
       const { a, b } = yield* startCluster(thingsOf(stage), ["a", "b"], { b: { behindMs: 120_000 } })
-      const conditions = lookInside(Context.get(a.context, Membership.Membership))!.conditions
+      const conditions = nodeInternalsOf(Context.get(a.context, Membership.Membership))!.conditions
       yield* a.things.register("one@b", Thing, { start: 0 })
       const { Add, Pass } = a.things.client(Thing, "one@b")
       yield* Effect.forkScoped(Pass({ door: "door", then: "nothing" }))

@@ -1,8 +1,8 @@
 // The condition `CallsFail` is computed from the totals of the program's own calls.
 import { assert, it } from "@effect/vitest"
 import { Exit } from "effect"
-import { CallCounter } from "../../adapters/observe/calls.ts"
-import { IsDone } from "../../src/messaging/calls/sendMessages.ts"
+import { CallCounter } from "../../adapters/observe/callCounter.ts"
+import { IsDone } from "../../src/messaging/calls/storedSendMessages.ts"
 import { CallError } from "../../src/SwormError.ts"
 import { makeChat } from "../room/chat.ts"
 

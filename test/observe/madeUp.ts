@@ -4,7 +4,12 @@ import type { AddressInfo } from "node:net"
 import { css } from "../../adapters/observe/page/css.ts"
 import { html } from "../../adapters/observe/page/html.ts"
 import { js } from "../../adapters/observe/page/js.ts"
-import type { HappenedResponse, MessagesResponse, OverviewResponse, Series } from "../../adapters/observe/responses.ts"
+import type {
+  EventHistoryResponse,
+  MessagesResponse,
+  OverviewResponse,
+  Series
+} from "../../adapters/observe/responses.ts"
 
 export interface MadeUp {
   readonly nodes: number
@@ -102,7 +107,7 @@ const messagesOf = (cluster: MadeUp): MessagesResponse => ({
   }))
 })
 
-const happenedOf = (cluster: MadeUp): HappenedResponse => {
+const happenedOf = (cluster: MadeUp): EventHistoryResponse => {
   const nowMs = Date.now()
   const died = cluster.dead === undefined ? [] : [{
     atMs: nowMs - 40_000,

@@ -4,7 +4,7 @@ import * as fs from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished, vi } from "vitest"
-import { ProgramFiles } from "../../adapters/cli/watch.ts"
+import { ProgramFiles } from "../../adapters/cli/programFiles.ts"
 
 vi.mock("node:fs", async (importOriginal) => {
   const original = await importOriginal<typeof fs>()

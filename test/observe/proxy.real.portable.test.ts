@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { createServer } from "node:http"
 import { connect } from "node:net"
-import { CommandError, get, Target, urlOf } from "../../adapters/cli/request.ts"
+import { CommandError, get, Target, urlOf } from "../../adapters/cli/httpClient.ts"
 import { rejectionOf } from "../../adapters/observe/server.ts"
 import { start } from "./support.ts"
 

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 
 const BLOCK_MS = 300
 
@@ -35,7 +35,7 @@ it.live("calls that a blocked event loop delays are not blamed on the store", ()
     const auctions = Context.get(services, Auctions)
     yield* auctions.register("one", Auction, {})
     for (let i = 0; i < 3; i++) yield* auctions.client(Auction, "one", { timeout: "1 minute" }).Bid()
-    const { parts } = lookInside(Context.get(services, Membership.Membership))!.times().messages[0]!
+    const { parts } = nodeInternalsOf(Context.get(services, Membership.Membership))!.times().messages[0]!
     assert.isAbove(parts.busy, BLOCK_MS / 2)
     assert.isBelow(parts.store + parts.replicas, parts.busy / 2)
   }), 120_000)

@@ -1,4 +1,5 @@
-// `sworm state`, `export` and `reset` against real nodes. `test/engine/storage/data/corrections.long.test.ts` has the races.
+// `sworm state`, `export` and `reset` against real nodes. `test/engine/storage/data/stateCorrections.long.test.ts` has
+// the races.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, Schema } from "effect"
 import { Buffer } from "node:buffer"

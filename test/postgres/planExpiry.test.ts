@@ -1,6 +1,6 @@
 // The plans of a session expire by use and by age.
 import { assert, it } from "@effect/vitest"
-import { PlanExpiry } from "../../adapters/postgres/plans.ts"
+import { PlanExpiry } from "../../adapters/postgres/planCaching.ts"
 
 it.each([
   { ranMs: 499, ageMs: 9999, expires: false },

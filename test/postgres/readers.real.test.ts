@@ -1,8 +1,8 @@
 // A role without special rights tells a standby from a program that reads logical changes.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
-import { checkServer } from "../../adapters/postgres/checks.ts"
 import { connectToServer } from "../../adapters/postgres/connections.ts"
+import { checkServer } from "../../adapters/postgres/serverChecks.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../support/needs.ts"
 import { administrator, logging } from "./databases.ts"

@@ -4,7 +4,7 @@ import { Effect, Layer } from "effect"
 import * as today from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { makeWorld } from "../support/world.ts"
 import { billing, type MemoryTable, storedTotals } from "./billing.ts"
 
@@ -20,7 +20,7 @@ export interface Library extends Pick<typeof today, "Memory" | "Node"> {
 const TODAY: Library = { ...today, Engine }
 
 export const REPORT = { sworm: "Billing", type: "Account", name: "report" }
-export const inside = today.Membership.Membership.useSync((membership) => lookInside(membership)!)
+export const inside = today.Membership.Membership.useSync((membership) => nodeInternalsOf(membership)!)
 export const projections = today.Registry.Registry.useSync((registry) => registry.projections!)
 
 export const open = async (backend: "strict" | "gossip", first: Program, hosts = ["a", "b"], firstLibrary = TODAY) => {

@@ -4,10 +4,10 @@ import { Effect, Equal, Exit, Schedule, Schema } from "effect"
 import { SwormError } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import { decodeResponse } from "../../src/messaging/calls/responses.ts"
-import { OwnTurn } from "../../src/process/ownTurns.ts"
+import { errorForCaller } from "../../src/process/notRunErrors.ts"
+import { SelfTurn } from "../../src/process/selfTurns.ts"
 import { CALL_ERROR } from "../../src/protocol/wire/callFrames.ts"
-import { errorOf } from "../../src/util/done.ts"
-import { errorForCaller } from "../../src/process/untaken.ts"
+import { errorOf } from "../../src/util/exits.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 
 const { CallError, catchCode, Overloaded, Repeatable, retrySafely } = SwormError
@@ -34,7 +34,7 @@ it("a subclass inherits the code, or keeps its own", () => {
 
 it("an error from 0.2.0 has mayHaveRun, and an unknown code is preserved", () => {
   const read = (...value: ReadonlyArray<unknown>) =>
-    errorOf(decodeResponse("a", OwnTurn, { kind: CALL_ERROR, value })) as object
+    errorOf(decodeResponse("a", SelfTurn, { kind: CALL_ERROR, value })) as object
   assert.include(read("Reentrant", ""), { code: "Reentrant", mayHaveRun: true })
   assert.include(read("MailboxFull", "", "Overloaded", true), { code: "Overloaded", mayHaveRun: true })
   assert.include(read("MailboxFull", "", "Quota", true, false), { code: "Quota", mayHaveRun: false })

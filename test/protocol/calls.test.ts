@@ -64,8 +64,8 @@ describe("CallTable", () => {
     table.receive("7/b", 1, "p", 100)
     for (const seq of [1, 3, 4]) table.recordResponse(caller, seq, seq)
     table.recordResponse("7/b", 1, 1)
-    table.settleBelow(caller, 4)
-    table.settleBelow("1/nobody", 4)
+    table.raiseWatermark(caller, 4)
+    table.raiseWatermark("1/nobody", 4)
     assert.strictEqual(table.size, 3)
     assert.strictEqual(table.receive(caller, 2, "p", 100)?._tag, "Running")
     assert.strictEqual(table.receive(caller, 4, "p", 100)?._tag, "Answered")
@@ -77,7 +77,7 @@ describe("CallTable", () => {
     table.receive(caller, 1, "p", 100)
     table.receive(caller, 2, "p", 100)
     table.recordResponse(caller, 1, "done")
-    table.settleBelow(caller, 4)
+    table.raiseWatermark(caller, 4)
     assert.deepStrictEqual(table.receive(caller, 1, "p", 100), { _tag: "Settled" }, "answered, and its answer dropped")
     assert.strictEqual(table.receive(caller, 2, "p", 100)?._tag, "Running", "what still runs is not answered yet")
     assert.deepStrictEqual(table.receive(caller, 3, "p", 100), { _tag: "Settled" }, "never seen: its caller gave up")
@@ -87,8 +87,8 @@ describe("CallTable", () => {
 
   it("[H21] never lowers a caller's watermark, and accepts one before the first call", () => {
     const table = new CallTable()
-    table.settleBelow(caller, 5)
-    table.settleBelow(caller, 2)
+    table.raiseWatermark(caller, 5)
+    table.raiseWatermark(caller, 2)
     assert.strictEqual(table.receive(caller, 4, "p", 100)?._tag, "Settled")
     assert.isUndefined(table.receive(caller, 5, "p", 100))
     for (const other of ["8/a", "7/b"]) assert.isUndefined(table.receive(other, 4, "p", 100), other)
@@ -99,7 +99,7 @@ describe("CallTable", () => {
     const minutes = (count: number): number => count * 60_000
     const settled = (): boolean => table.receive(caller, 1, "p", minutes(99))?._tag === "Settled"
     table.receive(caller, 5, "p", minutes(3))
-    table.settleBelow(caller, 5)
+    table.raiseWatermark(caller, 5)
     table.expire(minutes(4))
     assert.isTrue(settled())
     table.expire(minutes(4) + 1)
@@ -113,7 +113,7 @@ describe("CallTable", () => {
 
   it("[H21] restarts a caller's ten-minute expiry with each call", () => {
     const table = new CallTable()
-    table.settleBelow(caller, 5)
+    table.raiseWatermark(caller, 5)
     table.expire(0)
     table.receive(caller, 5, "p", 340_000)
     table.expire(400_000)
@@ -174,7 +174,7 @@ describe("CallTable", () => {
       [3, 2, 7].map((seq) => ({ caller, seq, deadlineMs: 1000, reply: seq }))
     )
     assert.deepStrictEqual(table.movingWith("p").map(({ seq }) => seq), [2, 3, 7])
-    table.settleBelow(caller, 4)
+    table.raiseWatermark(caller, 4)
     assert.strictEqual(table.size, 2)
     for (const seq of [2, 3]) assert.strictEqual(table.receive(caller, seq, "p", 1000)?._tag, "Settled")
     assert.strictEqual(table.receive(caller, 5, "q", 1000)?._tag, "Running")
@@ -183,7 +183,7 @@ describe("CallTable", () => {
 
   it("[H21] drops a moved response if its caller has settled that call here", () => {
     const table = new CallTable()
-    table.settleBelow(caller, 3)
+    table.raiseWatermark(caller, 3)
     table.mergeMoved("p", [
       { caller, seq: 2, deadlineMs: 1000, reply: "old" },
       { caller, seq: 3, deadlineMs: 1000, reply: "new" },
@@ -210,7 +210,7 @@ describe("CallTable", () => {
     }
     assert.isUndefined(table.receive(caller, 1, "p", 100))
     assert.isUndefined(table.receive("7/b", 2, "p", 100))
-    table.settleBelow(caller, 3)
+    table.raiseWatermark(caller, 3)
     assert.strictEqual(table.receive(caller, 2, "p", 100)?._tag, "Settled")
   })
 
@@ -242,7 +242,7 @@ describe("CallTable", () => {
           table.recordResponse(caller, seq, seq)
         } else if (what === "settle") {
           floor = Math.max(floor, seq)
-          table.settleBelow(caller, seq)
+          table.raiseWatermark(caller, seq)
         } else if (what === "expire") table.expire(now)
       }
     },
@@ -294,7 +294,7 @@ describe("CallTable", () => {
     // without moves, the table checks twice whether it still has to keep track
     for (const now of [250, 500]) table.expire(now)
     call(4, "p")
-    table.settleBelow("1/a", 3)
+    table.raiseWatermark("1/a", 3)
     call(5, "q")
     assert.deepStrictEqual(answersOf("p"), [3, 4])
     assert.deepStrictEqual(answersOf("q"), [5])
@@ -307,7 +307,7 @@ describe("CallTable", () => {
     for (let now = 0, seq = 1; now <= 11 * 60_000; now += 1000, seq++) {
       table.receive("1/a", seq, "p", now + 5000)
       table.recordResponse("1/a", seq, 1)
-      table.settleBelow("1/a", seq + 1)
+      table.raiseWatermark("1/a", seq + 1)
       table.expire(now)
       assert.strictEqual(table.receive("1/a", seq, "p", now + 5000)?._tag, "Settled")
     }

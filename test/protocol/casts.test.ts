@@ -239,7 +239,7 @@ describe("the record of delivered casts that moves with a process", () => {
     const waiting = [5, 6].map((number) => [sender, numbered(number)] as const)
     assert.deepStrictEqual(log.progress(waiting), [{ sender, series: 1, last: 4 }])
     assert.deepStrictEqual(log.progress([]), [{ sender, series: 1, last: 6 }])
-    assert.deepStrictEqual(log.takeEarly(), [8])
+    assert.deepStrictEqual(log.takeOutOfOrder(), [8])
     assert.strictEqual(log.dueMs, Infinity)
   })
 
@@ -365,7 +365,7 @@ class Moving {
     const { log, mailbox } = this.#holder
     const { log: there, mailbox: arrived } = this.#target
     const moved = mailbox.flatMap((number) => adopts(there, numbered(number), number))
-    const early = log.takeEarly().flatMap((number) => arrives(there, numbered(number), number))
+    const early = log.takeOutOfOrder().flatMap((number) => arrives(there, numbered(number), number))
     this.#holder = { log: there, mailbox: [...arrived, ...moved, ...early] }
     this.#target = undefined
   }
@@ -375,6 +375,6 @@ class Moving {
     if (this.#target === undefined) return
     const { log, mailbox } = this.#target
     this.#target = undefined
-    for (const number of [...mailbox, ...log.takeEarly()]) this.#arrive(number, this.#holder)
+    for (const number of [...mailbox, ...log.takeOutOfOrder()]) this.#arrive(number, this.#holder)
   }
 }

@@ -139,9 +139,9 @@ describe("viewOf", () => {
   it("is empty if nothing is known", () => {
     assert.deepStrictEqual(view({}), {
       claims: [],
-      tombed: [],
+      deletedIds: [],
       lapsed: [],
-      endedEpoch: 0,
+      deletedEpoch: 0,
       endReason: undefined,
       highestEpoch: 0
     })
@@ -155,20 +155,20 @@ describe("viewOf", () => {
     })
     assert.deepStrictEqual(sections(of), ["1/b", "1/c", "1/a"])
     assert.strictEqual(of.highestEpoch, 7)
-    assert.strictEqual(of.endedEpoch, 0)
+    assert.strictEqual(of.deletedEpoch, 0)
   })
 
   it("[H3] hides a claim if all its registrations have ended, whatever its epoch", () => {
     const of = view({ "1/a": entry(claim(9, [r1])), "1/b": entry(undefined, tombstone(2, [r1])) })
     assert.deepStrictEqual(sections(of), [])
-    assert.strictEqual(of.endedEpoch, 9, "the covered claim's epoch has ended too")
+    assert.strictEqual(of.deletedEpoch, 9, "the covered claim's epoch has ended too")
     assert.strictEqual(of.highestEpoch, 9)
   })
 
   it("[H3] shows a newer registration beside the tombstone of an older one, whatever its epoch", () => {
     const of = view({ "1/a": entry(claim(3, [r2]), tombstone(5, [r1])) })
     assert.deepStrictEqual(sections(of), ["1/a"])
-    assert.strictEqual(of.endedEpoch, 5)
+    assert.strictEqual(of.deletedEpoch, 5)
     assert.strictEqual(of.highestEpoch, 5)
   })
 
@@ -184,8 +184,8 @@ describe("viewOf", () => {
       "1/c": entry(undefined, tombstone(2, [r2]))
     })
     assert.deepStrictEqual(sections(of), [])
-    assert.deepStrictEqual([...of.tombed].sort(), [r1, r2].sort())
-    assert.strictEqual(of.endedEpoch, 3)
+    assert.deepStrictEqual([...of.deletedIds].sort(), [r1, r2].sort())
+    assert.strictEqual(of.deletedEpoch, 3)
   })
 
   it("[H17] takes the deleted epoch from tombstones and deleted claims, and not from live claims", () => {
@@ -194,7 +194,7 @@ describe("viewOf", () => {
       "1/b": entry(claim(8, [r2])),
       "1/c": entry(undefined, tombstone(5, [r1]))
     })
-    assert.strictEqual(of.endedEpoch, 5)
+    assert.strictEqual(of.deletedEpoch, 5)
     assert.strictEqual(of.highestEpoch, 8)
     assert.deepStrictEqual(sections(of), ["1/b"])
   })
@@ -203,10 +203,10 @@ describe("viewOf", () => {
     const lapse = tombstone(4, [toLapseMarker(r1), r2])
     const of = view({ "1/a": entry(claim(3, [r1, r2])), "1/b": entry(undefined, lapse) })
     assert.deepStrictEqual(sections(of), [])
-    assert.deepStrictEqual([[...of.tombed].sort(), of.lapsed], [[r1, r2], [r1]])
+    assert.deepStrictEqual([[...of.deletedIds].sort(), of.lapsed], [[r1, r2], [r1]])
     assert.deepStrictEqual(asTombstoneEntries(of, [r1, r2]), [toLapseMarker(r1), r2])
     const both = view({ "1/b": entry(undefined, lapse), "1/c": entry(undefined, tombstone(2, [r1])) })
-    assert.deepStrictEqual([[...both.tombed].sort(), both.lapsed], [[r1, r2], []])
+    assert.deepStrictEqual([[...both.deletedIds].sort(), both.lapsed], [[r1, r2], []])
   })
 
   it("counts claims of every mode", () => {
@@ -484,7 +484,7 @@ describe("decide R4: the top claim's holder is gone", () => {
       entries: { "1/a": entry(adopted(4, [r1])) },
       gone: ["1/a"],
       home: true,
-      decision: { _tag: "Bury", epoch: 4, registrations: [r1] }
+      decision: { _tag: "DeleteOrphan", epoch: 4, registrations: [r1] }
     },
     {
       name: "[H27] a node that isn't the home writes no such tombstone",
@@ -498,14 +498,14 @@ describe("decide R4: the top claim's holder is gone", () => {
       entries: { "1/a": entry(claim(4, [r1], { spec: undefined, mode: "released" })) },
       gone: ["1/a"],
       home: true,
-      decision: { _tag: "Bury", epoch: 4, registrations: [r1] }
+      decision: { _tag: "DeleteOrphan", epoch: 4, registrations: [r1] }
     },
     {
       name: "[H27] a tombstone for an adopted process covers the claims that it had superseded",
       entries: { "1/a": entry(adopted(4, [r1])), "1/b": entry(claim(2, [r2])) },
       gone: ["1/a", "1/b"],
       home: true,
-      decision: { _tag: "Bury", epoch: 4, registrations: [r1, r2] }
+      decision: { _tag: "DeleteOrphan", epoch: 4, registrations: [r1, r2] }
     },
     {
       name: "the home starts it from the next claim that has a spec",
@@ -894,7 +894,7 @@ describe("decide R6: moves", () => {
       name: "[H27] the home writes a tombstone for an adopted process that was released here without a spec",
       entries: { [self]: entry(claim(4, [r1], { mode: "released", spec: undefined })) },
       home: true,
-      decision: { _tag: "Bury", epoch: 4, registrations: [r1] }
+      decision: { _tag: "DeleteOrphan", epoch: 4, registrations: [r1] }
     }
   ])
 
@@ -1075,7 +1075,7 @@ describe("decide R8: an orphaned claim that a live node has released", () => {
       name: "[H27] [R8] without a successor or a spec: the home writes a tombstone",
       entries: { "1/a": entry(claim(4, [r1], { mode: "released", spec: undefined })) },
       home: true,
-      decision: { _tag: "Bury", epoch: 4, registrations: [r1] }
+      decision: { _tag: "DeleteOrphan", epoch: 4, registrations: [r1] }
     },
     {
       name: "[R8] my live copy below it waits for the successor's claim, to merge with it",
@@ -1275,7 +1275,7 @@ const perform = (world: World, decision: Decision): void => {
       return bury(mine!.registrations, mine!.epoch)
     case "Reregister":
       throw new Error("nothing has a lease here")
-    case "Bury":
+    case "DeleteOrphan":
       return bury(decision.registrations, decision.epoch)
     case "TakeOver": {
       const { epoch, from, registrations } = decision
@@ -1333,7 +1333,7 @@ describe("decide, for any registry contents", () => {
     ([situation]) => {
       const world = worldOf(situation)
       const decision = decideWorld(world)
-      if (decision?._tag !== "TakeOver" && decision?._tag !== "Bury") return
+      if (decision?._tag !== "TakeOver" && decision?._tag !== "DeleteOrphan") return
       const { claims } = viewOf(world.entries)
       assert.isTrue(world.home)
       assert.strictEqual(world.running, "no")
@@ -1358,9 +1358,9 @@ describe("decide, for any registry contents", () => {
       const view = viewOf(world.entries)
       if (decision === undefined || !("epoch" in decision)) return
       const mine = world.entries.get(self)?.claim
-      if (decision._tag === "Bury") assert.strictEqual(decision.epoch, view.highestEpoch)
+      if (decision._tag === "DeleteOrphan") assert.strictEqual(decision.epoch, view.highestEpoch)
       else if (decision._tag === "Renew" && decision.epoch === mine!.epoch) {
-        assert.isAbove(mine!.epoch, view.endedEpoch)
+        assert.isAbove(mine!.epoch, view.deletedEpoch)
         assert.isAbove(decision.registrations.length, mine!.registrations.length)
       } else assert.strictEqual(decision.epoch, view.highestEpoch + 1)
       if (!("registrations" in decision)) return
@@ -1485,12 +1485,12 @@ describe("decide, for any registry contents", () => {
       assert.isAtMost(living.length, 1)
       for (const { claim, section } of living) {
         assert.strictEqual(running.get(section), "live")
-        assert.isAbove(claim.epoch, after.endedEpoch)
+        assert.isAbove(claim.epoch, after.deletedEpoch)
         assert.strictEqual(after.claims[0]!.section, section)
       }
       // dead sections may be dropped now: their registrations are in living ones, or have ended with an adopted process
       const stands = after.claims.filter(({ section }) => !away(section))
-      const carried = new Set([...stands.flatMap(({ claim }) => claim.registrations), ...after.tombed])
+      const carried = new Set([...stands.flatMap(({ claim }) => claim.registrations), ...after.deletedIds])
       for (const { claim } of before.claims) {
         for (const registration of claim.registrations) assert.isTrue(carried.has(registration), registration)
       }

@@ -6,16 +6,16 @@ import {
   applyWrite,
   combineWrites,
   decodeDurableName,
+  DELETION_RETENTION_MS,
   dueAt,
   type DurableName,
   encodeDurableName,
-  END_RETENTION_MS,
   hasEndedByForce,
   type NameWrite
 } from "../../src/protocol/rules/durableNames.ts"
 import { toLapseMarker } from "../../src/protocol/rules/ids.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import { BadFrame } from "../../src/protocol/wire/reading.ts"
+import { BadFrame } from "../../src/protocol/wire/decoders.ts"
 
 const [A, B] = ["1/a", "2/b"]
 
@@ -33,17 +33,17 @@ const claim = (epoch: number, ...registrations: ReadonlyArray<string>): Claim =>
   extras: undefined
 })
 const running = (holder: string, epoch: number, ...registrations: ReadonlyArray<string>): NameWrite => ({
-  ...{ holder, atMs: 0, claim: claim(epoch, ...registrations), ended: [], endedEpoch: 0 }
+  ...{ holder, atMs: 0, claim: claim(epoch, ...registrations), ended: [], deletedEpoch: 0 }
 })
 const ending = (holder: string, epoch: number, ...ended: ReadonlyArray<string>): NameWrite => ({
-  ...{ holder, atMs: 0, claim: undefined, ended, endedEpoch: epoch }
+  ...{ holder, atMs: 0, claim: undefined, ended, deletedEpoch: epoch }
 })
 const after = (...writes: ReadonlyArray<NameWrite>): DurableName =>
   writes.reduce<DurableName | undefined>((before, write) => applyWrite(before, write)[0], undefined)!
 
 it("the first of two registrations keeps the stored record, unless it was deleted", () => {
-  const second = (...tombed: Array<string>) =>
-    applyWrite(after(running(A, 1, "1")), { ...running(B, 9, "2"), tombed })[1]
+  const second = (...deletedIds: Array<string>) =>
+    applyWrite(after(running(A, 1, "1")), { ...running(B, 9, "2"), deletedIds })[1]
   assert.deepStrictEqual([second(), second("1")], ["outdated", "written"])
 })
 
@@ -59,8 +59,8 @@ describe("a process with pending sends (hasSends)", () => {
     ["its next registration is stored before its deletion", true, [marked, running(B, 6, "2")], []],
     ["it runs elsewhere", false, [marked, running(B, 6, "1")], []],
     ["its flag was removed before its deletion", false, [marked, running(A, 5, "1"), ending(A, 5, "1")], ["1"]]
-  ])("counts as forcibly deleted if %s: %s", (_, isForced, writes, tombed) => {
-    assert.strictEqual(hasEndedByForce(after(...writes), tombed, -1), isForced)
+  ])("counts as forcibly deleted if %s: %s", (_, isForced, writes, deletedIds) => {
+    assert.strictEqual(hasEndedByForce(after(...writes), deletedIds, -1), isForced)
   })
 
   it.each([true, false])("keeps the flag until the next holder has stored a snapshot: %s", (preservesMark) => {
@@ -105,7 +105,7 @@ describe("a write of a durable name", () => {
 
   it("forgets deletions after a week", () => {
     const ended = after(running(A, 5, "1"), ending(A, 5, "1"))
-    const later = applyWrite(ended, { ...running(B, 6, "2"), atMs: END_RETENTION_MS })
+    const later = applyWrite(ended, { ...running(B, 6, "2"), atMs: DELETION_RETENTION_MS })
     assert.deepStrictEqual(later[0].ended, [])
   })
 

@@ -59,7 +59,7 @@ describe("[T4] the kinds of decisions", () => {
       }
     }
     const all: Record<Decision["_tag"], true> = {
-      Bury: true,
+      DeleteOrphan: true,
       Close: true,
       Decline: true,
       EndDescendants: true,

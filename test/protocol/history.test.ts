@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest"
 import type { Claim, Held } from "../../src/protocol/rules/claims.ts"
 import { historyOf, type HistoryReport, type HolderChange, reportOf } from "../../src/protocol/rules/history.ts"
 import { sectionId } from "../../src/protocol/rules/ids.ts"
-import { testimony } from "../../src/messaging/requests/messages/reports.ts"
+import { processReport } from "../../src/messaging/requests/messages/reports.ts"
 
 const [A, B] = [sectionId("a", 1), sectionId("b", 1)]
 
@@ -59,9 +59,9 @@ describe("the history of a name", () => {
     const many = Array.from({ length: 300 }, (_, i) => change(i, held(A, i + 1, 0), held(A, i + 2, 0)))
     const accounts = seenOn(A, ...many)
     expect(historyOf(accounts, undefined)).toHaveLength(100)
-    expect(testimony.decode(testimony.encode({ waiting: 0, status: undefined, accounts })).accounts).toEqual(
+    expect(processReport.decode(processReport.encode({ waiting: 0, status: undefined, accounts })).accounts).toEqual(
       accounts.slice(-100)
     )
-    expect(() => testimony.decode([0, null, [["x"]]])).toThrow("Expected a count")
+    expect(() => processReport.decode([0, null, [["x"]]])).toThrow("Expected a count")
   })
 })

@@ -1,9 +1,9 @@
 // Callers and fingerprints of payloads, as answers to messages with a key store them.
 import { assert, describe, it } from "@effect/vitest"
+import { ResponseCache } from "../../src/protocol/rules/responseCache.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
-import { KeyedAnswers } from "../../src/protocol/rules/keyedAnswers.ts"
 import { payloadFingerprint } from "../../src/protocol/rules/payloadFingerprint.ts"
-import { joined } from "../../src/protocol/wire/joined.ts"
+import { concatBytes } from "../../src/protocol/wire/concatBytes.ts"
 
 const now = { nowMs: 0, wallMs: 5 }
 
@@ -15,23 +15,23 @@ const entriesOf = (bytes: Uint8Array): ReadonlyArray<Uint8Array> => {
 
 describe("the caller and payload fingerprint of a stored response", () => {
   it("are stored only if the message asks for them", () => {
-    const answers = new KeyedAnswers()
+    const answers = new ResponseCache()
     answers.add("Pay\n1", [0, "paid"], now)
     assert.deepStrictEqual(msgpack.decode(answers.encode()), ["Pay\n1", 5, 0, "paid"])
   })
 
   it("are ignored if they follow a different response", () => {
-    const answers = new KeyedAnswers()
+    const answers = new ResponseCache()
     for (const id of ["1", "2"]) answers.add(`Pay\n${id}`, [0, id], now, 100, { caller: id, fingerprint: id })
     const [second, , , ofFirst] = entriesOf(answers.encode())
-    const read = KeyedAnswers.decode(joined([second!, ofFirst!], second!.byteLength + ofFirst!.byteLength), now)
+    const read = ResponseCache.decode(concatBytes([second!, ofFirst!], second!.byteLength + ofFirst!.byteLength), now)
     assert.deepStrictEqual(read.get("Pay\n2", 0, "2"), [0, "2"])
     assert.isFalse(read.hasDifferentPayload("Pay\n2", 0, { caller: "2", fingerprint: "2" }))
     assert.strictEqual(read.size, 1)
   })
 
   it("distinguish callers whose name and key concatenate alike, and expire with the response", () => {
-    const answers = new KeyedAnswers()
+    const answers = new ResponseCache()
     answers.add("b\nc", [0, 1], now, 100, { caller: "a" })
     assert.isUndefined(answers.get("\nc", 0, "ab"))
     assert.deepStrictEqual(answers.get("b\nc", 99), [0, 1])

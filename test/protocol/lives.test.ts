@@ -3,15 +3,15 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Claim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
 import {
   applyWrite,
+  DELETION_RETENTION_MS,
   type DurableName,
-  END_RETENTION_MS,
   type NameWrite
 } from "../../src/protocol/rules/durableNames.ts"
 import { haveRegistrationsEnded } from "../../src/protocol/rules/lives.ts"
 import {
   endedRow,
   firstRow,
-  headShowsEnded,
+  headShowsDeleted,
   isRowDeletedByTombstones,
   isRowErasedByDeletion,
   NO_HEAD
@@ -68,7 +68,7 @@ describe("a durable name's record", () => {
     claim: claim === "" ? undefined : claimOf(claim),
     ended: []
   })
-  const write: NameWrite = { holder: "1/b", atMs: END_RETENTION_MS, claim: undefined, ended: [], endedEpoch: 0 }
+  const write: NameWrite = { holder: "1/b", atMs: DELETION_RETENTION_MS, claim: undefined, ended: [], deletedEpoch: 0 }
 
   it.each([
     ["b #7@8", "b #7@9", "written"],
@@ -87,7 +87,7 @@ describe("a durable name's record", () => {
   )
 
   it("keeps its epoch when the deletion of an earlier registration arrives late", () => {
-    const [{ claim, epoch }] = applyWrite(recordOf("b #7@8"), { ...write, ended: idsOf("a #5"), endedEpoch: 90 })
+    const [{ claim, epoch }] = applyWrite(recordOf("b #7@8"), { ...write, ended: idsOf("a #5"), deletedEpoch: 90 })
     assert.deepStrictEqual([claim, epoch], [claimOf("b #7@8"), 8])
   })
 
@@ -104,7 +104,7 @@ describe("the stored row of a registration", () => {
 
   it("implies the deletion of earlier registrations, but never of later ones", () => {
     const ends = (head: typeof NO_HEAD) =>
-      ["a #5", "b #7", "b #6", "c #9"].map((ids) => headShowsEnded(head, idsOf(ids)))
+      ["a #5", "b #7", "b #6", "c #9"].map((ids) => headShowsDeleted(head, idsOf(ids)))
     assert.deepStrictEqual(ends(row.head), [true, false, false, false])
     assert.deepStrictEqual(ends(endedRow(row.head, claimOf("b #7@7"), stamp).head), [true, true, true, false])
   })
@@ -116,6 +116,6 @@ describe("the stored row of a registration", () => {
       false
     ])
     assert.isTrue(isRowErasedByDeletion(row, claimOf("c #9@9")))
-    assert.isFalse(isRowDeletedByTombstones(row, { endedEpoch: 90, endReason: "Ended", tombed: idsOf("a #5") }))
+    assert.isFalse(isRowDeletedByTombstones(row, { deletedEpoch: 90, endReason: "Ended", deletedIds: idsOf("a #5") }))
   })
 })

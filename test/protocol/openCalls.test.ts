@@ -24,7 +24,7 @@ it.each(Array.from({ length: 20 }, (_, seed) => seed + 1))(
       open.delete(seq)
     }
     const send = (seq: number, name: string): void => {
-      const watermark = pending.openCallsTo(name, pending.floor())
+      const watermark = pending.openCallsTo(name, pending.watermark())
       frames.push(() => {
         const table = tables.get(name)!
         if (watermark !== undefined) table.setProcessWatermark(CALLER, name, watermark, DEADLINE_MS)

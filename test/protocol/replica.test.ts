@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import type { Delta } from "../../src/protocol/rules/deltas.ts"
 import { Replica } from "../../src/protocol/rules/replica.ts"
-import { weigh } from "../../src/protocol/wire/weigh.ts"
+import { estimateBytes } from "../../src/protocol/wire/estimateBytes.ts"
 import { int, list } from "./support.ts"
 
 /** A replica, and a listener that rebuilds its contents from the reported changes. */
@@ -616,9 +616,9 @@ it("[R11] a replica that has missed dropped markers is replaced, since it can't 
 
 describe("the estimated size of a value", () => {
   it("is close to the encoded size, and never below the size of the bytes and characters inside", () => {
-    assert.isTrue(weigh("x".repeat(100)) >= 100)
-    assert.isTrue(weigh(new Uint8Array(100)) >= 100)
-    assert.isTrue(weigh(["x".repeat(50), { y: "x".repeat(50) }]) >= 100)
-    for (const small of [1, true, null, undefined, 1.5]) assert.isTrue(weigh(small) <= 9)
+    assert.isTrue(estimateBytes("x".repeat(100)) >= 100)
+    assert.isTrue(estimateBytes(new Uint8Array(100)) >= 100)
+    assert.isTrue(estimateBytes(["x".repeat(50), { y: "x".repeat(50) }]) >= 100)
+    for (const small of [1, true, null, undefined, 1.5]) assert.isTrue(estimateBytes(small) <= 9)
   })
 })

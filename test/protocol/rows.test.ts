@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer"
 import * as Rows from "../../src/protocol/rules/rows.ts"
 import { encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
-import { asArray, asCount, asText } from "../../src/protocol/wire/reading.ts"
+import { asArray, asCount, asText } from "../../src/protocol/wire/decoders.ts"
 import { decodeRow, encodeRow } from "../../src/protocol/wire/rows.ts"
 import { explore, rowOf, type Rules } from "./rowModel.ts"
 import { claim } from "./support.ts"
@@ -72,9 +72,12 @@ describe("tombstones", () => {
     ["of a later registration that has stored nothing", true, live, ["q", "s"], 9],
     ["without a registration", false, live, [], 9],
     ["at the epoch of an earlier release", true, earlier, ["q"], 3]
-  ])("%s delete a stored row: %s", (_, expected, row, tombed, endedEpoch) => {
-    assert.strictEqual(Rows.isRowDeletedByTombstones(row, { tombed, endedEpoch, endReason: "Unregistered" }), expected)
-    assert.isFalse(Rows.isRowDeletedByTombstones(row, { tombed, endedEpoch, endReason: "GivenUp" }))
+  ])("%s delete a stored row: %s", (_, expected, row, deletedIds, deletedEpoch) => {
+    assert.strictEqual(
+      Rows.isRowDeletedByTombstones(row, { deletedIds, deletedEpoch, endReason: "Unregistered" }),
+      expected
+    )
+    assert.isFalse(Rows.isRowDeletedByTombstones(row, { deletedIds, deletedEpoch, endReason: "GivenUp" }))
   })
 })
 
@@ -108,13 +111,13 @@ describe("pending changes of a claim", () => {
 
   it("replace earlier ones of the same subject", () => {
     const alias = { _tag: "Alias", alias: "g" } as const
-    assert.deepStrictEqual(Rows.withOrder([join, alias], leave), [alias, leave])
+    assert.deepStrictEqual(Rows.withPendingChange([join, alias], leave), [alias, leave])
   })
 
   it.each([["r", ["r"], []], ["s", ["s", "r"], ["own"]]])(
     "are applied to the row that an instance of the registration %s loads",
     (own, registrations, groups) => {
-      const after = Rows.claimAfter(live, claim(1, [own], { metadata: "own", groups: ["own"] }), [leave])
+      const after = Rows.claimWithRowDetails(live, claim(1, [own], { metadata: "own", groups: ["own"] }), [leave])
       assert.deepStrictEqual([after.registrations, Rows.detailsOf(after, 6)], [registrations, { ...details, groups }])
     }
   )

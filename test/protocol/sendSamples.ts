@@ -1,5 +1,5 @@
 /** A ledger, a delivery and receipts that use every field. */
-import type { Ledger, Receipt, SendBatch, StoredSend } from "../../src/protocol/rules/sends.ts"
+import type { Receipt, SendBatch, SendLedger, StoredSend } from "../../src/protocol/rules/sends.ts"
 
 const plain: StoredSend = {
   series: "1800000000000/a/1",
@@ -26,7 +26,7 @@ const full: StoredSend = {
 const refusal = { reason: "Failed", detail: "declined", error: Uint8Array.of(1) } as const
 const sender = { series: "1800000000000/b/2", number: 7, sworm: "Shops", name: "cy", to: "ada" }
 
-export const ledger: Ledger = {
+export const ledger: SendLedger = {
   pending: [plain, full],
   lastNumber: full.number,
   senders: [{ ...sender, serial: 3, refusal: undefined }, { ...sender, to: "adele", serial: 4, refusal }],

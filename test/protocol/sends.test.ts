@@ -22,10 +22,10 @@ const send = (number: number, change: Partial<Rules.StoredSend> = {}): Rules.Sto
 
 const sized = (bytes: number): Partial<Rules.StoredSend> => ({ payload: new Uint8Array(bytes) })
 const sends = (count: number): ReadonlyArray<Rules.StoredSend> => Array.from({ length: count }, (_, at) => send(at + 1))
-const ledgerOf = (...pending: ReadonlyArray<Rules.StoredSend>): Rules.Ledger => ({ ...EMPTY_LEDGER, pending })
-const numbersOf = ({ pending }: Rules.Ledger): ReadonlyArray<number> => pending.map(({ number }) => number)
+const ledgerOf = (...pending: ReadonlyArray<Rules.StoredSend>): Rules.SendLedger => ({ ...EMPTY_LEDGER, pending })
+const numbersOf = ({ pending }: Rules.SendLedger): ReadonlyArray<number> => pending.map(({ number }) => number)
 
-const handled = (ledger: Rules.Ledger, number: number, series = "one", to = "bo"): Rules.Ledger =>
+const handled = (ledger: Rules.SendLedger, number: number, series = "one", to = "bo"): Rules.SendLedger =>
   Rules.withRecord(ledger, { sworm: "Bank", name: "ada", series, number, to, refusal: undefined })
 
 describe("the sender of a send", () => {

@@ -4,7 +4,7 @@ import { decodeAttachments, packImage } from "../../src/process/image/formats.ts
 import { bytesOf, unpack } from "../../src/process/image/packedState.ts"
 import { NO_EXTRAS } from "../../src/protocol/rules/claimExtras.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import type { Ledger, Refusal } from "../../src/protocol/rules/sends.ts"
+import type { SendLedger, SendRejection } from "../../src/protocol/rules/sends.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../../src/protocol/wire/entries.ts"
@@ -24,17 +24,17 @@ const STORED = [
 ].join("")
 
 describe("a stored snapshot with a record of sends", () => {
-  const agenda = { timers: [], ended: [], isStopping: true }
+  const timerState = { timers: [], ended: [], isStopping: true }
 
   it("is decoded from its fixed format", () => {
     const snapshot = decodeSnapshot(msgpack.decode(Uint8Array.from(atob(STORED), (char) => char.charCodeAt(0))))
     const { answers, state } = unpack(snapshot.state as Uint8Array)
     const attachments = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: 0 })
-    assert.deepStrictEqual([state, attachments.agenda, attachments.ledger], [95, agenda, ledger])
+    assert.deepStrictEqual([state, attachments.timerState, attachments.ledger], [95, timerState, ledger])
   })
 
   it("is encoded in the same format", () => {
-    const state = bytesOf(packImage(95, { agenda, ledger }))
+    const state = bytesOf(packImage(95, { timerState, ledger }))
     const rest = { epoch: 3, seq: 2, holder: "1800000000000/a", after: [], takenMs: 1_800_000_000_123, continuity: 9 }
     const bytes = msgpack.encode(encodeSnapshot({ ...rest, isComplete: true, type: "Account", state, handled: null }))
     assert.strictEqual(btoa(String.fromCharCode(...bytes)), STORED)
@@ -81,13 +81,13 @@ it("random records of sends arrive unchanged, and share no bytes with their fram
   const count = (): number => pick(0, below(300), below(2 ** 33), Number.MAX_SAFE_INTEGER - below(9))
   const bytes = (): Uint8Array => Uint8Array.from(list(() => 1 + below(255)))
   const id = () => ({ series: text(), number: count(), sworm: text(), name: text() })
-  const refusal = (): Refusal => ({
+  const refusal = (): SendRejection => ({
     reason: pick("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
     detail: text(),
     error: pick(undefined, bytes())
   })
   for (let round = 0; round < 300; round++) {
-    const one: Ledger = {
+    const one: SendLedger = {
       pending: list(() => ({
         ...id(),
         pinned: pick(undefined, text()),

@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { readFileSync } from "node:fs"
+import { decodeShape, encodeShape, type Shape, whyUnreadable } from "../../src/protocol/rules/schemaShapes.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import {
   compare,
@@ -13,7 +14,6 @@ import {
   optionRules,
   type Setting
 } from "../../src/protocol/rules/settings.ts"
-import { decodeShape, encodeShape, type Shape, whyUnreadable } from "../../src/protocol/rules/shapes.ts"
 import { BadFrame } from "../../src/protocol/wire/wire.ts"
 import { plainCodec } from "../../src/model/schemas/plainCodec.ts"
 import { shapeOf } from "../../src/model/schemas/shapes.ts"

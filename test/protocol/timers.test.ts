@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { decodeAttachments, encodeAttachments } from "../../src/process/image/formats.ts"
 import type { Timer } from "../../src/protocol/rules/claims.ts"
-import { KeyedAnswers } from "../../src/protocol/rules/keyedAnswers.ts"
+import { ResponseCache } from "../../src/protocol/rules/responseCache.ts"
 import * as List from "../../src/protocol/rules/timers.ts"
 
 const at = (atMs: number, everyMs?: number, id = "t"): Timer => ({ id, atMs, everyMs, tag: "Ring", payload: { n: 1 } })
@@ -53,17 +53,17 @@ describe("the timers of two instances", () => {
 
 describe("the encoded attachments of a state", () => {
   const now = { nowMs: 0, wallMs: 1_800_000_000_000 }
-  const answers = new KeyedAnswers()
+  const answers = new ResponseCache()
   answers.add("Pay\n1", [0, "paid"], now)
-  const agenda = { timers: [at(10), at(20, 100, "u")], ended: ["5 t"], isStopping: true }
-  const bytes = encodeAttachments({ agenda, answers })!
+  const timerState = { timers: [at(10), at(20, 100, "u")], ended: ["5 t"], isStopping: true }
+  const bytes = encodeAttachments({ timerState, answers })!
 
   it("contain the timers and the stored responses", () => {
     const decoded = decodeAttachments(undefined, bytes, now)
-    assert.deepStrictEqual([decoded.agenda, decoded.answers?.get("Pay\n1", 0)], [agenda, [0, "paid"]])
+    assert.deepStrictEqual([decoded.timerState, decoded.answers?.get("Pay\n1", 0)], [timerState, [0, "paid"]])
   })
 
   it("decode to the responses alone in a release that stores no timers there", () => {
-    assert.deepStrictEqual(KeyedAnswers.decode(bytes, now).encode(), answers.encode())
+    assert.deepStrictEqual(ResponseCache.decode(bytes, now).encode(), answers.encode())
   })
 })

@@ -13,10 +13,10 @@ import {
   decodeSpec,
   encodeClaim,
   encodeSpec,
-  givenUpKey,
   metaKey,
   nameKey,
   parseKey,
+  permanentFailureKey,
   swormKey
 } from "../../src/protocol/wire/wire.ts"
 import type { Change } from "../../src/protocol/rules/claimExtras.ts"
@@ -239,7 +239,7 @@ describe("the wire format round-trips", () => {
           case "Meta":
             return [metaKey("sworm", value.key), version, { stamp: value.stamp, value: value.value }]
           case "GivenUp":
-            return [givenUpKey("sworm", value.key), version, value.entry]
+            return [permanentFailureKey("sworm", value.key), version, value.entry]
           case "Later":
             return [`z${value.key}`, version, value.value]
           case "Erased":

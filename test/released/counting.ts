@@ -8,8 +8,8 @@ import type * as Gossip from "@sworm/sworm/gossip"
 import * as Postgres from "@sworm/sworm/postgres"
 import type * as Sql from "@sworm/sworm/sql"
 import type * as WebSocketTransport from "@sworm/sworm/websocket"
-import { lookInside } from "../../src/services/inspection/inside.ts"
-import { MARK_KEY } from "../../src/storage/snapshots/storeMark.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
+import { HEARTBEAT_KEY } from "../../src/storage/snapshots/storeHeartbeat.ts"
 import { startServers } from "../etcd/servers.ts"
 import { makeDatabase } from "./banks.ts"
 import type { Version } from "./mixed.ts"
@@ -46,7 +46,7 @@ const hideMark = (services: Context.Context<SnapshotStore.SnapshotStore>) =>
     const store = Context.get(services, SnapshotStore.SnapshotStore)
     const read = store.get
     const get: typeof read = (sworm, name) =>
-      sworm === MARK_KEY[0] && name === MARK_KEY[1] ? Effect.undefined : read(sworm, name)
+      sworm === HEARTBEAT_KEY[0] && name === HEARTBEAT_KEY[1] ? Effect.undefined : read(sworm, name)
     Object.assign(store, { get })
   })
 
@@ -114,7 +114,7 @@ export const makeCounting = Effect.fnUntraced(
         return {
           self: membership.self,
           joins: membership.awaitSynced,
-          outside: () => lookInside(membership)?.outside(),
+          outside: () => nodeInternalsOf(membership)?.outside(),
           add: (name) =>
             Effect.andThen(counters.whereisOrRegister(name, Counter, {}), counters.client(Counter, name).Add()),
           unregister: (name) => counters.unregister(name),

@@ -80,14 +80,14 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   [
     "only the driver of names imports the transitions",
     "src/messaging/calls/caller.ts",
-    `import { a } from "../../protocol/rules/transitions.ts"`,
-    "only src/node/names.ts may import"
+    `import { a } from "../../protocol/rules/claimTransitions.ts"`,
+    "only src/node/ownClaims.ts may import"
   ],
   [
     "only the driver of names writes their keys",
     "src/messaging/calls/caller.ts",
     `sections.write(nameKey(a, b), c)`,
-    "only src/node/names.ts writes"
+    "only src/node/ownClaims.ts writes"
   ],
   ["no request bypasses the table", "src/services/engine.ts", `exchange.ask(node, 42, [])`, "requests are declared in"],
   ["no reply is decoded by hand", "src/services/engine.ts", `map(requests.ask(node, kind), asCount)`, "are decoded by"],
@@ -234,7 +234,7 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     `it.effect.skipIf(1)("x", () => {})`,
     "it.effect.skipIf leaves"
   ],
-  ["images are merged in one room", "src/handoff/a.ts", "KeyedAnswers.merge(a, b)", "only src/process/image encodes"],
+  ["images are merged in one room", "src/handoff/a.ts", "ResponseCache.merge(a, b)", "only src/process/image encodes"],
   [
     "handled calls travel by one room",
     "src/handoff/a.ts",
@@ -247,7 +247,7 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     "Ref.set(process.state, a)",
     "only src/process/processImage.ts changes the image"
   ],
-  ["no map keeps a part of an image", "src/process/a.ts", "new WeakMap<object, Agenda>()", "changes the image"],
+  ["no map keeps a part of an image", "src/process/a.ts", "new WeakMap<object, TimerState>()", "changes the image"],
   ["one file changes a status", "src/handoff/a.ts", `process.become("frozen")`, "changes the status"],
   ["a process has one exit", "src/handoff/a.ts", "processes.remove(process)", "whose name goes on"],
   ["only the exit closes a moved process", "src/node/a.ts", `process.close("Moved")`, "whose name goes on"],

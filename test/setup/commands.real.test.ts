@@ -26,7 +26,7 @@ tests.live("no command prints a database URL that it gets in place of a file", (
 /** A function, since vitest's `import.meta.resolve` throws on Deno, which skips these tests. */
 const program = (): string => `
 import { Effect } from "${import.meta.resolve("effect")}"
-import { env } from "${new URL("../../adapters/discovery/lists.ts", import.meta.url)}"
+import { env } from "${new URL("../../adapters/discovery/addressLists.ts", import.meta.url)}"
 const { SWORM_LISTEN, SWORM_PEERS } = process.env
 console.log("listen", SWORM_LISTEN, "peers", SWORM_PEERS, "found", ...await Effect.runPromise(env("SWORM_PEERS").look), "end")`
 

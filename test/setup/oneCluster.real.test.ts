@@ -6,7 +6,7 @@ import * as Postgres from "../../adapters/postgres/mod.ts"
 import * as Sql from "../../adapters/sql/mod.ts"
 import * as WebSocketTransport from "../../adapters/websocket/mod.ts"
 import { SnapshotStore } from "../../src/SnapshotStore.ts"
-import { encodeMark, MARK_KEY } from "../../src/storage/snapshots/storeMark.ts"
+import { encodeHeartbeat, HEARTBEAT_KEY } from "../../src/storage/snapshots/storeHeartbeat.ts"
 import { timeout_ms, waitUntil } from "../cluster/harness.ts"
 import { freePort } from "../examples/server.ts"
 import { sworm } from "../observe/command.ts"
@@ -135,7 +135,10 @@ tests.live("a node warns of another backend that appears after its start", () =>
     const { services, warnings } = yield* startWith({ database: (yield* startServer()).url })
     const store = Context.getUnsafe(services, SnapshotStore)
     const renew = Effect.suspend(() =>
-      store.put(...MARK_KEY, encodeMark({ cluster: "default", node: "late", atMs: Date.now(), backend: "etcd" }))
+      store.put(
+        ...HEARTBEAT_KEY,
+        encodeHeartbeat({ cluster: "default", node: "late", atMs: Date.now(), backend: "etcd" })
+      )
     )
     const hasWarned = () => warnings().join().includes('"late" uses the same store with another backend')
     yield* waitUntil("it warns", Effect.map(Effect.orDie(renew), hasWarned))

@@ -3,7 +3,7 @@ import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Placement, Process, Supervisor, Sworm } from "@sworm/sworm"
 import type { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { CoolAfterMs, CoolFrom } from "../../src/node/directory/restingNames.ts"
+import { ColdStorageThreshold, CoolAfterMs } from "../../src/node/directory/coldStorageManager.ts"
 import type { SwormId } from "./operations.ts"
 import { type Copy, elementOf, type Oracle } from "./oracle.ts"
 
@@ -211,7 +211,7 @@ export const nodesOf = (oracle: Oracle, count: number) =>
         ...(oracle.forgetful === undefined ? {} : { maxTombs: 0, onReturn: oracle.forgetful })
       })),
       // names have little time to rest in these histories
-      Layer.provide([Layer.succeed(CoolAfterMs)(1000), Layer.succeed(CoolFrom)(0)])
+      Layer.provide([Layer.succeed(CoolAfterMs)(1000), Layer.succeed(ColdStorageThreshold)(0)])
     )
 }
 

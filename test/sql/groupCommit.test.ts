@@ -17,7 +17,7 @@ interface Put {
 
 /** Returns for each row the number of its transaction. */
 const put: WriteKind<Put, string> = {
-  placeOf: ({ key }) => key,
+  rowKeyOf: ({ key }) => key,
   bytesOf: ({ bytes }) => bytes,
   plan: (rows) => ({
     statements: rows.map(({ key }) => ({ sql: "put", params: [key] })),

@@ -6,7 +6,7 @@ import { GroupCommit, type WriteKind } from "../../adapters/sql/GroupCommit.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 
 const put: WriteKind<readonly [key: string, value: number], unknown> = {
-  placeOf: ([key]) => key,
+  rowKeyOf: ([key]) => key,
   bytesOf: () => 1,
   plan: (rows) => ({ statements: rows.map((params) => ({ sql: "put", params })), results: (returned) => returned })
 }

@@ -20,7 +20,7 @@ const start = Effect.fnUntraced(function* (msOf: (rows: number) => number, way =
     })
   const kind: WriteKind<number, number> = {
     isConditional: way !== "unconditional",
-    placeOf: String,
+    rowKeyOf: String,
     bytesOf: () => 1500,
     shortcut: way === "shortcut" ? send : undefined,
     plan: (rows) => ({ statements: rows.map(() => ({ sql: "put", params: [] })), results: () => rows })

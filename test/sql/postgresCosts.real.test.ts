@@ -5,7 +5,8 @@ import { Array, Effect, Layer, Redacted, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient } from "effect/sql"
 import { connectionsOf } from "../../adapters/postgres/connections.ts"
-import { openPassiveStore } from "../../adapters/postgres/opening.ts"
+import { openPassiveStore } from "../../adapters/postgres/openStore.ts"
+import { CONFIGURE_IF_DIRECT } from "../../adapters/postgres/planCaching.ts"
 import { rightsOfBackend } from "../../adapters/postgres/tables.ts"
 import { fromClient } from "../../adapters/sql/client.ts"
 import { layouts, StoreTable } from "../../adapters/sql/copy/rows.ts"
@@ -16,7 +17,6 @@ import { ALL, logging, onOneServer, PATIENT, storesOn, type TestDatabase } from 
 import { withPostgres } from "../postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 import { nameOf } from "./suite.ts"
-import { CONFIGURE_IF_DIRECT } from "../../adapters/postgres/plans.ts"
 
 const ONE = Uint8Array.of(1)
 

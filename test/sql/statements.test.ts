@@ -7,9 +7,9 @@ import { Memory, NameStore, Process, SnapshotStore, Sworm, SwormError } from "@s
 import type { Database, SqlRows, Statement } from "../../adapters/sql/database.ts"
 import { GroupCommit } from "../../adapters/sql/GroupCommit.ts"
 import { storeError } from "../../adapters/sql/errors.ts"
-import { makeLookUp } from "../../adapters/sql/lookUps.ts"
-import { makeNames } from "../../adapters/sql/names.ts"
-import { makeSnapshots } from "../../adapters/sql/snapshots.ts"
+import { makeNames } from "../../adapters/sql/nameStore.ts"
+import { makeSnapshots } from "../../adapters/sql/snapshotStore.ts"
+import { makeStartLookup } from "../../adapters/sql/startLookup.ts"
 import { prepareTables, tablesOf } from "../../adapters/sql/tables.ts"
 import { readsLargeStates } from "./largeStates.ts"
 
@@ -131,6 +131,6 @@ it.effect("a look-up finds the record although the row is damaged", () =>
     const damage = storeError("the database", { code: 11, message: "database disk image is malformed" })
     const read: Database["read"] = (statement) =>
       Effect.filterOrFail(database.read(statement), (rows) => rows.every(({ part }) => part !== "row"), () => damage)
-    const { own, row } = yield* makeLookUp({ ...database, read }, tables)("Counters", "a", true)
+    const { own, row } = yield* makeStartLookup({ ...database, read }, tables)("Counters", "a", true)
     assert.deepStrictEqual([own?.name, row], ["a", undefined])
   }))

@@ -1,7 +1,7 @@
 // Requests between nodes: a wrong one does not compile, and what is inferred is exact.
 // Checked by the compiler alone: nothing here runs.
 import { Effect } from "effect"
-import type { NoAnswer, Requests } from "../../src/messaging/requests/requests.ts"
+import type { NoResponse, Requests } from "../../src/messaging/requests/requests.ts"
 import { Method } from "../../src/messaging/requests/table.ts"
 
 type Equal<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
@@ -11,7 +11,7 @@ declare const requests: Requests
 const named = { sworm: "Rooms", name: "lobby" }
 
 const confirmed = requests.ask("b", Method.confirm, named, 1000)
-same<typeof confirmed, Effect.Effect<number | undefined, NoAnswer>>(true)
+same<typeof confirmed, Effect.Effect<number | undefined, NoResponse>>(true)
 
 // @ts-expect-error: a number is no request
 requests.ask("b", 7, named, 1000)

@@ -2,8 +2,8 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { HttpClientRequest, HttpServerRequest } from "effect/http"
-import { CurrentFilters, type RequestFilter } from "../../adapters/web/guard.ts"
 import { classifyPageTrust, parseOrigins } from "../../adapters/web/origins.ts"
+import { CurrentFilters, type RequestFilter } from "../../adapters/web/requestGuard.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { asking, startFeeds } from "./routes.ts"
 

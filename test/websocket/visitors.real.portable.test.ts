@@ -20,7 +20,7 @@ import { encodeSwim, encodeSync } from "../../adapters/gossip/frames.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { Channel } from "../../src/protocol/wire/wire.ts"
 import { Method } from "../../src/messaging/requests/table.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { open, waitUntil } from "./support.ts"
 
 const Counter = Process.make("Counter", {
@@ -109,7 +109,7 @@ describe("a visitor", () => {
       assert.isTrue(yield* open.cast(Counter, "count", "Add"))
       assert.deepStrictEqual((yield* open.registered).map(({ name }) => name), ["count"])
       assert.deepStrictEqual(yield* hidden.registered, [])
-      const inside = lookInside(Context.get(shop.services, Membership.Membership))!
+      const inside = nodeInternalsOf(Context.get(shop.services, Membership.Membership))!
       assert.deepStrictEqual(yield* inside.conditions, [], "members tell only members how they are")
       assert.isUndefined((yield* inside.details("Open", "count"))?.waiting)
       assert.strictEqual((yield* open.explain("count")).status, "running")

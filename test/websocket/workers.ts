@@ -4,7 +4,7 @@ import cluster from "node:cluster"
 import { once } from "node:events"
 import { createServer } from "node:http"
 import process from "node:process"
-import { openPort } from "../../adapters/websocket/listening.ts"
+import { openPort } from "../../adapters/websocket/openPort.ts"
 
 if (cluster.isPrimary) {
   for (let i = 0; i < 2; i++) {

@@ -10,7 +10,7 @@ import { Retrier } from "../../adapters/workflow/retry.ts"
 import { Messenger } from "../../adapters/workflow/messenger.ts"
 import { layerItems, Queues } from "../../adapters/workflow/queueItem.ts"
 import { makeQueueStore } from "../../adapters/workflow/queueStore.ts"
-import { makeClients } from "../../adapters/workflow/sworms.ts"
+import { makeClients } from "../../adapters/workflow/workflowSworms.ts"
 import { KEY, Notes, until, untilResult, workflowOf } from "./support.ts"
 import { Cluster, type ClusterOptions, type Program } from "./world.ts"
 

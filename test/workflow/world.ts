@@ -6,7 +6,7 @@ import { Engine } from "@sworm/sworm/backend"
 import * as Gossip from "@sworm/sworm/gossip"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
-import { MinParkedSize } from "../../adapters/workflow/parking.ts"
+import { MinParkedSize } from "../../adapters/workflow/parkedPass.ts"
 import { layerInstantHash } from "./support.ts"
 
 export const backends = ["gossip", "strict"] as const

@@ -53,7 +53,7 @@ export class LastWrites {
     const now = this.#nowMs()
     let hasFinishedAnExchange = false
     for (const [section, sinceMs] of this.#pendingSinceMs) {
-      if (now - sinceMs < EXCHANGE_TIMEOUT_MS && !this.#replication.knowledge.hasLatest(section, sinceMs)) continue
+      if (now - sinceMs < EXCHANGE_TIMEOUT_MS && !this.#replication.peerVersions.hasLatest(section, sinceMs)) continue
       this.#pendingSinceMs.delete(section)
       hasFinishedAnExchange = true
     }

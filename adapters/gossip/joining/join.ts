@@ -4,7 +4,7 @@
  */
 import { Clock, Effect, Latch } from "effect"
 import { compareText } from "../../../src/protocol/rules/ids.ts"
-import { steadyMs } from "../../../src/util/clocks.ts"
+import { monotonicMs } from "../../../src/util/clocks.ts"
 import { info, warn } from "../../../src/util/log.ts"
 import type { GossipMembers } from "../membership/members.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
@@ -96,7 +96,7 @@ export const catchUp = Effect.fnUntraced(function* (
   clock: Clock.Clock,
   firstDialRoundLatch: Latch.Latch = Latch.makeUnsafe(true)
 ) {
-  const now = steadyMs(clock)
+  const now = monotonicMs(clock)
   // Without a `formDelay`, the loop continues as soon as the first round of dials has finished, instead of sleeping
   // until the next poll. A test's clock may stand still, or the next node may already be starting.
   const awaitNextStep = Effect.suspend(() =>
@@ -110,7 +110,7 @@ export const catchUp = Effect.fnUntraced(function* (
   let exchangeCount = 0
   while (!replication.synced) {
     const others = members.view().present.filter(({ id }) => id !== members.self().id)
-    const hasSearched = firstDialRoundLatch.isOpen() && !members.isOutside()
+    const hasSearched = firstDialRoundLatch.isOpen() && !members.isWithdrawn()
     if (others.length !== previousOtherCount || !hasSearched) {
       previousOtherCount = others.length
       stableSinceMs = now()

@@ -1,10 +1,15 @@
 /**
  * Ensures that only one node with a given id takes part in the cluster (rule R15 in protocol.md). A _run_ is one boot
  * of a node id. While another run with its id is alive, this node stays _outside_ the cluster, which means that it
- * sends nothing to members. This module drives the `Contest` state machine over a transport.
+ * sends nothing to members. This module drives the `IdConflict` state machine over a transport.
  */
 import { Effect, Latch, type Scope } from "effect"
-import { ALIVE_MS, Contest, type ContestOutput, type RunProbeResult } from "../../../src/protocol/rules/runs.ts"
+import {
+  ALIVE_MS,
+  IdConflict,
+  type IdConflictOutput,
+  type RunProbeResult
+} from "../../../src/protocol/rules/duplicateNodeIds.ts"
 import type { Update } from "../../../src/protocol/rules/members.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { info, warn } from "../../../src/util/log.ts"
@@ -15,7 +20,7 @@ import { info, warn } from "../../../src/util/log.ts"
  */
 const STAY_CONNECTED_MS = 300
 
-export interface ContestingParts {
+export interface DuplicateIdGuardParts {
   /** The id of this node. */
   readonly id: string
   readonly boot: number
@@ -27,19 +32,19 @@ export interface ContestingParts {
    * Runs when this node withdraws from the cluster in favour of another node with the same id. `isDisplaced` is `true`
    * if this node was already a member.
    */
-  readonly onStepOut: (isDisplaced: boolean) => void
+  readonly onWithdraw: (isDisplaced: boolean) => void
   /**
    * Runs when no other node with this node's id is alive, so that this node may join. If `above` is given, this node
    * needs a boot number higher than `above`.
    */
-  readonly onComeIn: (above: number | undefined) => void
+  readonly onMayJoin: (above: number | undefined) => void
 }
 
-export interface Contesting {
+export interface DuplicateIdGuard {
   /**
    * Whether this node has withdrawn in favour of another node with the same id, and therefore sends nothing to members.
    */
-  readonly isOutside: () => boolean
+  readonly isWithdrawn: () => boolean
   /** Explains why this node may not take part in the cluster, or returns `undefined` if it may. */
   readonly outside: () => string | undefined
   /** Handles a member's report that a node with this node's id and a later boot exists. */
@@ -58,20 +63,20 @@ export interface Contesting {
 }
 
 export const make = Effect.fnUntraced(function* (
-  { boot, id, isConnected, nowMs, onComeIn, onStepOut, transport }: ContestingParts
-): Effect.fn.Return<Contesting, never, Scope.Scope> {
+  { boot, id, isConnected, nowMs, onMayJoin, onWithdraw, transport }: DuplicateIdGuardParts
+): Effect.fn.Return<DuplicateIdGuard, never, Scope.Scope> {
   const context = yield* Effect.context<never>()
   const scope = yield* Effect.scope
   const fork = (effect: Effect.Effect<unknown>): void =>
     void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
-  const idContest = new Contest(boot)
+  const idContest = new IdConflict(boot)
   /** The address of the other node that has this node's id, or the empty string if the address is unknown. */
   let otherNodeAddress = ""
   let hasLoggedWarning = false
   const withdrawalLatch = Latch.makeUnsafe(false)
 
   const explainIdConflict = (): string | undefined => {
-    if (!idContest.isOutside) return undefined
+    if (!idContest.isWithdrawn) return undefined
     const other = `another node runs as "${id}"${otherNodeAddress === "" ? "" : ` at ${otherNodeAddress}`}`
     return idContest.isDisplaced
       ? `${other} and has taken the place of this one`
@@ -106,23 +111,23 @@ export const make = Effect.fnUntraced(function* (
       Effect.map((result) => applyOutputs(idContest.onProbeResult(result)))
     )
 
-  const applyOutputs = (outputs: ReadonlyArray<ContestOutput>): void => {
+  const applyOutputs = (outputs: ReadonlyArray<IdConflictOutput>): void => {
     for (const output of outputs) {
       if (output._tag === "Ask") {
         fork(dialNodeWithSameId(output.address))
       } else if (output._tag === "StepOut") {
         transport.present?.({ boot: idContest.boot, hasJoined: false })
-        onStepOut(idContest.isDisplaced)
+        onWithdraw(idContest.isDisplaced)
         withdrawalLatch.openUnsafe()
         fork(warnIfIdStillInUse)
       } else {
         if (hasLoggedWarning) fork(info(`The other node that ran as "${id}" has gone: this one joins`))
         hasLoggedWarning = false
         withdrawalLatch.closeUnsafe()
-        onComeIn(output.above)
+        onMayJoin(output.above)
       }
     }
-    if (!idContest.isOutside) return
+    if (!idContest.isWithdrawn) return
     for (const peer of transport.peers()) transport.disconnect(peer.id, `another run of "${id}" is connected`)
   }
 
@@ -132,7 +137,7 @@ export const make = Effect.fnUntraced(function* (
       idContest.onConnected()
       // A node that may not join disconnects again after a moment. While it is connected, members reject the other node
       // that has the same id.
-      if (idContest.isOutside) {
+      if (idContest.isWithdrawn) {
         fork(Effect.andThen(Effect.sleep(STAY_CONNECTED_MS), Effect.sync(() => applyOutputs([]))))
       }
     },
@@ -144,7 +149,7 @@ export const make = Effect.fnUntraced(function* (
   yield* Effect.addFinalizer(() => Effect.sync(unsubscribe))
 
   return {
-    isOutside: () => idContest.isOutside,
+    isWithdrawn: () => idContest.isWithdrawn,
     outside: explainIdConflict,
     withdrawnAsDuplicate: withdrawalLatch.await,
     onOtherRun: (run) => {

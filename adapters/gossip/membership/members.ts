@@ -5,6 +5,8 @@
 import { Clock, Effect, PubSub, Random, type Scope, Stream } from "effect"
 import type { Discovery } from "../../../src/Discovery.ts"
 import type { MemberChange } from "../../../src/Membership.ts"
+import { watchForStrictNodes } from "../../../src/membership/backendMismatch.ts"
+import { MemberViews, publicMember } from "../../../src/membership/memberViews.ts"
 import type { Node } from "../../../src/Node.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/rules/ids.ts"
@@ -13,17 +15,15 @@ import { isGone, type MemberRecord } from "../../../src/protocol/rules/members.t
 import { Swim, type SwimMessage, type SwimOutput } from "../swim/swim.ts"
 import { decodeSwim, encodeSwim } from "../frames.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { steadyMs } from "../../../src/util/clocks.ts"
-import { ticking } from "../../../src/util/ticking.ts"
+import { monotonicMs } from "../../../src/util/clocks.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { publish } from "../../../src/util/publish.ts"
 import type { EngineEvents, Members } from "../../../src/membership/backend.ts"
-import { watchForStrictNodes } from "../../../src/membership/otherBackend.ts"
 import { Dialler } from "../../../src/messaging/transport/dialler.ts"
+import { makeTicker } from "../../../src/util/ticker.ts"
 import * as Contesting from "./duplicateId.ts"
 import { DIAL_TIMEOUT_MS, makeDial } from "./dialling.ts"
 import * as Redialing from "./redialing.ts"
-import { publicMember, Views } from "../../../src/membership/views.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 
 /** Membership as the gossip backend uses it. */
@@ -59,7 +59,7 @@ export interface GossipMembers extends Members {
   /**
    * Whether this node has withdrawn from the cluster because another node has the same id (rule R15 in protocol.md).
    */
-  readonly isOutside: () => boolean
+  readonly isWithdrawn: () => boolean
   /** Completes when this node has withdrawn from the cluster in favour of another node with the same id. */
   readonly withdrawnAsDuplicate: Effect.Effect<void>
   /** Makes this node continue under a new boot number, as if it had restarted. */
@@ -70,7 +70,7 @@ export interface GossipMembers extends Members {
 export interface MembersEvents
   extends
     Pick<EngineEvents, "onChange" | "onForgotten" | "onForgets">,
-    Pick<Contesting.ContestingParts, "onComeIn" | "onStepOut"> {
+    Pick<Contesting.DuplicateIdGuardParts, "onMayJoin" | "onWithdraw"> {
   /** Runs when this node learns that it was declared dead (rule R14 in protocol.md). */
   readonly onDeclaredDead: () => void
   /** Runs after another member has been evicted (rule R11 in protocol.md). */
@@ -89,7 +89,7 @@ export const make = Effect.fnUntraced(function* (
   const clock = yield* Clock.Clock
   const seed = yield* Random.nextIntBetween(1, 0x7fffffff)
   const changes = yield* PubSub.sliding<MemberChange>(1024)
-  const now = steadyMs(clock)
+  const now = monotonicMs(clock)
   const { boot, id, labels } = node
   const { address } = transport
   const { cordoned } = options
@@ -99,10 +99,10 @@ export const make = Effect.fnUntraced(function* (
     seededRandom(seed),
     nodesWithData
   )
-  const views = new Views(swim.roster.present(), options.joinGraceMs, now)
+  const views = new MemberViews(swim.roster.present(), options.joinGraceMs, now)
 
   const send = (to: string, message: SwimMessage): void => {
-    if (idContest.isOutside()) return
+    if (idContest.isWithdrawn()) return
     transport.send(to, Channel.swim, msgpack.encode(encodeSwim(message)), "protocol")
   }
 
@@ -181,12 +181,12 @@ export const make = Effect.fnUntraced(function* (
     transport,
     nowMs: now,
     isConnected: () => transport.peers().some((peer) => swim.roster.living(peer.id) !== undefined),
-    onStepOut: (isDisplaced) => {
-      hooks.onStepOut(isDisplaced)
+    onWithdraw: (isDisplaced) => {
+      hooks.onWithdraw(isDisplaced)
       if (swim.self.synced) applyOutputs(swim.announce({ synced: false }))
     },
-    onComeIn: (bootToExceed) => {
-      hooks.onComeIn(bootToExceed)
+    onMayJoin: (bootToExceed) => {
+      hooks.onMayJoin(bootToExceed)
       for (const peer of transport.peers()) applyOutputs(swim.linkUp(peer.id))
     }
   })
@@ -206,7 +206,7 @@ export const make = Effect.fnUntraced(function* (
    * then sends no probes, so the silence of its peers means nothing.
    */
   const detectUnlessWithdrawn = (detect: () => ReadonlyArray<SwimOutput>): void => {
-    if (!idContest.isOutside()) applyOutputs(detect())
+    if (!idContest.isWithdrawn()) applyOutputs(detect())
   }
 
   const stopReceiving = transport.receive(Channel.swim, (from, body) => {
@@ -225,7 +225,7 @@ export const make = Effect.fnUntraced(function* (
     })
   )
   yield* watchForStrictNodes(transport)
-  wakeTicker = yield* ticking({
+  wakeTicker = yield* makeTicker({
     everyMs: options.swim.probeTimeoutMs / 2,
     tick: () => detectUnlessWithdrawn(() => swim.tick(now())),
     isIdle: () => swim.members.size === 1,
@@ -274,7 +274,7 @@ export const make = Effect.fnUntraced(function* (
       applyOutputs(swim.announce(change))
     },
     outside: idContest.outside,
-    isOutside: idContest.isOutside,
+    isWithdrawn: idContest.isWithdrawn,
     withdrawnAsDuplicate: idContest.withdrawnAsDuplicate,
     renew: (boot) => {
       idContest.renewed(boot)

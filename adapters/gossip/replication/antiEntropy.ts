@@ -6,8 +6,8 @@ import { Clock, Effect } from "effect"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { later } from "../../../src/util/alarms.ts"
-import { steadyMs } from "../../../src/util/clocks.ts"
-import { cleanupIntervalMs, type Ticker } from "../../../src/util/ticking.ts"
+import { monotonicMs } from "../../../src/util/clocks.ts"
+import { cleanupIntervalMs, type Ticker } from "../../../src/util/ticker.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "./replication.ts"
 
@@ -23,7 +23,7 @@ export const runAntiEntropy = Effect.fnUntraced(function* (
   tend: () => void,
   isAlone: () => boolean
 ) {
-  const nowMs = steadyMs(yield* Clock.Clock)
+  const nowMs = monotonicMs(yield* Clock.Clock)
   const context = yield* Effect.context<never>()
   let tickCount = 0
   let ownVersion = 0
@@ -57,7 +57,7 @@ export const runAntiEntropy = Effect.fnUntraced(function* (
     Effect.sync(() => {
       stopReceiving()
       unsubscribe()
-      replication.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
+      replication.keepTimeoutsRunning((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
     })
   )
 })

@@ -3,11 +3,11 @@
  * as those that `encodeSync` produces.
  */
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
+import { asCount, asFlag, asSection, fail } from "../../../src/protocol/wire/decoders.ts"
 import { EntryWriter } from "../../../src/protocol/wire/entryWriter.ts"
 import { PackedEntries } from "../../../src/protocol/wire/packedEntries.ts"
-import { asCount, asFlag, asSection, fail } from "../../../src/protocol/wire/reading.ts"
 import type { AnyDelta } from "../../../src/protocol/rules/deltas.ts"
-import { allocate } from "../../../src/protocol/wire/slabs.ts"
+import { allocate } from "../../../src/protocol/wire/slabAllocator.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { decodeSync, encodeSync, type SyncMessage } from "../frames.ts"
 

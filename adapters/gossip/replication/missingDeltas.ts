@@ -6,7 +6,7 @@ import type { AnyDelta, VersionVector } from "../../../src/protocol/rules/deltas
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { Replica } from "../../../src/protocol/rules/replica.ts"
 import { deltasVisibleTo } from "../../../src/protocol/rules/visitors.ts"
-import type { PeerState } from "./peerKnowledge.ts"
+import type { PeerState } from "./peerVersions.ts"
 
 /** The time after which a part of the replicated data that the peer has not acknowledged counts as lost. */
 export const IN_FLIGHT_MS = 500
@@ -23,14 +23,14 @@ export interface StatePart {
 export const deltasFor = (
   replica: Replica,
   { visitor }: PeerState,
-  peerVersions: VersionVector,
+  reportedVersions: VersionVector,
   maxBytes: number,
   onlySection?: SectionId,
   droppedVersions?: VersionVector
 ): ReadonlyArray<AnyDelta> =>
   visitor === undefined || typeof visitor.may === "string"
-    ? replica.packedFor(peerVersions, maxBytes, onlySection, droppedVersions)
-    : deltasVisibleTo(visitor, replica.deltasFor(peerVersions, maxBytes, onlySection, droppedVersions))
+    ? replica.packedFor(reportedVersions, maxBytes, onlySection, droppedVersions)
+    : deltasVisibleTo(visitor, replica.deltasFor(reportedVersions, maxBytes, onlySection, droppedVersions))
 
 /**
  * Returns the next part of the replicated data that a peer lacks, and records the part as sent. Returns `undefined` if
@@ -43,12 +43,12 @@ export const nextPart = (
   maxBytes: number,
   nowMs: number
 ): StatePart | undefined => {
-  const peerVersions = expectedVersions(peer, versions, nowMs)
-  const deltas = deltasFor(replica, peer, peerVersions, maxBytes, undefined, droppedVersions)
+  const reportedVersions = expectedVersions(peer, versions, nowMs)
+  const deltas = deltasFor(replica, peer, reportedVersions, maxBytes, undefined, droppedVersions)
   if (deltas.length === 0) return undefined
   const complete = deltas.every(({ section, to }) => to >= replica.version(section)) &&
     [...replica.versions()].every(([id, version]) =>
-      (peerVersions.get(id) ?? 0) >= version || (droppedVersions.get(id) ?? -1) >= version ||
+      (reportedVersions.get(id) ?? 0) >= version || (droppedVersions.get(id) ?? -1) >= version ||
       deltas.some(({ section }) => section === id)
     )
   for (const { section, to } of deltas) peer.inFlight.set(section, to)
@@ -66,7 +66,9 @@ export const nextPart = (
 const expectedVersions = (peer: PeerState, versions: VersionVector, nowMs: number): VersionVector => {
   if (nowMs - peer.inFlightSinceMs > IN_FLIGHT_MS) peer.inFlight.clear()
   if (peer.inFlight.size === 0) return versions
-  const peerVersions = new Map(versions)
-  for (const [section, to] of peer.inFlight) peerVersions.set(section, Math.max(to, peerVersions.get(section) ?? 0))
-  return peerVersions
+  const reportedVersions = new Map(versions)
+  for (const [section, to] of peer.inFlight) {
+    reportedVersions.set(section, Math.max(to, reportedVersions.get(section) ?? 0))
+  }
+  return reportedVersions
 }

@@ -17,9 +17,8 @@
  * - A member whose port refuses connections is declared dead as soon as a second observer is refused as well.
  * - A member that stays dead is evicted. No data is retained for that member, and its messages are ignored until it
  *   rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have evicted each
- *   other, `reunion.ts` picks the side that rejoins.
+ *   other, `partitionHealing.ts` picks the side that rejoins.
  */
-import { Detector } from "./detector.ts"
 import {
   type Announcement,
   isGone,
@@ -29,9 +28,10 @@ import {
   toMemberUpdate,
   type Update
 } from "../../../src/protocol/rules/members.ts"
+import { FailureDetector } from "./failureDetector.ts"
+import { disputedEvictions, hasDataOfEvictedNode, mustRejoinAfterPartition } from "./partitionHealing.ts"
 import { Roster } from "./roster.ts"
 import { Rumours } from "./rumours.ts"
-import { disputedEvictions, hasDataOfEvictedNode, mustRejoinAfterPartition } from "./reunion.ts"
 import type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
 
 export type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
@@ -42,7 +42,7 @@ const MIN_PROBE_INTERVALS_PER_EXCHANGE = 2
 export class Swim {
   readonly roster: Roster
   readonly #config: SwimConfig
-  readonly #detector: Detector
+  readonly #detector: FailureDetector
   readonly #rumours: Rumours
   #nextExchangeAtMs = 0
   /** The time of the last tick or received message. */
@@ -62,7 +62,7 @@ export class Swim {
     this.roster = new Roster(self, config.forgetAfterMs, nodesWithData)
     this.#config = config
     this.#rumours = new Rumours(config.retransmit)
-    this.#detector = new Detector({
+    this.#detector = new FailureDetector({
       roster: this.roster,
       config,
       random,

@@ -10,10 +10,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net"
 import type { Duplex } from "node:stream"
 import type { TransportError } from "../../../src/SwormError.ts"
+import { withShutdownClock } from "../../../src/util/shutdownClock.ts"
 import type { Address } from "../../websocket/address.ts"
-import { openPort } from "../../websocket/listening.ts"
-import { IncomingBody } from "./incomingBody.ts"
-import type { AppResponse } from "./response.ts"
+import { openPort } from "../../websocket/openPort.ts"
+import { ActiveRequests } from "./activeRequests.ts"
 import {
   type AppRequest,
   FINALIZER_TIMEOUT_MS,
@@ -22,10 +22,10 @@ import {
   type RunApp,
   serveRequest,
   serveUpgrade
-} from "./serving.ts"
-import { ActiveRequests } from "./underWay.ts"
+} from "./appRunner.ts"
+import { IncomingBody } from "./incomingBody.ts"
+import type { AppResponse } from "./response.ts"
 import { onlyWebSockets, type WebSocketAcceptor } from "./upgrades.ts"
-import { withClosingClock } from "../../../src/util/closingClock.ts"
 
 /**
  * How long an idle connection stays open. Load balancers reuse idle connections for 60 seconds. The server waits
@@ -44,7 +44,7 @@ export interface PortOptions {
   /** How long a client may take to send the headers of a request, and the whole request. */
   readonly receiveMs: { readonly head: number; readonly all: number }
   /** Responds to a request instead of the app and its middleware, or changes the request before they see it. */
-  readonly screen?: (request: AppRequest, isServing: boolean) => AppRequest | AppResponse
+  readonly intercept?: (request: AppRequest, isServing: boolean) => AppRequest | AppResponse
   /** Whether responses must close their connections, so that clients reconnect elsewhere. */
   readonly isLeaving?: () => boolean
   /** Accepts WebSockets. Without an acceptor, WebSocket requests are handled as ordinary requests. */
@@ -89,14 +89,14 @@ const closePort = (server: Server): Effect.Effect<void> =>
 
 /** Listens until the scope closes. Requests get 503 while no app is served. */
 export const openServer = Effect.fnUntraced(function* (
-  { address, idleMs, isLeaving = () => false, maxConnections, receiveMs, screen, webSockets }: PortOptions
+  { address, idleMs, isLeaving = () => false, maxConnections, receiveMs, intercept, webSockets }: PortOptions
 ): Effect.fn.Return<OpenPort, TransportError, Scope.Scope> {
   let runApp: RunApp | undefined
   const requestsInFlight = new ActiveRequests()
   const upgradedStreams = new Set<Duplex>()
 
   const handle: RunApp = (request, reply) => {
-    const screeningResult = screen?.(request, runApp !== undefined) ?? request
+    const screeningResult = intercept?.(request, runApp !== undefined) ?? request
     if (HttpServerResponse.isHttpServerResponse(screeningResult)) return Effect.runFork(reply(screeningResult))
     return runApp === undefined ? Effect.runFork(reply(unavailableResponse)) : runApp(screeningResult, reply)
   }
@@ -138,7 +138,7 @@ export const openServer = Effect.fnUntraced(function* (
       // WebSocket connections are destroyed here, because `closeAllConnections` skips them although `close` waits for
       // them.
       for (const stream of upgradedStreams) stream.destroy()
-    }).pipe(Effect.timeoutOption(FINALIZER_TIMEOUT_MS), withClosingClock))
+    }).pipe(Effect.timeoutOption(FINALIZER_TIMEOUT_MS), withShutdownClock))
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = Effect.fnUntraced(function* (app, middleware) {
     const { interruptAll, run } = yield* makeAppRunner(app, middleware)

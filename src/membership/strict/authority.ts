@@ -14,17 +14,17 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { type ProcessRef, Unavailable } from "../../SwormError.ts"
 import type { Acquired, Authority, Holder, NotKept, Refused, Unowned } from "../backend.ts"
 import type { OwnedName } from "./commits.ts"
-import { decodeState } from "./layout.ts"
-import { awaitHolder, readHolder, refOf } from "./holders.ts"
+import { decodeState } from "./keyLayout.ts"
 import { MovingStates, type MovingStatesParts } from "./movingStates.ts"
-import { leaseLost, PendingChanges } from "./pendingChanges.ts"
-import type { Mirror } from "./mirror.ts"
 import { awaitWithProgressTimeout } from "./progressTimeout.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { runWatched, within } from "../../util/timeLimit.ts"
+import { runAbortable, within } from "../../util/timeLimit.ts"
 import type { Alarm, Alarms } from "../../util/alarms.ts"
+import { awaitHolder, readHolder, refOf } from "./nameHolders.ts"
+import { leaseLost, PendingStoreChanges } from "./pendingStoreChanges.ts"
+import type { StoreMirror } from "./storeMirror.ts"
 
 const ACQUIRE_TIMEOUT_MS = 5000
 const CATCH_UP_TIMEOUT_MS = 2000
@@ -56,7 +56,7 @@ class Acquisition {
 }
 
 export interface AuthorityParts extends MovingStatesParts {
-  readonly mirror: Mirror
+  readonly mirror: StoreMirror
   readonly sections: StoreSections
   readonly leaseClock: LeaseClock
   readonly letsSleep: boolean
@@ -89,7 +89,7 @@ export class StoreAuthority implements Authority {
   readonly #activeOwnings = new Map<string, Acquired>()
   /** The names that `sweep` must check. Every other name has a process on this node, or a live owner elsewhere. */
   readonly #namesToSweep = new Set<string>()
-  readonly #pendingChanges = new PendingChanges()
+  readonly #pendingChanges = new PendingStoreChanges()
   readonly #movingStates: MovingStates
   /** The processes that start serving as soon as the store assigns their names to this node. */
   readonly #waitingProcesses = new Map<string, { readonly process: LocalProcess; readonly epoch: number }>()
@@ -115,7 +115,7 @@ export class StoreAuthority implements Authority {
 
   unlessAway<A, E>(operation: string, effect: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
     const { deadlines, leaseClock, ttlSeconds } = this.#parts
-    return runWatched<A, E, Unavailable>(effect, (giveUp) => {
+    return runAbortable<A, E, Unavailable>(effect, (giveUp) => {
       const scheduleCheck = (): Alarm => {
         if (leaseClock.holds()) return deadlines.in(Math.max(1, leaseClock.remainingMs), () => alarm = scheduleCheck())
         const { renewals } = leaseClock
@@ -185,12 +185,12 @@ export class StoreAuthority implements Authority {
     const key = nameKey(sworm, name)
     const { leaseClock } = this.#parts
     const acquireAndUse = Effect.suspend(() => {
-      const sinceMs = leaseClock.now().steadyMs
+      const sinceMs = leaseClock.now().monotonicMs
       return Effect.flatMap(this.acquire(sworm, name, epoch), (acquired): Effect.Effect<A, E | Unavailable> => {
         this.#activeOwnings.set(key, acquired)
         // The time limit for the watch to catch up grows with the time that the acquisition took. A busy store's watch
         // is as slow as its transactions, and restarting the watch would add to the load.
-        const limitMs = Math.max(CATCH_UP_TIMEOUT_MS, Math.ceil(3 * (leaseClock.now().steadyMs - sinceMs)))
+        const limitMs = Math.max(CATCH_UP_TIMEOUT_MS, Math.ceil(3 * (leaseClock.now().monotonicMs - sinceMs)))
         return Effect.flatMapEager(this.#awaitCatchUp(sworm, name, limitMs), () => use)
       })
     })
@@ -198,7 +198,7 @@ export class StoreAuthority implements Authority {
     // that `use` has read.
     const failWithLostLease = Effect.failSync(() => startError(name, leaseLost(this.store)))
     return Effect.ensuring(
-      runWatched<A, E | Unowned, Unavailable>(
+      runAbortable<A, E | Unowned, Unavailable>(
         acquireAndUse,
         (giveUp) => this.#pendingChanges.onEnd(() => giveUp(failWithLostLease))
       ),
@@ -426,7 +426,7 @@ export class StoreAuthority implements Authority {
     //
     // A store-backed process needn't wait, since its row prevents both problems.
     const lacksClaim = this.isNew(process.sworm, process.name) || !this.#parts.sections.hasAcceptedClaim(key)
-    const awaitsClaim = lacksClaim && !process.snapshots?.storage.isCached(process)
+    const awaitsClaim = lacksClaim && !process.snapshots?.storage.isStoreBacked(process)
     if (this.#isOwnedHere(key) && this.holds() && !awaitsClaim && !this.#parts.sections.awaitsAliases(key)) {
       this.#waitingProcesses.delete(key)
       return true

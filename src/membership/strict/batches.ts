@@ -1,7 +1,7 @@
 /** Decides which of a node's queued changes share a transaction. */
 import type { NameRequest } from "./nameRules.ts"
-import { keyOf } from "./operations.ts"
 import type { Compare, Step } from "./sharedStore.ts"
+import { keyOf } from "./transactionSteps.ts"
 
 /** The number of steps, and of conditions, that every store accepts in a transaction. By default, etcd accepts 128. */
 export const STANDARD_STEPS = 120

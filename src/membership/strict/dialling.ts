@@ -1,6 +1,6 @@
 /** Connects a node of a strict backend to the other members, and logs those that it can't reach. */
 import { Effect } from "effect"
-import { CHECK_ADDRESS, DialFailures, MEMBER_PATIENCE_MS } from "../../messaging/transport/dialFailures.ts"
+import { CHECK_ADDRESS, DialFailures, MEMBER_LOG_DELAY_MS } from "../../messaging/transport/dialFailures.ts"
 import { Dialler } from "../../messaging/transport/dialler.ts"
 import { SharedAddresses } from "../../messaging/transport/sharedAddresses.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
@@ -21,7 +21,7 @@ export const makeDial = (transport: Transport, members: Members, nowMs: () => nu
     const consequence = `Calls to the processes on "${id}" fail while it is a member: if it runs, ${CHECK_ADDRESS}`
     return Effect.catch(
       dialler.dial(address, DIAL_TIMEOUT_MS),
-      (error) => failures.failed(error, MEMBER_PATIENCE_MS, consequence)
+      (error) => failures.failed(error, MEMBER_LOG_DELAY_MS, consequence)
     )
   }
 

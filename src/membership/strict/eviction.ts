@@ -19,10 +19,10 @@ import type { Peer, Transport } from "../../Transport.ts"
 import { later } from "../../util/alarms.ts"
 import { backOff } from "../../util/backOff.ts"
 import { info } from "../../util/log.ts"
-import { encodePresence, type Layout } from "./layout.ts"
+import { encodePresence, type KeyLayout } from "./keyLayout.ts"
 import type { LeaseClock } from "./leaseClock.ts"
-import type { Mirror, StoredPresence } from "./mirror.ts"
 import type { SharedStore, Step, StoreError } from "./sharedStore.ts"
+import type { StoredPresence, StoreMirror } from "./storeMirror.ts"
 
 /**
  * The time in which a member that is suspected to be dead must rewrite its presence key in the store to avoid eviction.
@@ -38,8 +38,8 @@ const DIAL_TIMEOUT_MS = 500
 
 export interface EvictionParts {
   readonly store: SharedStore
-  readonly layout: Layout
-  readonly mirror: Mirror
+  readonly layout: KeyLayout
+  readonly mirror: StoreMirror
   readonly transport: Transport
   readonly leaseClock: LeaseClock
   readonly self: SectionId

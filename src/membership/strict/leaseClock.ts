@@ -23,7 +23,7 @@ export class LeaseClock {
   failedMs = -Infinity
   #hasBegun = false
   #beganMs = 0
-  #validUntil: { readonly steadyMs: number; readonly wallMs: number } | undefined
+  #validUntil: { readonly monotonicMs: number; readonly wallMs: number } | undefined
 
   constructor(nowMs: () => number, wallMs: () => number) {
     this.#nowMs = nowMs
@@ -31,14 +31,14 @@ export class LeaseClock {
   }
 
   /** Reads both clocks. Call this before sending a renewal, since the renewed lease can't begin earlier than that. */
-  now(): { readonly steadyMs: number; readonly wallMs: number } {
-    return { steadyMs: this.#nowMs(), wallMs: this.#wallMs() }
+  now(): { readonly monotonicMs: number; readonly wallMs: number } {
+    return { monotonicMs: this.#nowMs(), wallMs: this.#wallMs() }
   }
 
-  renewed(requestedAt: { readonly steadyMs: number; readonly wallMs: number }, ttlSeconds: number): void {
+  renewed(requestedAt: { readonly monotonicMs: number; readonly wallMs: number }, ttlSeconds: number): void {
     const validMs = ttlSeconds * 1000 * (1 - MARGIN_FRACTION)
     if (this.#hasBegun) this.renewals++
-    this.#validUntil = { steadyMs: requestedAt.steadyMs + validMs, wallMs: requestedAt.wallMs + validMs }
+    this.#validUntil = { monotonicMs: requestedAt.monotonicMs + validMs, wallMs: requestedAt.wallMs + validMs }
   }
 
   /**
@@ -65,7 +65,7 @@ export class LeaseClock {
    */
   holds(): boolean {
     const until = this.#validUntil
-    return this.#hasBegun && until !== undefined && this.#nowMs() < until.steadyMs && this.#wallMs() < until.wallMs
+    return this.#hasBegun && until !== undefined && this.#nowMs() < until.monotonicMs && this.#wallMs() < until.wallMs
   }
 
   /** How long this node has been taking part in the cluster under its current lease. */
@@ -76,7 +76,7 @@ export class LeaseClock {
   get remainingMs(): number {
     const until = this.#validUntil
     if (until === undefined) return 0
-    return Math.max(0, Math.min(until.steadyMs - this.#nowMs(), until.wallMs - this.#wallMs()))
+    return Math.max(0, Math.min(until.monotonicMs - this.#nowMs(), until.wallMs - this.#wallMs()))
   }
 
   /** Completes when the lease has expired. */

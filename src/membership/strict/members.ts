@@ -9,7 +9,7 @@ import { bootOf, nodeOf, type SectionId, sectionId } from "../../protocol/rules/
 import { type Announcement, isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { publish } from "../../util/publish.ts"
 import type { EngineEvents, Members as Contract, View } from "../backend.ts"
-import { publicMember, Views } from "../views.ts"
+import { MemberViews, publicMember } from "../memberViews.ts"
 
 /** The maximum number of dead or departed members that this node remembers. */
 const MAX_GONE = 1000
@@ -31,7 +31,7 @@ export class StoreMembers implements Contract {
   readonly #membersById = new Map<string, MemberRecord>()
   /** The nodes that have a member key in the store, by node id and boot. */
   readonly #presentBoots = new Map<SectionId, MemberRecord>()
-  readonly #views: Views
+  readonly #views: MemberViews
   readonly changes: Stream.Stream<MemberChange>
   readonly outside: Contract["outside"]
   #self: MemberRecord
@@ -43,7 +43,7 @@ export class StoreMembers implements Contract {
     this.outside = parts.outside
     this.#self = { ...parts.self, hash: hash32(parts.self.id) }
     this.#membersById.set(this.#self.id, this.#self)
-    this.#views = new Views([this.#self], parts.joinGraceMs, parts.nowMs)
+    this.#views = new MemberViews([this.#self], parts.joinGraceMs, parts.nowMs)
     this.changes = Stream.fromPubSub(parts.changes)
   }
 

@@ -5,10 +5,10 @@
 import { Effect, Exit } from "effect"
 import type { NotKept } from "../backend.ts"
 import type { Commits } from "./commits.ts"
-import { decodeState, encodeState, type Layout } from "./layout.ts"
-import type { KeyLookups } from "./lookups.ts"
+import { decodeState, encodeState, type KeyLayout } from "./keyLayout.ts"
+import type { KeyLookups } from "./keyLookups.ts"
 import { deletingMoveState } from "./nameRules.ts"
-import { leaseLost, type PendingChanges } from "./pendingChanges.ts"
+import { leaseLost, type PendingStoreChanges } from "./pendingStoreChanges.ts"
 import type { Compare, Step } from "./sharedStore.ts"
 import { withProgressTimeout } from "./progressTimeout.ts"
 import type { Alarms } from "../../util/alarms.ts"
@@ -21,7 +21,7 @@ export interface MovingStatesParts {
   /** Advice on how to make the store accept larger values, as a part of a sentence. */
   readonly raiseLimit: string
   readonly lookups: KeyLookups
-  readonly layout: Layout
+  readonly layout: KeyLayout
   readonly commits: Commits
   readonly deadlines: Alarms
   readonly maxKeptBytes: number
@@ -32,14 +32,14 @@ const notStored = (reason: NotKept["reason"], detail: string): NotKept => ({ _ta
 /** Writes the states of moving processes to the store, and deletes a state when its move has failed. */
 export class MovingStates {
   readonly #parts: MovingStatesParts
-  readonly #pendingChanges: PendingChanges
+  readonly #pendingChanges: PendingStoreChanges
   /**
    * For each state that this node has stored, the condition under which this node may delete the state. The condition
    * fails if a later move has stored another state.
    */
   readonly #storedStates = new Map<string, { condition: Compare }>()
 
-  constructor(parts: MovingStatesParts, pending: PendingChanges) {
+  constructor(parts: MovingStatesParts, pending: PendingStoreChanges) {
     this.#parts = parts
     this.#pendingChanges = pending
   }

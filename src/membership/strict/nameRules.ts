@@ -8,8 +8,8 @@
  * a name at the same time.
  */
 import type { SectionId } from "../../protocol/rules/ids.ts"
+import { encodeName, type KeyLayout, type NameRecord } from "./keyLayout.ts"
 import type { Compare, Step } from "./sharedStore.ts"
-import { encodeName, type Layout, type NameRecord } from "./layout.ts"
 import { firstEpochOf, revisionOfEpoch } from "./epochs.ts"
 
 /**
@@ -48,7 +48,7 @@ export type NamePlan =
   }
 
 export interface StoreKnowledge {
-  readonly layout: Layout
+  readonly layout: KeyLayout
   readonly self: SectionId
   /** Whether the node is a member, as far as this node knows. */
   readonly isLiving: (section: SectionId) => boolean
@@ -202,7 +202,7 @@ const planPass = (
 }
 
 /** Returns the steps that delete the state and the responses that a move has stored. */
-export const deletingMoveState = (layout: Layout, name: string): ReadonlyArray<Step> =>
+export const deletingMoveState = (layout: KeyLayout, name: string): ReadonlyArray<Step> =>
   [layout.state(name), layout.answers(name)].map((key) => ({ deleteRange: { key } }))
 
 const planFree = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined): NamePlan => {

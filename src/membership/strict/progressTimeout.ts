@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Alarms } from "../../util/alarms.ts"
-import { runWatched } from "../../util/timeLimit.ts"
+import { runAbortable } from "../../util/timeLimit.ts"
 
 /** The limit of the whole wait, even if the store keeps making progress, as a multiple of `limitMs`. */
 const MAX_TIMEOUT_MULTIPLE = 6
@@ -45,7 +45,7 @@ const watchProgress = <E>(
 export const withProgressTimeout = <A, E, E2>(
   effect: Effect.Effect<A, E>,
   limit: ProgressTimeout<E2>
-): Effect.Effect<A, E | E2> => runWatched<A, E, E2>(effect, (giveUp) => watchProgress(limit, giveUp))
+): Effect.Effect<A, E | E2> => runAbortable<A, E, E2>(effect, (giveUp) => watchProgress(limit, giveUp))
 
 /**
  * Waits for a request's callback, under the same timeout as `withProgressTimeout` but without an extra fiber. `begin`

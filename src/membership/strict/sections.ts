@@ -16,20 +16,20 @@ import {
 } from "../../protocol/rules/claims.ts"
 import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { hasLife } from "../../protocol/rules/lives.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 import { Unavailable } from "../../SwormError.ts"
 import type { Sections as Contract } from "../backend.ts"
+import { decodeEntry, encodeEntry, encodeVersion, type KeyLayout } from "./keyLayout.ts"
 import type { KeyValue, Step } from "./sharedStore.ts"
 import type { Commits } from "./commits.ts"
-import { decodeEntry, encodeEntry, encodeVersion, type Layout } from "./layout.ts"
-import type { Mirror } from "./mirror.ts"
 import { awaitWithProgressTimeout } from "./progressTimeout.ts"
 import { deletingMoveState, type NameRequest } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { firstEpochOf } from "./epochs.ts"
 import type { Alarms } from "../../util/alarms.ts"
+import type { StoreMirror } from "./storeMirror.ts"
 
 const STORED_TIMEOUT_MS = 5000
 
@@ -44,8 +44,8 @@ export interface SectionsParts {
    */
   readonly onFirstAccepted: (key: string) => void
   readonly replica: Replica
-  readonly layout: Layout
-  readonly mirror: Mirror
+  readonly layout: KeyLayout
+  readonly mirror: StoreMirror
   readonly commits: Commits
   readonly deadlines: Alarms
   /**
@@ -402,7 +402,7 @@ export class StoreSections implements Contract {
       const inStore = stored.get(key) as NameEntry | undefined
       const before = inStore?.claim
       const isOwnedHere = this.#owns(key)
-      const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
+      const latest = isTransactional(entry?.claim) ? before : entry?.claim ?? before
       const claim = isOwnedHere ? latest : this.#claimToPreserve(key, before)
       const isOutdated = entry?.tombstone !== undefined && this.#isTombstoneOutdated(key, entry.tombstone)
       const tombstone = (isOutdated ? inStore : entry)?.tombstone
@@ -430,7 +430,9 @@ export class StoreSections implements Contract {
   #isTombstoneOutdated(key: string, tombstone: Tombstone): boolean {
     // The store's version wins for the deletion of a durable process, and for a deletion that the store had accepted.
     // The database had stored both kinds, so if it has lost such a deletion, it contains the process again.
-    if (hasLife(tombstone) || tombstone === (this.#acceptedEntries.get(key) as NameEntry | undefined)?.tombstone) {
+    if (
+      isTransactional(tombstone) || tombstone === (this.#acceptedEntries.get(key) as NameEntry | undefined)?.tombstone
+    ) {
       return true
     }
     const { reason } = tombstone

@@ -14,28 +14,28 @@ import { Cause, Deferred, Effect, Latch, Stream } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { warn } from "../../util/log.ts"
 import { backOff } from "../../util/backOff.ts"
-import type { Admission } from "./admission.ts"
 import type { Commits, MemberKey } from "./commits.ts"
-import { encodeMember, type Layout } from "./layout.ts"
-import { listAll } from "./listing.ts"
+import type { JoinAdmission } from "./joinAdmission.ts"
+import { encodeMember, type KeyLayout } from "./keyLayout.ts"
+import { listAll } from "./listAll.ts"
 import type { StoreMembers } from "./members.ts"
-import type { Mirror } from "./mirror.ts"
 import type { StoreAuthority } from "./authority.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
 import type { Eviction } from "./eviction.ts"
+import type { StoreMirror } from "./storeMirror.ts"
 
 export interface SessionParts {
   readonly store: SharedStore
-  readonly layout: Layout
-  readonly mirror: Mirror
+  readonly layout: KeyLayout
+  readonly mirror: StoreMirror
   readonly commits: Commits
   readonly sections: StoreSections
   readonly authority: StoreAuthority
   readonly members: StoreMembers
   readonly leaseClock: LeaseClock
-  readonly admission: Admission
+  readonly admission: JoinAdmission
   readonly eviction: Eviction
   readonly self: SectionId
   readonly ttlSeconds: number
@@ -204,11 +204,11 @@ export class StoreSession {
           if (!wasValid && leaseClock.holds()) onChange()
           // The time until the next renewal is measured from when this renewal was requested, since the renewed lease
           // may have begun then.
-          return Effect.sleep(Math.max(0, requestedAt.steadyMs + everyMs - leaseClock.now().steadyMs))
+          return Effect.sleep(Math.max(0, requestedAt.monotonicMs + everyMs - leaseClock.now().monotonicMs))
         },
         onFailure: (error) => {
           if (error.reason === "LeaseNotFound") return Effect.fail(error)
-          leaseClock.failedMs = leaseClock.now().steadyMs
+          leaseClock.failedMs = leaseClock.now().monotonicMs
           onError(error)
           return backOff(1)
         }

@@ -10,10 +10,10 @@
  * ```
  *
  * Normally, a node acquires a name in the same transaction that writes the claim (`nameRules.ts`, `commits.ts`), and
- * the other nodes see the change through the watch (`mirror.ts`). A node that can't renew its lease stops its processes
- * before the lease ends by its own clock (`leaseClock.ts`). The store then deletes the node's member key, and other
- * nodes acquire its names. When the node has a lease again, it joins with a new session (`session.ts`), and rewrites
- * the entries that it still owns (`sections.ts`). The lease of a node that is known to be dead ends early
+ * the other nodes see the change through the watch (`storeMirror.ts`). A node that can't renew its lease stops its
+ * processes before the lease ends by its own clock (`leaseClock.ts`). The store then deletes the node's member key, and
+ * other nodes acquire its names. When the node has a lease again, it joins with a new session (`session.ts`), and
+ * rewrites the entries that it still owns (`sections.ts`). The lease of a node that is known to be dead ends early
  * (`eviction.ts`).
  */
 import { Clock, Effect, PubSub, type Scope } from "effect"
@@ -21,28 +21,28 @@ import type { MemberChange } from "../../Membership.ts"
 import { Node } from "../../Node.ts"
 import { Replica } from "../../protocol/rules/replica.ts"
 import { parseKey } from "../../protocol/wire/wire.ts"
-import { steadyMs, wallMs } from "../../util/clocks.ts"
-import { info, rareWarnings } from "../../util/log.ts"
+import { monotonicMs, wallMs } from "../../util/clocks.ts"
+import { info, throttledWarnings } from "../../util/log.ts"
 import { Transport } from "../../Transport.ts"
+import { repeatWhile } from "../../util/pollingLoops.ts"
 import type { Backend, EngineEvents } from "../backend.ts"
 import type { ResolvedOptions } from "../options.ts"
-import { Admission } from "./admission.ts"
 import { Commits } from "./commits.ts"
 import { makeDial, REDIAL_MS } from "./dialling.ts"
-import { Layout } from "./layout.ts"
-import { KeyLookups } from "./lookups.ts"
+import { JoinAdmission } from "./joinAdmission.ts"
+import { KeyLayout } from "./keyLayout.ts"
+import { KeyLookups } from "./keyLookups.ts"
 import { StoreMembers } from "./members.ts"
-import { Mirror } from "./mirror.ts"
 import { StoreAuthority } from "./authority.ts"
 import { StoreSections } from "./sections.ts"
 import { StoreSession } from "./session.ts"
 import { LeaseClock } from "./leaseClock.ts"
 import type { ResolvedStoreOptions } from "./options.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
-import { repeatWhile } from "../../util/loops.ts"
 import { Eviction } from "./eviction.ts"
 import { afterForDeadlines, Alarms } from "../../util/alarms.ts"
 import { keepAlarmsRunning } from "../../util/timeLimit.ts"
+import { StoreMirror } from "./storeMirror.ts"
 
 /**
  * A node stops waiting for its watch to deliver a revision after this long, and restarts the watch, which may be dead.
@@ -73,21 +73,21 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
     const { boot, id, labels, section } = yield* Node
     const transport = yield* Transport
     const clock = yield* Clock.Clock
-    const nowMs = steadyMs(clock)
+    const nowMs = monotonicMs(clock)
     // All time limits of the backend share one timer, since each registration has several limits. The finalizer keeps
     // the limits running, since callers may still be waiting after the node has stopped.
     const deadlines = new Alarms(nowMs, yield* afterForDeadlines)
     yield* Effect.addFinalizer(() => keepAlarmsRunning(deadlines))
-    const layout = new Layout(storeOptions.prefix)
+    const layout = new KeyLayout(storeOptions.prefix)
     const leaseClock = new LeaseClock(nowMs, wallMs(clock))
     const replica = new Replica(section, (changedSection, key, _before, after) => {
       if (changedSection === section) authority.entryChanged(key)
       events.onEntry(changedSection, key, after)
     })
     const { address } = transport
-    const warnRarely = rareWarnings(nowMs, events.fork)
+    const warnRarely = throttledWarnings(nowMs, events.fork)
     const warnOfError = (error: StoreError): void => warnRarely("trouble", error.message)
-    const admission = new Admission({ store, layout, transport, events, self: section })
+    const admission = new JoinAdmission({ store, layout, transport, events, self: section })
     const members = new StoreMembers({
       outside: () => admission.obstacle,
       self: { id, boot, incarnation: 0, status: "alive", address, synced: false, labels, cordoned: options.cordoned },
@@ -97,7 +97,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       changes: yield* PubSub.sliding<MemberChange>(1024),
       onAnnounced: () => session.announce()
     })
-    const mirror = new Mirror(layout, replica, {
+    const mirror = new StoreMirror(layout, replica, {
       onMember: (memberSection, member) => {
         if (member !== undefined && member.address !== "") transport.learn(member.id, member.address)
         if (member === undefined) authority.memberGone(memberSection)

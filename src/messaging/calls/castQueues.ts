@@ -4,10 +4,10 @@
  */
 import { Deferred, Effect, Exit, Latch } from "effect"
 import { keyOf } from "../../util/keyOf.ts"
-import { repeatWhile } from "../../util/loops.ts"
+import { repeatWhile } from "../../util/pollingLoops.ts"
 import type { Caller } from "./caller.ts"
 import type { Location } from "./locator.ts"
-import type { RoutingParts } from "./parts.ts"
+import type { RoutingParts } from "./routingParts.ts"
 
 /** How long an empty queue remembers that its receiver is overdue, unless that receiver starts or is deleted earlier. */
 const REMEMBER_ABSENCE_MS = 600_000

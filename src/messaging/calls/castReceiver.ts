@@ -4,22 +4,22 @@
  * in protocol.md).
  */
 import type { Effect, Exit } from "effect"
+import { isUndeliveredCallError } from "../../process/notRunErrors.ts"
 import { CastLog, type CastNumber, type CastProgress } from "../../protocol/rules/casts.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { asCount, asText, Channel, optional } from "../../protocol/wire/wire.ts"
 import { CallError } from "../../SwormError.ts"
 import { CAST, type Forwarded, isNumbered, MAX_HOPS, type Numbered } from "../../protocol/wire/callFrames.ts"
-import { errorOf } from "../../util/done.ts"
-import { CastsToWake } from "./castsToWake.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import { decodeHeaders } from "../../util/decodeHeaders.ts"
 import { trailingFields } from "./headers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { isOpen } from "../../process/status.ts"
 import { decodeSpan } from "../../process/tracing.ts"
-import { isUndeliveredCallError } from "../../process/untaken.ts"
-import type { RoutingParts } from "./parts.ts"
+import { errorOf } from "../../util/exits.ts"
+import { CastsAwaitingWake } from "./castsAwaitingWake.ts"
+import type { RoutingParts } from "./routingParts.ts"
 
 /** The interval at which the sequence numbers of idle senders are dropped. */
 const SWEEP_MS = 15_000
@@ -44,13 +44,13 @@ export class CastReceiver {
   readonly #castLogs = new WeakMap<LocalProcess, CastLog<Numbered>>()
   /** The processes whose casts wait for an earlier cast that is missing. */
   readonly #processesWithGaps = new Set<LocalProcess>()
-  readonly #castsToWake: CastsToWake
+  readonly #castsAwaitingWake: CastsAwaitingWake
   #isTimerArmed = false
   #sweptAtMs = 0
 
   constructor(parts: CastReceiverParts) {
     this.#parts = parts
-    this.#castsToWake = new CastsToWake(parts)
+    this.#castsAwaitingWake = new CastsAwaitingWake(parts)
   }
 
   // ---- receiving
@@ -77,7 +77,7 @@ export class CastReceiver {
     if (process !== undefined && this.#acceptsCasts(process)) return this.arrive(process, message)
     const location = directory.find(sworm, name)
     if (location === undefined && !hasWaited && directory.mayBeAsleep?.(sworm) === true) {
-      if (this.#castsToWake.add(sworm, name, () => this.#route(sworm, name, hops, message, true))) return
+      if (this.#castsAwaitingWake.add(sworm, name, () => this.#route(sworm, name, hops, message, true))) return
     }
     const nextNode = location === undefined || location.section === node.section || hops === 0
       ? undefined
@@ -112,7 +112,7 @@ export class CastReceiver {
   arrive(process: LocalProcess, message: Numbered): void {
     const log = this.#castLogOf(process)
     const now = this.#parts.nowMs()
-    if (process.existing.arrival?.awaitsCommit(now)) log.restartWaits(now)
+    if (process.existing.incomingMove?.awaitsCommit(now)) log.restartWaits(now)
     this.#deliverInOrder(process, log, log.receive(message.caller, message.cast, message, now), now, message.caller)
   }
 
@@ -121,7 +121,7 @@ export class CastReceiver {
    * waiting for an earlier cast.
    */
   adopt(process: LocalProcess, message: Numbered): void {
-    if (message.isHanded !== true) return this.arrive(process, message)
+    if (message.wasDelivered !== true) return this.arrive(process, message)
     const log = this.#castLogOf(process)
     const now = this.#parts.nowMs()
     log.restartWaits(now)
@@ -196,14 +196,14 @@ export class CastReceiver {
     const now = this.#parts.nowMs()
     for (const process of [...this.#processesWithGaps]) {
       const log = this.#castLogs.get(process)
-      if (log !== undefined && process.existing.arrival?.awaitsCommit(now)) {
+      if (log !== undefined && process.existing.incomingMove?.awaitsCommit(now)) {
         log.restartWaits(now)
         continue
       }
       this.#processesWithGaps.delete(process)
       if (log === undefined) continue
       if (this.#acceptsCasts(process)) this.#deliverInOrder(process, log, log.next(now), now)
-      else for (const message of log.takeEarly()) this.#route(process.sworm, process.name, MAX_HOPS, message)
+      else for (const message of log.takeOutOfOrder()) this.#route(process.sworm, process.name, MAX_HOPS, message)
     }
   }
 
@@ -236,13 +236,13 @@ export class CastReceiver {
    * Merges another instance's record of which casts it has handled into the record of `process`. `isAll` means that
    * `process` continues from the state of that other instance.
    */
-  absorb(process: LocalProcess, progress: ReadonlyArray<CastProgress>, isAll: boolean): void {
+  mergeDedup(process: LocalProcess, progress: ReadonlyArray<CastProgress>, isAll: boolean): void {
     if (progress.length > 0 || isAll) this.#castLogOf(process).mergeProgress(progress, isAll, this.#parts.nowMs())
   }
 
   /** Removes and returns the casts that wait for an earlier cast, so that they can move to the next holder. */
-  takeEarly(process: LocalProcess): ReadonlyArray<Forwarded> {
-    return this.#castLogs.get(process)?.takeEarly() ?? []
+  takeOutOfOrder(process: LocalProcess): ReadonlyArray<Forwarded> {
+    return this.#castLogs.get(process)?.takeOutOfOrder() ?? []
   }
 }
 

@@ -2,14 +2,14 @@
 import { Effect, Exit, Layer, Scope } from "effect"
 import { RpcClient, RpcMessage, RpcMiddleware } from "effect/rpc"
 import type { CallOptions } from "../../Dispatch.ts"
-import { labelOf, type Message } from "../../model/hosted/hosted.ts"
+import { labelOf, type Message } from "../../model/hosted/hostedSworm.ts"
+import { errorForCaller } from "../../process/notRunErrors.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { clientMiddlewareOf, type SendRequest } from "../../util/effectInternals.ts"
+import { Probe } from "../../util/internalsProbe.ts"
 import { warn } from "../../util/log.ts"
-import { errorForCaller } from "../../process/untaken.ts"
 import { asMayHaveRun } from "../../util/mayHaveRun.ts"
-import { Probe } from "../../util/probe.ts"
 
 type CallFunction = (payload: unknown) => Effect.Effect<unknown, unknown>
 

@@ -15,13 +15,13 @@
 import { Deferred, Effect, Exit, Fiber } from "effect"
 import type { Callee } from "../../Dispatch.ts"
 import { CurrentWork, type RetriedWork } from "../../Handoff.ts"
-import type { Message } from "../../model/hosted/hosted.ts"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { CurrentWriter, type Writer } from "../../process/processImage.ts"
 import { CallError, type CallFailure, StartFailed, Unavailable } from "../../SwormError.ts"
-import { isDone } from "../../util/done.ts"
+import { isSuccessExit } from "../../util/exits.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { polling } from "../../util/loops.ts"
+import { polling } from "../../util/pollingLoops.ts"
 import type { CallEffect } from "./localCall.ts"
 
 const POLL_MS = 20
@@ -152,7 +152,7 @@ export class ClosingSworms {
   ): (callee: C, message: Message, input: unknown) => CallEffect {
     return (callee, message, input) => {
       const call = begin(callee, message, input)
-      return isDone(call) ? call : this.#watchIfStored(callee, call)
+      return isSuccessExit(call) ? call : this.#watchIfStored(callee, call)
     }
   }
 

@@ -8,11 +8,12 @@
  */
 import { Exit, type Stream, type Tracer } from "effect"
 import type { Headers } from "effect/http"
-import { labelOf, type Message } from "../../model/hosted/hosted.ts"
+import { labelOf, type Message } from "../../model/hosted/hostedSworm.ts"
+import { whyUnknownMessage } from "../../model/hosted/typeMismatches.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { receiveBatch } from "../../process/mailbox.ts"
-import { exitForCaller, wasCallUndelivered, wasShed } from "../../process/untaken.ts"
+import { exitForCaller, wasCallUndelivered, wasShed } from "../../process/notRunErrors.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
 import { CallTable, type MovedCall } from "../../protocol/rules/calls.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -24,16 +25,15 @@ import { describe } from "../../util/describe.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
 import { describeUndeclaredError, encodeExit, encodeReply } from "./responses.ts"
-import { findSendMessage } from "./sendMessages.ts"
+import { findSendMessage } from "./storedSendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
-import { type OnceStored, UnstoredResponses } from "./unstoredAnswers.ts"
-import type { rareWarnings } from "../../util/log.ts"
-import { whyUnknownMessage } from "../../model/hosted/typeMistakes.ts"
+import type { throttledWarnings } from "../../util/log.ts"
+import { type OnceStored, UnstoredResponses } from "./unstoredResponses.ts"
 
 export interface DeliveryParts extends Omit<CastReceiverParts, "deliver"> {
   readonly forkStream: ForkStream
   /** Logs a warning, rate-limited by kind. */
-  readonly warn: ReturnType<typeof rareWarnings>
+  readonly warn: ReturnType<typeof throttledWarnings>
   /** Receives the responses to calls that this node has made to itself. */
   readonly caller: { onReply(from: string, seq: number, reply: Frame.Reply): void }
   /** Sends one frame of a stream to the stream's caller, which may be this node itself. */
@@ -187,7 +187,7 @@ export class CallDelivery {
       cast: Frame.isNumbered(forwarded) ? forwarded : undefined,
       span: forwarded.span as Tracer.AnySpan | undefined,
       headers: forwarded.headers as Headers.Headers | undefined,
-      isAnswered: seq !== undefined,
+      expectsResponse: seq !== undefined,
       isMoved,
       waitedMs,
       deadlineMs: seq === undefined ? undefined : forwarded.deadlineMs - waitedMs,
@@ -206,7 +206,7 @@ export class CallDelivery {
     // A node that is short of memory rejects new streams, except the stream of a view without middleware. All followers
     // on a node share that one stream, and it must open again after each move.
     const isShared = message.view !== undefined && message.view.middleware === undefined
-    const rejection = message.isStream && !isShared ? process.workload.rejectsStream(process.name) : undefined
+    const rejection = message.isStream && !isShared ? process.loadMonitor.rejectsStream(process.name) : undefined
     if (rejection === undefined) process.receive(envelope)
     else envelope.answer(Exit.fail(rejection))
   }
@@ -247,7 +247,7 @@ export class CallDelivery {
    * Takes over the responses that another instance of the process has given. This instance is paused meanwhile, so a
    * duplicate of such a call that waits in its mailbox gets the recorded response instead of being executed.
    */
-  readonly absorb = (process: string, answered: ReadonlyArray<MovedCall>, onceStored?: OnceStored): void => {
+  readonly mergeDedup = (process: string, answered: ReadonlyArray<MovedCall>, onceStored?: OnceStored): void => {
     this.calls.mergeMoved(process, answered)
     if (onceStored !== undefined && answered.length > 0) this.#heldResponses.hold(answered, onceStored)
     for (const { caller, reply, seq } of answered) {

@@ -1,41 +1,41 @@
 /** Creates the message routing of one node, and the operations on it that moves and failover need. */
 import { Clock, type Context, Effect, Exit, Fiber, type Scope, Stream, type Tracer } from "effect"
 import { type Callee, DEFAULT_TIMEOUT_MS, type Dispatch, type EnsuredCallee } from "../../Dispatch.ts"
-import type { RoutingParts } from "./parts.ts"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
+import { describeInvalidPayload } from "../../model/schemas/errorMessages.ts"
+import type { LoadMonitor } from "../../process/loadMonitor.ts"
+import { isUndeliveredCallError, notRun } from "../../process/notRunErrors.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { CallError } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { Caller } from "./caller.ts"
-import { Caster } from "./caster.ts"
 import type { ClosingSworms } from "./closingSworms.ts"
-import { steadyMs } from "../../util/clocks.ts"
+import { monotonicMs } from "../../util/clocks.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { afterForDeadlines, later } from "../../util/alarms.ts"
 import { DroppedCasts, type OnDropped } from "./droppedCasts.ts"
 import { currentHeaders } from "./headers.ts"
 import { FollowedViews } from "../../process/views/followedViews.ts"
 import type { Locator } from "./locator.ts"
-import { isDone } from "../../util/done.ts"
-import { type CallObserver, makeObserving, OnStreamAdmitted, TracesLocalCalls } from "./observing.ts"
-import { ensured } from "./ensured.ts"
-import type { Message } from "../../model/hosted/hosted.ts"
 import { beginEagerly, immediate } from "../../util/effectInternals.ts"
-import { cleanupIntervalMs, ticking } from "../../util/ticking.ts"
-import { LocalMessages, withLocalMessageChecks } from "./localMessages.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
-import { rareWarnings } from "../../util/log.ts"
+import { throttledWarnings } from "../../util/log.ts"
 import { NO_CHAIN } from "../../process/envelope.ts"
 import { borrowSpan, inSenderSpan, isTraced } from "../../process/tracing.ts"
-import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
+import { isSuccessExit } from "../../util/exits.ts"
 import { CallReceiver } from "./receiver.ts"
-import { makeConnectionRejecter } from "../transport/refusing.ts"
-import type { Workload } from "../../process/workload.ts"
 import { outputGate } from "../../process/outputGate.ts"
 import { forkInScope } from "../../util/forkInScope.ts"
+import { cleanupIntervalMs, makeTicker } from "../../util/ticker.ts"
+import { makeConnectionRejecter } from "../transport/visitorRejections.ts"
+import { type CallObserver, makeCallObservation, OnStreamAdmitted, TracesLocalCalls } from "./callObservation.ts"
+import { callWithEnsure } from "./callWithEnsure.ts"
+import { CastSender } from "./castSender.ts"
 import type { CallDelivery } from "./delivery.ts"
-import { isUndeliveredCallError, notRun } from "../../process/untaken.ts"
+import { LocalMessages, withLocalMessageChecks } from "./localMessageChecks.ts"
+import type { RoutingParts } from "./routingParts.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -44,17 +44,17 @@ export interface LocalDispatch extends Dispatch {
   /** The table of remembered responses to calls. A process's responses move with the process to its next node. */
   readonly calls: CallDelivery["calls"]
   /** How far each process has handled the casts of each sender. This progress moves with the process. */
-  readonly casts: Pick<CallDelivery["casts"], "progress" | "absorb" | "takeEarly">
+  readonly casts: Pick<CallDelivery["casts"], "progress" | "mergeDedup" | "takeOutOfOrder">
   /** The casts of this node that wait for their receivers to start. */
-  readonly castQueues: Pick<Caster["queues"], "awaitReceivers" | "hasCastsOf" | "published" | "statusOf">
+  readonly castQueues: Pick<CastSender["queues"], "awaitReceivers" | "hasCastsOf" | "published" | "statusOf">
   /**
    * Takes over the responses that another instance of a process has given, so that retried calls get those responses.
    */
-  readonly absorb: CallDelivery["absorb"]
+  readonly mergeDedup: CallDelivery["mergeDedup"]
   /** Sets or removes the observer of calls that this node makes. */
   readonly observe: (observer: CallObserver | undefined) => void
   /** Numbers of calls, casts and streams that are in flight or remembered. */
-  readonly underWay: () => { readonly calls: number; readonly casts: number; readonly streams: number }
+  readonly countInFlight: () => { readonly calls: number; readonly casts: number; readonly streams: number }
 }
 
 /** How long a lost connection may take to come back before its streams fail. */
@@ -66,7 +66,7 @@ export const make = Effect.fnUntraced(function* (
   node: RoutingParts["node"],
   transport: Transport,
   processes: LocalProcesses,
-  workload: Workload,
+  loadMonitor: LoadMonitor,
   directory: Locator,
   closing: ClosingSworms,
   isAlone: () => boolean = () => false,
@@ -74,26 +74,26 @@ export const make = Effect.fnUntraced(function* (
   timeoutMs: number = DEFAULT_TIMEOUT_MS
 ): Effect.fn.Return<LocalDispatch, never, Scope.Scope> {
   const clock = yield* Clock.Clock
-  const nowMs = steadyMs(clock)
+  const nowMs = monotonicMs(clock)
   const context = yield* Effect.context<never>()
   const after = yield* afterForDeadlines
-  const parts = { node, transport, processes, workload, directory, nowMs, after }
+  const parts = { node, transport, processes, loadMonitor, directory, nowMs, after }
   const caller: Caller = new Caller({
     ...parts,
     startedMs: clock.currentTimeMillisUnsafe(),
-    flushCasts: (sworm, name, location) => caster.queues.flush(sworm, name, location)
+    flushCasts: (sworm, name, location) => castSender.queues.flush(sworm, name, location)
   }, () => receiver)
   const fork = Effect.runForkWith(context)
   const forkScoped = yield* forkInScope
-  const warn = rareWarnings(nowMs, forkScoped)
+  const warn = throttledWarnings(nowMs, forkScoped)
   const drops = new DroppedCasts(node.id, forkScoped, onDropped)
   yield* Effect.addFinalizer(() => drops.flush)
   const refuse = makeConnectionRejecter(nowMs, forkScoped)
   const receiver = new CallReceiver({ ...parts, drops, fork: forkScoped, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
-  const caster: Caster = new Caster({ ...parts, caller, drops, fork: forkScoped, receiver: delivery.casts })
+  const castSender: CastSender = new CastSender({ ...parts, caller, drops, fork: forkScoped, receiver: delivery.casts })
 
-  const rejectsStream = (name: string): CallError | undefined => workload.rejectsStream(name)
+  const rejectsStream = (name: string): CallError | undefined => loadMonitor.rejectsStream(name)
   const views = new FollowedViews({
     nowMs,
     rejectsStream,
@@ -144,9 +144,9 @@ export const make = Effect.fnUntraced(function* (
     Effect.sync(() => {
       stopReceiving()
       unsubscribe()
-      caller.outlive((millis, run) => void fork(later(millis, run)))
+      caller.keepTimeoutsRunning((millis, run) => void fork(later(millis, run)))
       closing.releaseAll()
-      caster.queues.close()
+      castSender.queues.close()
       views.close()
       // Streams are ended here, because a stream that waits for a slow reader doesn't notice that its process has
       // closed.
@@ -154,13 +154,13 @@ export const make = Effect.fnUntraced(function* (
       caller.streams.failAllStreams()
     })
   )
-  wake = yield* ticking({
+  wake = yield* makeTicker({
     everyMs: TEND_MS,
     tick: () => {
       caller.resend()
       delivery.streams.resend()
       delivery.expire(nowMs())
-      caster.numbers.expire(nowMs())
+      castSender.numbers.expire(nowMs())
     },
     // The periodic task pauses while this node is alone and runs no calls of other nodes. Without other nodes, nothing
     // can be in flight except the calls that departed nodes have left behind.
@@ -249,12 +249,12 @@ export const make = Effect.fnUntraced(function* (
           Effect.flatMap((payload) => {
             const headers = currentHeaders(message)
             const cast = (span?: Tracer.AnySpan) =>
-              caster.cast({ sworm, name, message, payload, span, headers, publication }, timeoutMs)
+              castSender.cast({ sworm, name, message, payload, span, headers, publication }, timeoutMs)
             const localProcess = processes.getProcessOrAdopted(sworm, name)
             const sent = needsSpan(Fiber.getCurrent()!, localProcess)
               ? inSenderSpan("producer", { sworm, name }, message, cast)
               : cast()
-            const { pacer } = workload
+            const { pacer } = loadMonitor
             return localProcess !== undefined && pacer.mustQueue(pacer.background)
               ? Effect.andThen(pacer.wait(pacer.background), sent)
               : sent
@@ -264,7 +264,7 @@ export const make = Effect.fnUntraced(function* (
   const isHere = (sworm: string, name: string): boolean => processes.getProcessOrAdopted(sworm, name) !== undefined
   const checks = { isHere, warn, resolve: (sworm: string, name: string) => directory.find(sworm, name)?.name }
   const localMessages = yield* LocalMessages
-  const observing = makeObserving()
+  const observing = makeCallObservation()
   const { call, cast } = withLocalMessageChecks(
     localMessages,
     makeDirectDispatch(closing.watching(observing.wrap(begin))),
@@ -275,14 +275,14 @@ export const make = Effect.fnUntraced(function* (
   const { call: attempt } = withLocalMessageChecks(localMessages, makeDirectDispatch(begin), checks)
   const beginEnsured = closing.watching(observing.wrap((callee: EnsuredCallee, message, input) => {
     const callOnce = (to: Callee) => attempt(to, message, input)
-    if (!isHere(callee.sworm, callee.name)) return ensured(callee, callOnce, nowMs)
+    if (!isHere(callee.sworm, callee.name)) return callWithEnsure(callee, callOnce, nowMs)
     const firstAttempt = beginEagerly(callOnce(callee))
-    if (isDone(firstAttempt)) return firstAttempt
+    if (isSuccessExit(firstAttempt)) return firstAttempt
     const sinceMs = nowMs()
     return Effect.catchIf(
       firstAttempt,
       isUndeliveredCallError,
-      (error) => ensured(callee, callOnce, nowMs, Exit.fail(error), sinceMs)
+      (error) => callWithEnsure(callee, callOnce, nowMs, Exit.fail(error), sinceMs)
     )
   }))
 
@@ -301,12 +301,12 @@ export const make = Effect.fnUntraced(function* (
     observe: observing.set,
     adopt: (process, forwarded) => delivery.adopt(process, forwarded),
     calls: delivery.calls,
-    absorb: delivery.absorb,
+    mergeDedup: delivery.mergeDedup,
     casts: delivery.casts,
-    castQueues: caster.queues,
-    underWay: () => ({
+    castQueues: castSender.queues,
+    countInFlight: () => ({
       calls: caller.pendingCount + delivery.running + delivery.calls.size,
-      casts: caster.numbers.size + caster.queues.size + delivery.casts.size,
+      casts: castSender.numbers.size + castSender.queues.size + delivery.casts.size,
       streams: caller.streams.size + delivery.streams.size
     })
   }

@@ -4,8 +4,8 @@
  * time, so that later casts of the same sender were handled without it.
  */
 import { Effect, Metric } from "effect"
-import { about, type LogSubject, warn } from "../../util/log.ts"
-import { repeatWhile } from "../../util/loops.ts"
+import { type LogSubject, warn, withLogSubject } from "../../util/log.ts"
+import { repeatWhile } from "../../util/pollingLoops.ts"
 
 export const dropped = Metric.counter("sworm_casts_dropped", {
   description: "Casts that were dropped, because their process could not be located or could not take them"
@@ -73,7 +73,7 @@ export class DroppedCasts {
     this.#unloggedCount = 0
     if (count === 0) return Effect.void
     const what = count === 1 ? "A cast was dropped," : `${count} casts were dropped, the last`
-    return about(this.#subject, warn(`${what} ${this.#lastText}`))
+    return withLogSubject(this.#subject, warn(`${what} ${this.#lastText}`))
   })
 
   /** Logs the first dropped cast immediately, and summarizes later casts at intervals. */

@@ -5,7 +5,7 @@
 import { Fiber } from "effect"
 import type { Headers } from "effect/http"
 import { RpcClient } from "effect/rpc"
-import type { Message } from "../../model/hosted/hosted.ts"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
 import type { Forwarded, SpanId } from "../../protocol/wire/callFrames.ts"
 import { encodeSpan } from "../../process/tracing.ts"
 import type { OpenCalls } from "../../protocol/rules/openCalls.ts"

@@ -1,12 +1,12 @@
 /** Payloads of calls and casts, as frames carry them. */
 import { Exit } from "effect"
+import { notRun } from "../../process/notRunErrors.ts"
 import { exceedsFrame } from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { weigh } from "../../protocol/wire/weigh.ts"
+import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
 import type { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import type { OutgoingCall } from "./localCall.ts"
-import { notRun } from "../../process/untaken.ts"
 
 /** The space in a frame for everything besides the payload. */
 const HEADER_BYTES = 4096
@@ -24,7 +24,7 @@ export const encodePayload = (name: string, outgoing: CallOrCast, maxFrameBytes:
   // UTF-8 needs at most three bytes for each code unit, so a payload below a third of the limit need not be measured
   // exactly.
   const content = headers === undefined ? encoded.value : [encoded.value, { ...headers }]
-  const bytes = weigh(content) * 3 < maxFrameBytes ? 0 : msgpack.encode(content).byteLength + HEADER_BYTES
+  const bytes = estimateBytes(content) * 3 < maxFrameBytes ? 0 : msgpack.encode(content).byteLength + HEADER_BYTES
   if (bytes < maxFrameBytes) return encoded as Exit.Success<unknown>
   const what = headers === undefined ? "the payload is" : "the payload and its headers are"
   return encodingFailure(name, exceedsFrame(what, bytes, maxFrameBytes))

@@ -57,7 +57,7 @@ export class PendingCalls {
    * A lower bound of the pending sequence numbers. Invariant: no pending call has a lower number. The bound is stored
    * because reading the first key of `#calls` would step over all deleted entries.
    */
-  #floor = 0
+  #watermark = 0
   #lastSeq: number
   #lastCheckMs: number
   #wasSuspended = false
@@ -106,7 +106,7 @@ export class PendingCalls {
   }
 
   #add(seq: number, call: PendingAttempt): void {
-    if (this.#calls.size === 0 || seq < this.#floor) this.#floor = seq
+    if (this.#calls.size === 0 || seq < this.#watermark) this.#watermark = seq
     this.#calls.set(seq, call)
     this.#addToIndex(seq, call)
   }
@@ -129,10 +129,10 @@ export class PendingCalls {
 
   /**
    * Returns the sequence numbers of the pending calls to a name, so that the receiver can forget this node's other
-   * calls to that name. Returns `undefined` if so few calls above `floor` have finished that the list isn't needed.
+   * calls to that name. Returns `undefined` if so few calls above `watermark` have finished that the list isn't needed.
    */
-  openCallsTo(name: string, floor: number): OpenCalls | undefined {
-    if (this.#lastSeq - floor - this.#calls.size < MAX_LAG) {
+  openCallsTo(name: string, watermark: number): OpenCalls | undefined {
+    if (this.#lastSeq - watermark - this.#calls.size < MAX_LAG) {
       // The index is dropped only after it has been unused for a while, because rebuilding it takes a step for each
       // pending call.
       if (this.#lastSeq - this.#indexUsedAtSeq > this.#calls.size) this.#seqsByName = undefined
@@ -152,10 +152,10 @@ export class PendingCalls {
    * Returns the lowest sequence number of a pending call. Receivers may drop their remembered responses to all calls
    * below that number.
    */
-  floor(): number {
+  watermark(): number {
     if (this.#calls.size === 0) return this.#lastSeq + 1
-    while (!this.#calls.has(this.#floor)) this.#floor++
-    return this.#floor
+    while (!this.#calls.has(this.#watermark)) this.#watermark++
+    return this.#watermark
   }
 
   reply(from: string, seq: number, reply: Reply): void {

@@ -3,7 +3,7 @@ import { Stream } from "effect"
 import type { DurableEntry, DurableQuery } from "../../Registry.ts"
 import type { ListingQuery } from "../../SwormClient.ts"
 import { Unavailable } from "../../SwormError.ts"
-import { decodeEntry, type SwormMetadata } from "./keys.ts"
+import { decodeEntry, type SwormMetadata } from "./typedKeys.ts"
 
 /** Returns the listed names that match the query. */
 export const matchingNames = (

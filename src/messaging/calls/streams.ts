@@ -4,9 +4,10 @@
  * consumed, so that a slow reader slows the stream down (flow control).
  */
 import { Cause, Effect, Exit, Fiber, Latch, Stream } from "effect"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { weigh } from "../../protocol/wire/weigh.ts"
+import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
 import { CallError } from "../../SwormError.ts"
 import {
   CALL_ERROR,
@@ -18,7 +19,6 @@ import {
   MORE,
   SUCCESS
 } from "../../protocol/wire/callFrames.ts"
-import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { decodeResponse, encodingError } from "./responses.ts"
 
@@ -110,7 +110,7 @@ export class OutboundStreams {
       if (outbound.isCancelled) return
       const interrupted = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
       const end = interrupted ? [CALL_ERROR, ["Stopped", "the stream was interrupted"]] : encodeEnd(exit)
-      const tooLarge = this.#whyTooLarge("the reply is", end, weigh(end))
+      const tooLarge = this.#whyTooLarge("the reply is", end, estimateBytes(end))
       const sent = tooLarge === undefined ? end : [CALL_ERROR, ["Encoding", tooLarge]]
       this.#transmit(outbound, (index) => [END, seq, index, ...sent])
     })
@@ -123,7 +123,7 @@ export class OutboundStreams {
       let bytes = 0
       for (const item of items) {
         const encoded = message.success.encode(item)
-        const size = encoded._tag === "Success" ? weigh(encoded.value) : 0
+        const size = encoded._tag === "Success" ? estimateBytes(encoded.value) : 0
         const problem = encoded._tag === "Failure"
           ? describe(encoded)
           : this.#whyTooLarge("an element is", encoded.value, size)

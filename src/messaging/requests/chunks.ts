@@ -5,10 +5,10 @@
  */
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { type SectionId, sectionId } from "../../protocol/rules/ids.ts"
+import { concatBytes, totalBytes as sizeOf } from "../../protocol/wire/concatBytes.ts"
 import { asCount, asFlag, BadFrame } from "../../protocol/wire/wire.ts"
 import type { Peer } from "../../Transport.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
-import { joined, totalBytes as sizeOf } from "../../protocol/wire/joined.ts"
 import { bytes, constant, count, exactFields, type ValueOf } from "../../protocol/wire/formats.ts"
 
 /** The kinds of frames that concern a chunked message. The kind is the first field of each frame. */
@@ -329,7 +329,7 @@ export class IncomingChunks {
     sender.complete.set(key, deadlineMs)
     const inOrder = Array.from({ length: count }, (_, index) => parts.get(index)!)
     if (sizeOf(inOrder) !== totalBytes) throw new BadFrame("Expected chunks that add up to their message")
-    return joined(inOrder)
+    return concatBytes(inOrder)
   }
 
   #dropPartial(sender: ChunkSender, key: number): void {

@@ -1,17 +1,17 @@
 /** Tracks what other nodes support. Each node announces its abilities with its first request or response. */
 import { Effect, Exit } from "effect"
 import { nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
-import { asArray } from "../../protocol/wire/reading.ts"
+import { asArray } from "../../protocol/wire/decoders.ts"
 import type { Peer } from "../../Transport.ts"
-import type { NoAnswer } from "./exchange.ts"
-import { ABILITIES, type Ability, Method, type RequestKind } from "./table.ts"
+import type { NoResponse } from "./exchange.ts"
+import { Method, PEER_CAPABILITIES, type PeerCapability, type RequestKind } from "./table.ts"
 
-export type Ask = <Body, Reply>(
+export type RequestSender = <Body, Reply>(
   node: string,
   kind: RequestKind<Body, Reply>,
   body: NoInfer<Body>,
   timeoutMs: number
-) => Effect.Effect<Reply, NoAnswer>
+) => Effect.Effect<Reply, NoResponse>
 
 export interface PeersOptions {
   readonly member: (node: string) => { readonly boot: number } | undefined
@@ -19,9 +19,9 @@ export interface PeersOptions {
   readonly letsSleep: boolean | undefined
 }
 
-const ALL_ABILITIES: ReadonlyArray<Ability> = [
+const ALL_ABILITIES: ReadonlyArray<PeerCapability> = [
   ...new Set(Object.values(Method).map(({ number }) => number)),
-  ...ABILITIES
+  ...PEER_CAPABILITIES
 ]
 
 /**
@@ -32,14 +32,14 @@ const MAX_KNOWN_BOOTS = 1000
 
 /** Records which requests and features each other node has announced that it supports. */
 export class Peers {
-  readonly #ask: Ask
+  readonly #ask: RequestSender
   readonly #options: PeersOptions
   /** The announced abilities by node id and boot, because a node may use another release after a restart. */
-  readonly #abilitiesBySection = new Map<SectionId, ReadonlyArray<Ability>>()
+  readonly #abilitiesBySection = new Map<SectionId, ReadonlyArray<PeerCapability>>()
   /** The abilities that this node announces to other nodes. */
-  readonly own: ReadonlyArray<Ability>
+  readonly own: ReadonlyArray<PeerCapability>
 
-  constructor(ask: Ask, options: PeersOptions) {
+  constructor(ask: RequestSender, options: PeersOptions) {
     this.#ask = ask
     this.#options = options
     this.own = ALL_ABILITIES.filter((ability) => ability !== "sleepingNames" || options.letsSleep !== false)
@@ -60,7 +60,7 @@ export class Peers {
   }
 
   /** Returns whether a node has an ability. The result is `undefined` until that node has announced its abilities. */
-  can(node: string, ability: Ability): boolean | undefined {
+  can(node: string, ability: PeerCapability): boolean | undefined {
     const section = this.#sectionOf(node)
     return section === undefined ? undefined : this.bootHasAbility(section, ability)
   }
@@ -69,7 +69,7 @@ export class Peers {
    * Whether one boot of a node, which need not be a member, has an ability. Returns `undefined` if the abilities of
    * that boot are unknown.
    */
-  bootHasAbility(section: SectionId, ability: Ability): boolean | undefined {
+  bootHasAbility(section: SectionId, ability: PeerCapability): boolean | undefined {
     return this.#abilitiesBySection.get(section)?.includes(ability)
   }
 

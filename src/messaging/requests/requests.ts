@@ -7,23 +7,23 @@
  * - `exchange.ts` delivers the request and its response, and resends lost frames.
  */
 import { Effect, Exit } from "effect"
-import { asArray } from "../../protocol/wire/reading.ts"
+import { asArray } from "../../protocol/wire/decoders.ts"
 import type { Peer } from "../../Transport.ts"
-import { type Exchange, NoAnswer, unknownRequest } from "./exchange.ts"
-import { type Ask, Peers, type PeersOptions } from "./peers.ts"
+import { type Exchange, NoResponse, unknownRequest } from "./exchange.ts"
+import { Peers, type PeersOptions, type RequestSender } from "./peers.ts"
 import type { RequestKind } from "./table.ts"
 
-export { NoAnswer, type NoAnswerReason } from "./exchange.ts"
+export { NoResponse, type NoResponseReason } from "./exchange.ts"
 
 export interface Requests {
-  readonly ask: Ask
+  readonly ask: RequestSender
   /** Sets the handler of a request. If the handler dies, only the text of the defect is sent. */
   readonly answer: <Body, Reply>(
     kind: RequestKind<Body, Reply>,
     handler: (body: NoInfer<Body>, from: Peer) => Effect.Effect<NoInfer<Reply>>
   ) => void
   readonly peers: Peers
-  readonly underWay: Exchange["underWay"]
+  readonly countInFlight: Exchange["countInFlight"]
 }
 
 interface TypedHandler {
@@ -32,12 +32,12 @@ interface TypedHandler {
 }
 
 export const makeRequests = (exchange: Exchange, options: PeersOptions): Requests => {
-  const ask: Ask = (node, kind, body, timeoutMs) =>
+  const ask: RequestSender = (node, kind, body, timeoutMs) =>
     Effect.flatMap(exchange.ask(node, kind.number, kind.body.encode(body), timeoutMs), (reply) => {
       try {
         return Exit.succeed(kind.reply.decode(kind.size === undefined ? reply : asArray(reply, kind.size(body))))
       } catch {
-        return Exit.fail(new NoAnswer(node, "its answer can't be read", "Died"))
+        return Exit.fail(new NoResponse(node, "its answer can't be read", "Died"))
       }
     })
 
@@ -65,5 +65,5 @@ export const makeRequests = (exchange: Exchange, options: PeersOptions): Request
     )
   }
 
-  return { ask, answer, peers, underWay: exchange.underWay }
+  return { ask, answer, peers, countInFlight: exchange.countInFlight }
 }

@@ -10,7 +10,7 @@ const MAX_ADDRESSES = 1000
  * How long the connection attempts to a member must fail before the failure is logged. A member that has simply died is
  * usually removed from the cluster by then.
  */
-export const MEMBER_PATIENCE_MS = 10_000
+export const MEMBER_LOG_DELAY_MS = 10_000
 
 interface FailingAddress {
   readonly sinceMs: number

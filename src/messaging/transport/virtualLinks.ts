@@ -2,8 +2,8 @@
  * The connections of a virtual network: how they open and end, and how simulated delays, losses and faults affect their
  * frames.
  */
+import { ALIVE_MS } from "../../protocol/rules/duplicateNodeIds.ts"
 import { seededRandom } from "../../protocol/rules/random.ts"
-import { ALIVE_MS } from "../../protocol/rules/runs.ts"
 import type { Peer, TransportEvents } from "../../Transport.ts"
 
 /** The simulated conditions of the network's links. Fractions range from 0 to 1. */
@@ -42,7 +42,7 @@ interface VirtualLinksOptions extends Weather {
 }
 
 /** A node's endpoint on the virtual network. */
-export interface Station {
+export interface VirtualEndpoint {
   readonly host: string
   peer: Peer
   hasJoined: boolean
@@ -57,7 +57,7 @@ export type VirtualFrame = readonly [channel: number, body: Uint8Array]
 
 /** A connection in one direction. */
 interface VirtualLink {
-  readonly to: Station
+  readonly to: VirtualEndpoint
   open: boolean
   /**
    * Set once the node that owns this link has dropped the connection without telling its peer, after which no frame
@@ -80,7 +80,7 @@ export const SCHEME = "virtual:"
 /** The connections between the nodes of a virtual network, with simulated delays, losses and faults. */
 export class VirtualLinks {
   /** The attached nodes, by address. */
-  readonly stations: Map<string, Station> = new Map()
+  readonly stations: Map<string, VirtualEndpoint> = new Map()
   readonly pace: Pace
   readonly #options: VirtualLinksOptions
   readonly #random: () => number
@@ -153,13 +153,13 @@ export class VirtualLinks {
     return probability !== undefined && probability > 0 && this.#random() < probability
   }
 
-  notify(station: Station, notifyListener: (events: TransportEvents) => void): void {
+  notify(station: VirtualEndpoint, notifyListener: (events: TransportEvents) => void): void {
     this.pace.tell(station.host, () => {
       for (const events of [...station.events]) notifyListener(events)
     })
   }
 
-  #deliver(from: Station, link: VirtualLink, channel: number, body: Uint8Array): void {
+  #deliver(from: VirtualEndpoint, link: VirtualLink, channel: number, body: Uint8Array): void {
     if (!link.open || link.isForgotten || this.isCut(from.host, link.to.host)) return
     this.delivered++
     this.observe({ from: from.host, to: link.to.host, channel, body })
@@ -173,7 +173,7 @@ export class VirtualLinks {
     }
   }
 
-  transmit(from: Station, link: VirtualLink, channel: number, body: Uint8Array): void {
+  transmit(from: VirtualEndpoint, link: VirtualLink, channel: number, body: Uint8Array): void {
     if (this.#happens(this.weather.loss)) return
     // The bytes are copied, as they would be on a real network.
     const frame: VirtualFrame = [channel, body.slice()]
@@ -205,7 +205,7 @@ export class VirtualLinks {
     }
   }
 
-  #drain(from: Station, link: VirtualLink): void {
+  #drain(from: VirtualEndpoint, link: VirtualLink): void {
     const frames = link.queue
     link.queue = []
     for (const [channel, body] of frames) this.#deliver(from, link, channel, body)
@@ -215,7 +215,7 @@ export class VirtualLinks {
    * Whether `station` is still connected to another boot of the node that is now connecting. If that other boot is
    * unreachable, this method also schedules the end of its connection.
    */
-  #hasOtherBoot(station: Station, { peer }: Station): boolean {
+  #hasOtherBoot(station: VirtualEndpoint, { peer }: VirtualEndpoint): boolean {
     const link = station.links.get(peer.id)
     if (link === undefined || !link.open || link.to.peer.boot === peer.boot) return false
     const { host, peer: { address } } = link.to
@@ -234,7 +234,7 @@ export class VirtualLinks {
    * Connects two nodes. If either node is still connected to another boot of the other node, no connection opens, and
    * the contested node id is returned.
    */
-  open(a: Station, b: Station): string | undefined {
+  open(a: VirtualEndpoint, b: VirtualEndpoint): string | undefined {
     if (a.peer.id === b.peer.id) {
       const { hasJoined, peer: { boot } } = b
       this.notify(a, (events) => events.contested?.({ boot, hasJoined }))
@@ -257,7 +257,7 @@ export class VirtualLinks {
   }
 
   /** Ends one side of a connection. The other side may not notice. */
-  #closeSide(station: Station, other: Station): void {
+  #closeSide(station: VirtualEndpoint, other: VirtualEndpoint): void {
     const link = station.links.get(other.peer.id)
     if (link?.to !== other) return
     link.open = false
@@ -265,7 +265,7 @@ export class VirtualLinks {
     this.notify(station, (events) => events.down(other.peer, "the connection ended"))
   }
 
-  #linkTo(station: Station, host: string): VirtualLink | undefined {
+  #linkTo(station: VirtualEndpoint, host: string): VirtualLink | undefined {
     for (const link of station.links.values()) if (link.to.host === host) return link
     return undefined
   }
@@ -291,13 +291,13 @@ export class VirtualLinks {
     }
   }
 
-  close(a: Station, b: Station): void {
+  close(a: VirtualEndpoint, b: VirtualEndpoint): void {
     this.#closeSide(a, b)
     this.#closeSide(b, a)
   }
 
   /** Removes a station, and closes its connections as sockets do: the frames that were already sent still arrive. */
-  depart(station: Station): void {
+  depart(station: VirtualEndpoint): void {
     if (this.stations.get(station.peer.address) !== station) return
     this.stations.delete(station.peer.address)
     const now = this.pace.nowMs()

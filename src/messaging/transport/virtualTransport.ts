@@ -1,10 +1,10 @@
 /** The transport of one node on a virtual network. It dials in the same way as a transport on sockets. */
 import { Effect, type Scope } from "effect"
 import type { Node } from "../../Node.ts"
-import { type Run, sameIdReason } from "../../protocol/rules/runs.ts"
+import { type Run, sameIdReason } from "../../protocol/rules/duplicateNodeIds.ts"
 import { TransportError, type TransportFailure } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
-import { SCHEME, type Station, type VirtualFrame, type VirtualLinks } from "./virtualLinks.ts"
+import { SCHEME, type VirtualEndpoint, type VirtualFrame, type VirtualLinks } from "./virtualLinks.ts"
 
 const DIAL_TIMEOUT_MS = 1000
 
@@ -18,7 +18,7 @@ export const attach = (
   Effect.acquireRelease(
     Effect.sync(() => {
       const peer: Peer = { id: node.id, boot: node.boot, address: SCHEME + host }
-      const station: Station = {
+      const station: VirtualEndpoint = {
         host,
         peer,
         hasJoined: true,
@@ -33,7 +33,7 @@ export const attach = (
     (station) => Effect.sync(() => links.depart(station))
   ).pipe(Effect.map((station) => transportOf(links, station, maxFrameBytes)))
 
-const transportOf = (links: VirtualLinks, station: Station, maxFrameBytes: number): Transport => {
+const transportOf = (links: VirtualLinks, station: VirtualEndpoint, maxFrameBytes: number): Transport => {
   const { host, peer } = station
   const dialling = new Map<string, Array<VirtualFrame>>()
   const dial = (to: string): void => {
@@ -92,14 +92,14 @@ const transportOf = (links: VirtualLinks, station: Station, maxFrameBytes: numbe
   }
 }
 
-const present = (links: VirtualLinks, station: Station, { boot, hasJoined }: Run): void => {
+const present = (links: VirtualLinks, station: VirtualEndpoint, { boot, hasJoined }: Run): void => {
   station.hasJoined = hasJoined
   if (boot === station.peer.boot) return
   for (const { to } of [...station.links.values()]) links.close(station, to)
   station.peer = { ...station.peer, boot }
 }
 
-const connect = (links: VirtualLinks, station: Station, address: string): Effect.Effect<Peer, TransportError> =>
+const connect = (links: VirtualLinks, station: VirtualEndpoint, address: string): Effect.Effect<Peer, TransportError> =>
   Effect.gen(function* () {
     const fail = (reason: TransportFailure, detail: string) =>
       Effect.fail(new TransportError({ reason, address, detail }))

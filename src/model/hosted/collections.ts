@@ -4,9 +4,9 @@
  */
 import { type Effect, Function } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
-import type { HostedReceiver, HostedType, PlainCodec } from "./hosted.ts"
-import type { SelfInternals } from "./ownCode.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
+import type { HostedReceiver, HostedType, PlainCodec } from "./hostedSworm.ts"
+import type { SelfInternals } from "./selfInternals.ts"
 
 /**
  * The state of one scan through a collection, which all pages that are reached through `next` share. The state records
@@ -44,7 +44,7 @@ export interface EntryAccess {
   reject(detail: string, operation?: string): Effect.Effect<never>
 }
 
-export type CollectingInternals = SelfInternals & { readonly entries: EntryAccess }
+export type CollectionInternals = SelfInternals & { readonly entries: EntryAccess }
 
 export interface DeclaredCollection {
   readonly codec: PlainCodec

@@ -8,10 +8,10 @@ import {
   commitOf,
   type CommitRange,
   isCommitInRanges,
-  type Order,
+  type PendingChange,
   type Precondition,
   type RowHead,
-  withOrder
+  withPendingChange
 } from "../../protocol/rules/rows.ts"
 import { type Generations, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import type { HolderState } from "../../protocol/rules/snapshots.ts"
@@ -43,8 +43,8 @@ export interface RowBase {
 /** The part of a `RowCursor` that is sent to the target node, with the process's data, when the process moves. */
 export interface MovedCursor {
   readonly included: ReadonlyArray<CommitRange> | undefined
-  readonly orders: ReadonlyArray<Order>
-  readonly isAnew: boolean
+  readonly pendingChanges: ReadonlyArray<PendingChange>
+  readonly isFromArgs: boolean
   readonly collections: Generations | undefined
   readonly version?: number | undefined
 }
@@ -67,19 +67,19 @@ export class RowCursor {
    * The changes of metadata, groups, aliases and lease that the process's claim already has, and that its row in the
    * snapshot store may still lack.
    */
-  orders: ReadonlyArray<Order> = EMPTY_LIST
+  pendingChanges: ReadonlyArray<PendingChange> = EMPTY_LIST
   /** This flag is set while `reset` waits for its commit, which overwrites any stored state. */
   isReset = false
   /**
    * Whether the state was freshly built from the args and is not committed yet. The first commit of such a state drops
    * the process's stored logs and collections.
    */
-  isAnew = false
+  isFromArgs = false
   /**
    * Whether a commit that deletes the process got no response, so that the store may have applied it or may still apply
    * it. The next successful commit clears the flag.
    */
-  mayHaveEnded = false
+  mayBeDeleted = false
   #collections: Generations | undefined
   /**
    * The time when this instance last loaded another instance's change from the snapshot store. That change may have
@@ -116,7 +116,7 @@ export class RowCursor {
    * process has moved here from a node of an earlier release, and has not read its stored row yet.
    */
   get collections(): Generations | undefined {
-    return this.isAnew ? NO_GENERATIONS : this.#collections
+    return this.isFromArgs ? NO_GENERATIONS : this.#collections
   }
 
   /**
@@ -204,19 +204,21 @@ export class RowCursor {
    * Adds the unstored changes of metadata, groups, aliases and lease from an instance that has lost a conflict, and
    * returns all such unstored changes.
    */
-  inherit(loserOrders: ReadonlyArray<Order>): ReadonlyArray<Order> {
-    return this.orders = this.orders.reduce(withOrder, loserOrders)
+  inherit(loserChanges: ReadonlyArray<PendingChange>): ReadonlyArray<PendingChange> {
+    return this.pendingChanges = this.pendingChanges.reduce(withPendingChange, loserChanges)
   }
 
-  removeStoredClaimChanges(storedOrders: ReadonlyArray<Order>): void {
-    if (storedOrders.length > 0) this.orders = this.orders.filter((order) => !storedOrders.includes(order))
+  removeStoredClaimChanges(storedChanges: ReadonlyArray<PendingChange>): void {
+    if (storedChanges.length > 0) {
+      this.pendingChanges = this.pendingChanges.filter((change) => !storedChanges.includes(change))
+    }
   }
 
   get moved(): MovedCursor {
     return {
       included: this.hasOrigin ? this.included.slice(-MAX_RANGES) : undefined,
-      orders: this.orders,
-      isAnew: this.isAnew,
+      pendingChanges: this.pendingChanges,
+      isFromArgs: this.isFromArgs,
       collections: this.#collections,
       version: this.#version
     }
@@ -231,7 +233,7 @@ export class RowCursor {
     this.#originCommits = moved?.included
     this.#collections = moved?.collections
     this.#version = moved?.version ?? 0
-    this.isAnew ||= moved?.isAnew === true
-    this.orders = moved?.orders ?? EMPTY_LIST
+    this.isFromArgs ||= moved?.isFromArgs === true
+    this.pendingChanges = moved?.pendingChanges ?? EMPTY_LIST
   }
 }

@@ -76,13 +76,17 @@ export interface StoredParts {
  * Reads, with a single request, what the start of a process needs: the name's records in the name store, and the
  * process's row in the snapshot store.
  */
-export type LookUp = (sworm: string, name: string, withRow: boolean) => Effect.Effect<StoredParts, SnapshotStoreError>
+export type StartLookup = (
+  sworm: string,
+  name: string,
+  withRow: boolean
+) => Effect.Effect<StoredParts, SnapshotStoreError>
 
 export interface Transactions {
   /** The name store whose records a commit can write atomically with a process's row in the snapshot store. */
   readonly names: NameStore | undefined
   /** Reads a name's records and its stored row with one request. The function is present only if `names` is set. */
-  readonly lookUp?: LookUp | undefined
+  readonly lookUp?: StartLookup | undefined
   /** Writes the whole commit, or writes nothing and returns `false`. A retry is harmless, however late it arrives. */
   readonly commit: (commit: RowCommit) => Effect.Effect<boolean, SnapshotStoreError>
   /** `range` and `items` return entries sorted by name, and stop early at a size limit (see `pages.ts`). */

@@ -15,8 +15,8 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import type { RangeEntry } from "../rows/transactions.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { describe } from "../../util/describe.ts"
-import type { PlainCodec } from "../hosted/hosted.ts"
 import { untagVersion } from "../../protocol/wire/versionTag.ts"
+import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { codecAfterReading } from "./versionedCodec.ts"
 
 /** The error for a key, a value or a range that is invalid for its collection. */

@@ -6,12 +6,13 @@
  * Also checks that a schema doesn't silently alter a state or a payload that an operator has typed.
  */
 import { type Exit, Function, Option, Redacted, Result, Schema, SchemaAST } from "effect"
-import type { PlainCodec } from "../hosted/hosted.ts"
 import { isLog, type LogValue } from "../../protocol/rules/logs.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { showPath } from "./misfits.ts"
+import { Probe } from "../../util/internalsProbe.ts"
+import type { PlainCodec } from "../hosted/hostedSworm.ts"
+import { showPath } from "./errorMessages.ts"
 import { collectUnknownFields, schemasAtKey, withUnknownFields } from "./unknownFields.ts"
 import { codecAfterReading } from "./versionedCodec.ts"
 import {
@@ -25,7 +26,6 @@ import {
   unescapeKey
 } from "./taggedJson.ts"
 import { REDACTED_SCHEMA_ID } from "../../util/effectInternals.ts"
-import { Probe } from "../../util/probe.ts"
 
 const REDACTED_KEY = "~redacted"
 const LOG_PLACEHOLDER_KEY = "~log"

@@ -1,10 +1,10 @@
 /** Codecs between the values of a schema and plain data. */
 import { Schema, SchemaAST } from "effect"
 import * as SchemaJITCompiler from "effect/schema/SchemaJITCompiler"
-import type { PlainCodec } from "../hosted/hosted.ts"
-import { withReadableErrors } from "./misfits.ts"
+import type { PlainCodec } from "../hosted/hostedSworm.ts"
+import { withReadableErrors } from "./errorMessages.ts"
 import { plainSchema } from "./plainSchema.ts"
-import { containsAny, rejectingUnsendable } from "./unchecked.ts"
+import { containsAny, rejectingUnsendable } from "./unsendableValues.ts"
 
 /**
  * Lets Effect compile a schema to JavaScript at its first use, which is several times as fast as interpreting it. Where

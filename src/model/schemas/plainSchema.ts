@@ -8,7 +8,7 @@
  */
 import { Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
-import { withChanges } from "./changed.ts"
+import { withChanges } from "./copyAst.ts"
 import { OMIT_UNDEFINED, preservesValuesOf } from "./unionMembers.ts"
 
 export const plainSchema = <S extends Schema.Constraint>(schema: S): Schema.toCodecJson<S> =>

@@ -1,10 +1,10 @@
 /** The codec of a schema that has had earlier versions (`src/Versions.ts`). */
 import { Exit, type Schema } from "effect"
+import { textOf } from "../../protocol/wire/failureText.ts"
 import type { VersionList, VersionStep } from "../../Versions.ts"
-import type { PlainCodec } from "../hosted/hosted.ts"
-import { textOf } from "../../protocol/wire/failures.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
+import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { plainCodec } from "./plainCodec.ts"
 
 type ErasedStep = (value: unknown) => unknown

@@ -2,13 +2,13 @@
  * A queue of changed names, oldest first. The queue consists of blocks of parallel arrays, so that it is never copied
  * as a whole and needs no object per name.
  */
-import type { Slot } from "./nameEntries.ts"
+import type { NameSlot } from "./nameSlot.ts"
 
 const BLOCK_SIZE = 1024
 
 interface NameBlock {
-  readonly slots: Array<Slot>
-  /** The value of `Slot.changes` when each slot was queued. */
+  readonly slots: Array<NameSlot>
+  /** The value of `NameSlot.changes` when each slot was queued. */
   readonly changes: Array<number>
   readonly sinceMs: Array<number>
 }
@@ -28,7 +28,7 @@ export class ChangedNames {
     return lastBlock === undefined ? 0 : BLOCK_SIZE * (blocks.length - 1) + lastBlock.slots.length - this.#headIndex
   }
 
-  push(slot: Slot, nowMs: number): void {
+  push(slot: NameSlot, nowMs: number): void {
     let block = this.#blocks[this.#blocks.length - 1]
     if (block === undefined || block.slots.length === BLOCK_SIZE) {
       this.#blocks.push(block = { slots: [], changes: [], sinceMs: [] })
@@ -47,7 +47,7 @@ export class ChangedNames {
    * Removes the oldest queue entry, and returns the slot of its name. Returns `undefined` if the queue is empty, or if
    * the name has changed again since it was queued, which makes the queue entry obsolete.
    */
-  take(): Slot | undefined {
+  take(): NameSlot | undefined {
     const block = this.#blocks[0]
     if (block === undefined) return undefined
     const slot = block.slots[this.#headIndex]!

@@ -3,39 +3,39 @@
  * sworm.
  */
 import { Effect, Option } from "effect"
-import type { Arrivals } from "../../protocol/rules/arrivals.ts"
 import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../../protocol/rules/claims.ts"
-import { isStillFailed } from "../../protocol/rules/garbage.ts"
+import { isStillFailed } from "../../protocol/rules/garbageCollection.ts"
 import { compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { Arrivals } from "../../protocol/rules/mergePacked.ts"
 import {
-  type GivenUpEntry,
+  type HostOffer,
   type MetaEntry,
-  type Offer,
   parseKey,
   parseStoreKey,
-  parseUndecodableKey
+  parseUndecodableKey,
+  type PermanentFailureEntry
 } from "../../protocol/wire/wire.ts"
 import type { Entry, RegistryChange } from "../../Registry.ts"
 import type { Location } from "../../messaging/calls/locator.ts"
 import type { ProcessRef } from "../../SwormError.ts"
-import type { Port } from "../../util/port.ts"
+import type { LateBound } from "../../util/lateBound.ts"
 import type { Topic } from "../../util/topic.ts"
+import { ColdStorageManager, type ColdStorageOptions, OWN_CLAIMS_FRACTION } from "./coldStorageManager.ts"
 import { History, type HistoryOptions } from "./history.ts"
-import { Records } from "./records.ts"
-import { entryOf, isSameInstance, Slot } from "./nameEntries.ts"
-import { SortedNameCache } from "./nameOrders.ts"
+import { entryOf, isSameInstance, NameSlot } from "./nameSlot.ts"
 import { NameWaiters } from "./nameWaiters.ts"
 import { ColdNameHolder } from "./recentHolders.ts"
-import { OWN_CLAIMS_FRACTION, RestingNames, type RestingOptions } from "./restingNames.ts"
+import { ReplicatedRecords } from "./replicatedRecords.ts"
+import { SortedNameCache } from "./sortedNameCache.ts"
 import { aliasesOf, groupsOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
 import { keyOf } from "../../util/keyOf.ts"
 
 const EMPTY_VIEW: NameView = {
   claims: [],
-  tombed: [],
+  deletedIds: [],
   lapsed: [],
-  endedEpoch: 0,
+  deletedEpoch: 0,
   endReason: undefined,
   highestEpoch: 0
 }
@@ -46,14 +46,14 @@ export interface DirectoryListener {
    * True if a name must not be moved to cold storage, because an operation on the name is in progress, or its process
    * is in a transitional status.
    */
-  readonly isInUse: (slot: Slot) => boolean
+  readonly isInUse: (slot: NameSlot) => boolean
   /**
    * Called whenever a registry entry of a name has changed, so that the reconciler can check whether this node must
    * act.
    */
-  readonly onName: (slot: Slot) => void
+  readonly onName: (slot: NameSlot) => void
   /** Called when a name has lost its last claim, before any caller or watcher is notified. */
-  readonly onVacant: (slot: Slot, last: Claim | undefined) => void
+  readonly onVacant: (slot: NameSlot, last: Claim | undefined) => void
   /**
    * Returns a predicate for the names of other nodes on which some data of this node depends, or `undefined` if there
    * are no such names.
@@ -65,10 +65,10 @@ export interface DirectoryListener {
   readonly onGivenUp: (sworm: string, name: string) => void
 }
 
-export interface DirectoryOptions extends RestingOptions, HistoryOptions {
+export interface DirectoryOptions extends ColdStorageOptions, HistoryOptions {
   /** Names are moved to cold storage only once this node knows at least this many names. */
   readonly coolFrom: number
-  readonly listener: Port<DirectoryListener>
+  readonly listener: LateBound<DirectoryListener>
 }
 
 /**
@@ -85,36 +85,36 @@ export class Directory {
   /** Caches the last lookup, since a single registration looks up the same name about ten times. */
   #lastName: string | undefined
   #lastSworm = ""
-  #lastSlot: Slot | undefined
-  readonly #restingNames: RestingNames
+  #lastSlot: NameSlot | undefined
+  readonly #coldStorage: ColdStorageManager
   /** Whether the most recent lookup found that its name is neither in the in-memory index nor in cold storage. */
   #isLastNameUnknown = false
   /** The location of the process that was looked up most recently, if that location was read from cold storage. */
   #lastHolder: ColdNameHolder | undefined
   readonly changes: Topic<RegistryChange>
   readonly watches: Watches
-  readonly orders: SortedNameCache = new SortedNameCache((sworm, group) =>
+  readonly sortedNames: SortedNameCache = new SortedNameCache((sworm, group) =>
     group === undefined ? this.#allNames(sworm) : this.claimedIn(sworm, group)
   )
   /** For each process whose state a node can't decode, the reason that the node has reported. */
-  readonly undecodable: Records<string> = new Records()
+  readonly undecodable: ReplicatedRecords<string> = new ReplicatedRecords()
   /** The ids of the stores in which the nodes persist durable names. */
-  readonly #storeIds: Records<string> = new Records()
+  readonly #storeIds: ReplicatedRecords<string> = new ReplicatedRecords()
   readonly history: History
-  readonly metas: Records<MetaEntry> = new Records()
-  readonly givenUp: Records<GivenUpEntry> = new Records()
+  readonly metaEntries: ReplicatedRecords<MetaEntry> = new ReplicatedRecords()
+  readonly givenUp: ReplicatedRecords<PermanentFailureEntry> = new ReplicatedRecords()
   /** The names of deleted processes whose last instance is still closing on some node. */
-  readonly closing: Records<unknown> = new Records()
+  readonly closing: ReplicatedRecords<unknown> = new ReplicatedRecords()
   /**
    * The adopted processes that another `adopt` has just replaced, each with its last claim and the epoch of its
-   * tombstone. The key identifies the sworm and the name. See `registry/replacing.ts`.
+   * tombstone. The key identifies the sworm and the name. See `registry/replaceAdoption.ts`.
    */
   readonly replacements: Map<string, { readonly epoch: number; readonly claim: Claim }> = new Map()
 
   constructor(options: DirectoryOptions, changes: Topic<RegistryChange>) {
     this.#options = options
     this.changes = changes
-    this.#restingNames = new RestingNames(options, () => this.#hasFewNames())
+    this.#coldStorage = new ColdStorageManager(options, () => this.#hasFewNames())
     this.history = new History(options)
     this.watches = new Watches(this)
   }
@@ -147,14 +147,14 @@ export class Directory {
     switch (parsed._tag) {
       case "Sworm": {
         if (value === undefined) sworm.offers.delete(section)
-        else sworm.offers.set(section, value as Offer)
+        else sworm.offers.set(section, value as HostOffer)
         sworm.generation++
         return this.#listener?.onHosts(parsed.sworm)
       }
       case "Meta":
-        return this.metas.set(parsed.sworm, parsed.name, section, value as MetaEntry | undefined)
+        return this.metaEntries.set(parsed.sworm, parsed.name, section, value as MetaEntry | undefined)
       case "GivenUp":
-        this.givenUp.set(parsed.sworm, parsed.name, section, value as GivenUpEntry | undefined)
+        this.givenUp.set(parsed.sworm, parsed.name, section, value as PermanentFailureEntry | undefined)
         return this.#listener?.onGivenUp(parsed.sworm, parsed.name)
       case "Closing":
         this.closing.set(parsed.sworm, parsed.name, section, value)
@@ -171,7 +171,7 @@ export class Directory {
     entry: NameEntry | undefined
   ): void {
     const slot = sworm.slots.get(name) ?? this.#takeFromColdStorage(sworm, name) ??
-      this.#addSlot(sworm, new Slot(sworm.id, name))
+      this.#addSlot(sworm, new NameSlot(sworm.id, name))
     const before = slot.top
     const previousFirstClaim = slot.first
     const aliasesBefore = aliasesOf(slot)
@@ -179,10 +179,10 @@ export class Directory {
     slot.set(section, entry)
     const after = slot.top
     sworm.changed(slot, before, aliasesBefore)
-    this.orders.regroup(sworm.id, name, groupsBefore, groupsOf(slot))
+    this.sortedNames.regroup(sworm.id, name, groupsBefore, groupsOf(slot))
     if (slot.isEmpty) {
       sworm.slots.delete(name)
-      this.orders.delete(sworm.id, name)
+      this.sortedNames.delete(sworm.id, name)
       this.#lastName = undefined
     } else if (slot.first === undefined) this.#listener?.onVacant(slot, previousFirstClaim)
     this.#notifyOfNewHolder(slot, before, after)
@@ -196,7 +196,7 @@ export class Directory {
     this.watches.changed(slot, isDeletedWhileAsleep ? { section, claim: previousFirstClaim } : before)
     this.history.recordChange(slot, before, after)
     this.#listener?.onName(slot)
-    if (slot.only !== undefined) this.#restingNames.changed(slot)
+    if (slot.only !== undefined) this.#coldStorage.changed(slot)
   }
 
   /** Whether this node knows fewer names than the given fraction of `coolFrom`. */
@@ -219,14 +219,14 @@ export class Directory {
     // also skipped while this node knows few names.
     if (isGone(section) || (expected < coolFrom && this.#hasFewNames())) return undefined
     const names = this.#getOrAddSworm(sworm)
-    const { changes, orders } = this
+    const { changes, sortedNames } = this
     const onStored = (name: string, epoch: number): void => {
-      orders.add(sworm, name)
+      sortedNames.add(sworm, name)
       changes.publish({ sworm, name, ref: { sworm, name, node: nodeOf(section), epoch }, before: undefined })
     }
     return {
       ...names.slotPredicates(this.waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
-      onStored: changes.hasSubscribers || orders.has(sworm) ? onStored : undefined,
+      onStored: changes.hasSubscribers || sortedNames.has(sworm) ? onStored : undefined,
       count: (storedCount) => {
         this.#lastName = undefined
         names.countColdArrivals(section, storedCount)
@@ -248,7 +248,7 @@ export class Directory {
   indexColdClaim(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
     const holder = new ColdNameHolder(sworm, name, section, epoch, continuity)
     this.#getOrAddSworm(sworm).countColdArrivals(section, 1)
-    this.orders.add(sworm, name)
+    this.sortedNames.add(sworm, name)
     // The start of the process looks this name up next, so the lookup cache is primed with it.
     this.warmSlot(sworm, name)
     this.#isLastNameUnknown = false
@@ -258,28 +258,28 @@ export class Directory {
     this.changes.publish({ sworm, name, ref: Option.getOrUndefined(holder.found), before: undefined })
   }
 
-  #addSlot(sworm: SwormNames, slot: Slot): Slot {
+  #addSlot(sworm: SwormNames, slot: NameSlot): NameSlot {
     sworm.add(slot)
     // The name is added to the sorted name lists even if it only comes out of cold storage, because a list that is
     // still being built could otherwise miss the name.
-    this.orders.add(sworm.id, slot.name)
+    this.sortedNames.add(sworm.id, slot.name)
     this.#lastName = undefined
     return slot
   }
 
-  #takeFromColdStorage(sworm: SwormNames, name: string): Slot | undefined {
-    const slot = this.#restingNames.thaw(sworm.id, name)
+  #takeFromColdStorage(sworm: SwormNames, name: string): NameSlot | undefined {
+    const slot = this.#coldStorage.thaw(sworm.id, name)
     return slot === undefined ? undefined : this.#addSlot(sworm, slot)
   }
 
   /** Whether names are waiting to go to cold storage. */
   get isCooling(): boolean {
-    return this.#restingNames.isWaiting
+    return this.#coldStorage.isWaiting
   }
 
   /** Moves a batch of names that haven't changed recently to cold storage, and returns whether more names are due. */
   cool(): boolean {
-    return this.#restingNames.cool(
+    return this.#coldStorage.cool(
       (slot) => this.#listener?.isInUse(slot) === true || this.watches.isPending(slot),
       ({ name, sworm }) => {
         this.#findSworm(sworm)?.slots.delete(name)
@@ -289,15 +289,15 @@ export class Directory {
   }
 
   /** Returns the slot of a name, for reading only. A name in cold storage stays there, and gets a temporary slot. */
-  #readSlot(sworm: string, name: string): Slot | undefined {
+  #readSlot(sworm: string, name: string): NameSlot | undefined {
     const slot = this.warmSlot(sworm, name)
-    if (slot !== undefined || this.#isLastNameUnknown || this.#restingNames.isEmpty) return slot
-    const coldSlot = this.#restingNames.read(sworm, name)
+    if (slot !== undefined || this.#isLastNameUnknown || this.#coldStorage.isEmpty) return slot
+    const coldSlot = this.#coldStorage.read(sworm, name)
     if (coldSlot === undefined) this.#isLastNameUnknown = true
     return coldSlot
   }
 
-  #notifyOfNewHolder(slot: Slot, before: Held | undefined, after: Held | undefined): void {
+  #notifyOfNewHolder(slot: NameSlot, before: Held | undefined, after: Held | undefined): void {
     if (isSameInstance(before, after)) return
     const { name, sworm } = slot
     this.waiters.wake(sworm, name)
@@ -307,7 +307,7 @@ export class Directory {
     this.changes.publish({ sworm, name, ref, before: before === undefined ? undefined : slot.refOf(before) })
   }
 
-  #notifyAliases(slot: Slot, before: ReadonlyArray<string>): void {
+  #notifyAliases(slot: NameSlot, before: ReadonlyArray<string>): void {
     for (const alias of aliasesOf(slot)) {
       if (this.waiters.has(slot.sworm, alias) && !before.includes(alias)) this.waiters.wake(slot.sworm, alias)
     }
@@ -316,9 +316,9 @@ export class Directory {
   // ---- one name
 
   /** Returns the slot of a name, and takes the name out of cold storage if necessary. */
-  slot(sworm: string, name: string): Slot | undefined {
+  slot(sworm: string, name: string): NameSlot | undefined {
     const slot = this.warmSlot(sworm, name)
-    if (slot !== undefined || this.#isLastNameUnknown || this.#restingNames.isEmpty) return slot
+    if (slot !== undefined || this.#isLastNameUnknown || this.#coldStorage.isEmpty) return slot
     const names = this.#findSworm(sworm)
     const restoredSlot = names === undefined ? undefined : this.#takeFromColdStorage(names, name)
     if (restoredSlot === undefined) this.#isLastNameUnknown = true
@@ -326,7 +326,7 @@ export class Directory {
   }
 
   /** Returns the slot of a name, or `undefined` if the name is unknown or in cold storage. */
-  warmSlot(sworm: string, name: string): Slot | undefined {
+  warmSlot(sworm: string, name: string): NameSlot | undefined {
     if (name !== this.#lastName || sworm !== this.#lastSworm) {
       this.#lastName = name
       this.#lastSworm = sworm
@@ -359,7 +359,7 @@ export class Directory {
   /** Whether no node has an entry of the name, and no process has it as an alias. */
   isUnknown(sworm: string, name: string): boolean {
     if (this.warmSlot(sworm, name) !== undefined || this.hasAliases(sworm)) return false
-    if (this.#isLastNameUnknown || this.#restingNames.isEmpty) return true
+    if (this.#isLastNameUnknown || this.#coldStorage.isEmpty) return true
     return this.#isLastNameUnknown = this.#options.cold().coldHolder(sworm, name) === undefined
   }
 
@@ -393,7 +393,7 @@ export class Directory {
     return aliasedSlots !== undefined && [...aliasedSlots].some((slot) => this.#continuingClaim(slot) !== undefined)
   }
 
-  #continuingClaim(slot: Slot | undefined): Claim | undefined {
+  #continuingClaim(slot: NameSlot | undefined): Claim | undefined {
     const isRunning = ({ claim, section }: Held): boolean => claim.mode !== "released" && !this.#options.isGone(section)
     return slot?.view.suspended?.find(isRunning)?.claim
   }
@@ -402,7 +402,7 @@ export class Directory {
    * Returns the latest report that the process has failed permanently, unless its name has been registered or
    * unregistered since.
    */
-  failure(sworm: string, name: string): readonly [SectionId, GivenUpEntry] | undefined {
+  failure(sworm: string, name: string): readonly [SectionId, PermanentFailureEntry] | undefined {
     const currentFailures = [...this.givenUp.of(sworm, name)].filter(([, { epoch }]) =>
       isStillFailed(this.view(sworm, name), epoch)
     )
@@ -421,7 +421,7 @@ export class Directory {
   }
 
   /** Returns the slot of the process that has this name or alias. */
-  resolve(sworm: string, name: string): Slot | undefined {
+  resolve(sworm: string, name: string): NameSlot | undefined {
     const names = this.#findSworm(sworm)
     const slot = this.#readSlot(sworm, name)
     if (names === undefined || names.aliases.size === 0 || slot?.top !== undefined) return slot
@@ -433,14 +433,14 @@ export class Directory {
   }
 
   /** Returns all processes that claim this alias. */
-  allWithAlias(sworm: string, alias: string): ReadonlyArray<Slot> {
+  allWithAlias(sworm: string, alias: string): ReadonlyArray<NameSlot> {
     return [...this.#findSworm(sworm)?.aliases.get(alias) ?? []].filter((slot) => slot.first !== undefined)
   }
 
   /** Returns the process with the highest-ranking claim among those that have this alias. */
-  bestWithAlias(sworm: string, alias: string): Slot | undefined {
+  bestWithAlias(sworm: string, alias: string): NameSlot | undefined {
     if (!this.hasAliases(sworm)) return undefined
-    let best: Slot | undefined
+    let best: NameSlot | undefined
     for (const slot of this.allWithAlias(sworm, alias)) {
       if (best === undefined || compareClaims(slot.view.claims[0]!, best.view.claims[0]!) < 0) best = slot
     }
@@ -477,14 +477,14 @@ export class Directory {
 
   /** Returns the location of a process if its name is in cold storage, as most names of a large cluster are. */
   coldNameHolder(sworm: string, name: string): ColdNameHolder | undefined {
-    return this.#restingNames.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
+    return this.#coldStorage.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
   }
 
   #readHolder(sworm: string, name: string): ColdNameHolder | undefined {
-    if (this.#restingNames.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastNameUnknown) {
+    if (this.#coldStorage.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastNameUnknown) {
       return undefined
     }
-    return this.#lastHolder ??= this.#restingNames.readHolder(sworm, name)
+    return this.#lastHolder ??= this.#coldStorage.readHolder(sworm, name)
   }
 
   find(sworm: string, name: string): Location | undefined {
@@ -517,7 +517,7 @@ export class Directory {
    */
   *#allNames(sworm: string): Generator<string | undefined> {
     for (const { name } of this.#findSworm(sworm)?.slots.values() ?? []) yield name
-    for (const key of this.#restingNames.keys()) yield key.sworm === sworm ? key.name : undefined
+    for (const key of this.#coldStorage.keys()) yield key.sworm === sworm ? key.name : undefined
   }
 
   /** Yields the names of a group's members, including the processes that no node is running at the moment. */
@@ -555,7 +555,7 @@ export class Directory {
 
   // ---- hosts
 
-  offer(sworm: string, section: SectionId): Offer | undefined {
+  offer(sworm: string, section: SectionId): HostOffer | undefined {
     return this.#findSworm(sworm)?.offers.get(section)
   }
 
@@ -588,13 +588,13 @@ export class Directory {
    * Yields the slot of each name of one sworm or of all sworms, omitting the first `skipped` names. The slots are for
    * reading only.
    */
-  *slots(sworm?: string, skipped = 0): Generator<Slot> {
+  *slots(sworm?: string, skipped = 0): Generator<NameSlot> {
     let position = 0
     for (const [id, { slots }] of this.#sworms) {
       if (sworm !== undefined && id !== sworm) continue
       for (const slot of slots.values()) if (position++ >= skipped) yield slot
     }
-    yield* this.#restingNames.slots(sworm, Math.max(0, skipped - position))
+    yield* this.#coldStorage.slots(sworm, Math.max(0, skipped - position))
   }
 
   /**

@@ -10,10 +10,10 @@ import {
   reportOf,
   reportOfNote
 } from "../../protocol/rules/history.ts"
+import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { stampMillis } from "../../protocol/rules/stamp.ts"
-import type { Slot } from "./nameEntries.ts"
-import { HISTORY_SIZE, type NotedProcess, ProcessNotes } from "./processNotes.ts"
+import type { NameSlot } from "./nameSlot.ts"
+import { HISTORY_SIZE, type NotedProcess, ProcessEventLog } from "./processEventLog.ts"
 
 /** Longer event descriptions are truncated, because the detail of a crash may be of any size. */
 const MAX_CHARACTERS = 300
@@ -40,9 +40,9 @@ export class History {
    * Events, timers and restores have separate limits, so that frequent timers or a mass failover can't evict the record
    * of a crash.
    */
-  readonly #events = new ProcessNotes()
-  readonly #timers = new ProcessNotes()
-  readonly #restores = new ProcessNotes()
+  readonly #events = new ProcessEventLog()
+  readonly #timers = new ProcessEventLog()
+  readonly #restores = new ProcessEventLog()
 
   constructor(options: HistoryOptions) {
     this.#options = options
@@ -64,7 +64,7 @@ export class History {
   }
 
   /** Records that a process has started, moved or been deleted, or has a new epoch. */
-  recordChange(slot: Slot, before: Held | undefined, after: Held | undefined): void {
+  recordChange(slot: NameSlot, before: Held | undefined, after: Held | undefined): void {
     if (before?.section === after?.section && before?.claim.epoch === after?.claim.epoch) return
     const endReason = after === undefined ? slot.view.endReason : undefined
     const { hasLeft, isGone, wallMs } = this.#options

@@ -1,12 +1,12 @@
 /** The index of one sworm: its names, aliases, groups and hosts, and how many names each node has. */
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import type { Arrivals } from "../../protocol/rules/arrivals.ts"
+import type { Arrivals } from "../../protocol/rules/mergePacked.ts"
 import { LargeMap } from "../../protocol/table/largeMap.ts"
 import { HASH_SEED } from "../../util/hashSeed.ts"
-import type { Offer } from "../../protocol/wire/wire.ts"
-import type { Slot } from "./nameEntries.ts"
-import { NameFilter } from "./nameFilter.ts"
+import type { HostOffer } from "../../protocol/wire/wire.ts"
+import { BloomFilter } from "./bloomFilter.ts"
+import type { NameSlot } from "./nameSlot.ts"
 import type { NameWaiters } from "./nameWaiters.ts"
 import { addCount } from "../../util/addCount.ts"
 
@@ -23,20 +23,20 @@ type NameTest = (name: string) => boolean
 /** The part of the directory that indexes the names of one sworm. */
 export class SwormNames {
   readonly id: string
-  readonly slots: LargeMap<Slot> = new LargeMap(HASH_SEED)
+  readonly slots: LargeMap<NameSlot> = new LargeMap(HASH_SEED)
   /** A Bloom filter of the names of all slots. It may still contain names whose slots have been removed. */
-  #filter: NameFilter | undefined
+  #filter: BloomFilter | undefined
   /** Number of names that have gone straight to cold storage. */
   #coldArrivalCount = 0
-  readonly aliases = new Map<string, Set<Slot>>()
+  readonly aliases = new Map<string, Set<NameSlot>>()
   readonly groups = new Map<string, Set<string>>()
   /** The group members that no node is running at the moment, for example during a move. `groups` omits them. */
-  readonly releasedMembers = new Set<Slot>()
+  readonly releasedMembers = new Set<NameSlot>()
   /** The number of names that each node holds, by the node's section id. */
   readonly counts = new Map<SectionId, number>()
   /** The number of processes that each node runs, by the node's section id. Adopted processes don't count as load. */
   readonly loads = new Map<SectionId, number>()
-  readonly offers = new Map<SectionId, Offer>()
+  readonly offers = new Map<SectionId, HostOffer>()
   /** This counter increases whenever a node starts or stops hosting the sworm. */
   generation = 0
 
@@ -45,7 +45,7 @@ export class SwormNames {
   }
 
   /** Updates the counts, groups and aliases after a registry entry of a name has changed. */
-  changed(slot: Slot, before: Held | undefined, aliasesBefore: ReadonlyArray<string>): void {
+  changed(slot: NameSlot, before: Held | undefined, aliasesBefore: ReadonlyArray<string>): void {
     const after = slot.top
     if (before?.section !== after?.section) {
       if (before !== undefined) this.#adjustCounts(before, -1)
@@ -61,21 +61,21 @@ export class SwormNames {
    * Returns the slot of a name. If many names are in cold storage, most lookups miss, and the filter detects a miss
    * faster than the map.
    */
-  slot(name: string): Slot | undefined {
+  slot(name: string): NameSlot | undefined {
     const isAbsent = this.#coldArrivalCount >= MIN_COLD_NAMES_FOR_FILTER &&
       this.updatedFilter()?.mayHaveText(name) === false
     return isAbsent ? undefined : this.slots.get(name)
   }
 
-  add(slot: Slot): void {
+  add(slot: NameSlot): void {
     this.slots.set(slot)
     this.#filter?.add(slot.name)
   }
 
   /** Returns the filter of the slots' names, and rebuilds a missing or full filter unless there are too many slots. */
-  updatedFilter(): NameFilter | undefined {
+  updatedFilter(): BloomFilter | undefined {
     if (this.#filter?.isFull !== false && this.slots.size <= MAX_FILTER_NAMES) {
-      this.#filter = new NameFilter(Array.from(this.slots.values(), ({ name }) => name))
+      this.#filter = new BloomFilter(Array.from(this.slots.values(), ({ name }) => name))
     }
     return this.#filter
   }
@@ -119,12 +119,12 @@ export class SwormNames {
  * Returns the claim whose groups and aliases are indexed. No node needs to be serving under that claim, because a
  * process keeps its groups and aliases while it moves, and after another of its instances has failed.
  */
-const indexedClaim = (slot: Slot): Claim | undefined =>
+const indexedClaim = (slot: NameSlot): Claim | undefined =>
   slot.first ?? (slot.isEmpty ? undefined : slot.view.suspended?.[0]?.claim)
 
-export const groupsOf = (slot: Slot): ReadonlyArray<string> => indexedClaim(slot)?.groups ?? NONE
+export const groupsOf = (slot: NameSlot): ReadonlyArray<string> => indexedClaim(slot)?.groups ?? NONE
 
-export const aliasesOf = (slot: Slot): ReadonlyArray<string> => indexedClaim(slot)?.extras?.aliases ?? NONE
+export const aliasesOf = (slot: NameSlot): ReadonlyArray<string> => indexedClaim(slot)?.extras?.aliases ?? NONE
 
 const reindex = <A>(
   index: Map<string, Set<A>>,

@@ -14,18 +14,18 @@ import {
 } from "../../protocol/rules/ids.ts"
 import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
-import { entryOf, type Slot } from "./nameEntries.ts"
 import { haveRegistrationsEnded, overlap } from "../../protocol/rules/lives.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
+import { entryOf, type NameSlot } from "./nameSlot.ts"
 
 /** The most sleeping processes per sworm whose last claims are retained, so that watchers can report their deletion. */
 const MAX_SLEEPERS = 10_000
 
 /** The methods of the directory that watches use to read the registry. */
 export interface NameIndex {
-  readonly slots: (sworm: string) => Iterable<Slot>
-  readonly resolve: (sworm: string, name: string) => Slot | undefined
+  readonly slots: (sworm: string) => Iterable<NameSlot>
+  readonly resolve: (sworm: string, name: string) => NameSlot | undefined
   /** Whether the sworm's names are durable, in which case a name without a claim may belong to a sleeping process. */
   readonly isStored: (sworm: string) => boolean
   readonly isGone: (section: SectionId) => boolean
@@ -46,7 +46,7 @@ export interface MonitoredProcess {
 interface Watcher {
   readonly target: WatchTarget
   /** The slots whose changes haven't been reported to the watcher yet, each with the claim that was reported last. */
-  readonly pending: Map<Slot, Held | undefined>
+  readonly pending: Map<NameSlot, Held | undefined>
   /** The monitored process, or `undefined` for a watch. Monitors also react to changes of the membership. */
   readonly process: MonitoredProcess | undefined
   resume: (() => void) | undefined
@@ -63,7 +63,7 @@ export class Watches {
     this.#index = names
   }
 
-  changed(slot: Slot, last: Held | undefined): void {
+  changed(slot: NameSlot, last: Held | undefined): void {
     const watchers = this.#watchers.get(slot.sworm)
     if (watchers === undefined) return
     const before = this.#takeClaimOfDeletedSleeper(slot) ?? last
@@ -77,7 +77,7 @@ export class Watches {
     }
   }
 
-  #retainSleepingClaim({ name, sworm }: Slot, last: Held): void {
+  #retainSleepingClaim({ name, sworm }: NameSlot, last: Held): void {
     const sleepers = getOrInsert(this.#sleepingClaims, sworm, () => new OrderedMap())
     sleepers.set(name, last)
     if (sleepers.size > MAX_SLEEPERS) sleepers.delete(sleepers.oldest![0])
@@ -87,17 +87,17 @@ export class Watches {
    * Returns the last claim of a sleeping process that has just been deleted. The claim is needed because a node that
    * was partitioned can delete the process and later deliver only the tombstone, which doesn't describe the process.
    */
-  #takeClaimOfDeletedSleeper(slot: Slot): Held | undefined {
+  #takeClaimOfDeletedSleeper(slot: NameSlot): Held | undefined {
     const sleepers = this.#sleepingClaims.get(slot.sworm)
     const last = sleepers?.get(slot.name)
     if (last === undefined) return undefined
-    const hasEnded = slot.first === undefined && haveRegistrationsEnded(last.claim.registrations, slot.view.tombed)
+    const hasEnded = slot.first === undefined && haveRegistrationsEnded(last.claim.registrations, slot.view.deletedIds)
     if (hasEnded || slot.first !== undefined) sleepers!.delete(slot.name)
     return hasEnded ? last : undefined
   }
 
   /** Whether a watcher has yet to report a change of the name. */
-  isPending(slot: Slot): boolean {
+  isPending(slot: NameSlot): boolean {
     for (const { pending } of this.#watchers.get(slot.sworm) ?? []) if (pending.has(slot)) return true
     return false
   }
@@ -175,12 +175,12 @@ export class Watches {
    * Whether no node runs the process at the moment, and only the next change of its registry entries will show whether
    * the process has been deleted.
    */
-  #mayHaveBeenDeleted({ name, sworm, top }: Slot): boolean {
+  #mayHaveBeenDeleted({ name, sworm, top }: NameSlot): boolean {
     return top === undefined && (this.#index.mayContinue(sworm, name) || this.#index.awaitsSuccessor(sworm, name))
   }
 
   /** Whether the process is sleeping: no node runs it, but it hasn't been deleted. */
-  #isAsleep({ isEmpty, sworm, view: { endReason } }: Slot): boolean {
+  #isAsleep({ isEmpty, sworm, view: { endReason } }: NameSlot): boolean {
     return isEmpty && endReason === undefined && this.#index.isStored(sworm)
   }
 
@@ -233,7 +233,7 @@ export class Watches {
   }
 
   /** Returns why the current instance differs from the instance that the monitor has reported before. */
-  #whyInstanceChanged(before: RunningInstance, top: Held, slot: Slot): ChangeReason {
+  #whyInstanceChanged(before: RunningInstance, top: Held, slot: NameSlot): ChangeReason {
     const { claim, section } = before.held
     if (section === top.section && isSameRegistration(before.held, top)) {
       // The instance that survives a conflict continues, with the other instance's state merged into its own.
@@ -250,7 +250,7 @@ export class Watches {
     }
     // When one adopted process replaces another, the new claim may arrive before the old claim's tombstone. An adopted
     // claim on the old node therefore also counts as replaced.
-    const isReplaced = slot.view.tombed.includes(replacementMarkerAtEpoch(claim.epoch)) ||
+    const isReplaced = slot.view.deletedIds.includes(replacementMarkerAtEpoch(claim.epoch)) ||
       (section !== top.section && claimOnOldNode?.mode === "adopted")
     if (isReplaced && top.claim.mode === "adopted") return "Superseded"
     if (!isSameRegistration(before.held, top)) return slot.view.endReason ?? "Unregistered"
@@ -325,11 +325,11 @@ const transitions = (last: MonitorState, current: MonitorState): ReadonlyArray<M
 const coversName = (target: WatchTarget, name: string): boolean =>
   target === "everything" || ("prefix" in target ? name.startsWith(target.prefix) : name === target.name)
 
-const matches = (target: WatchTarget, { name }: Slot, held: Held | undefined): boolean =>
+const matches = (target: WatchTarget, { name }: NameSlot, held: Held | undefined): boolean =>
   coversName(target, name) ||
   (typeof target === "object" && "name" in target && held?.claim.extras?.aliases.includes(target.name) === true)
 
-const changeOf = (slot: Slot, before: Held | undefined): ReadonlyArray<WatchEvent> => {
+const changeOf = (slot: NameSlot, before: Held | undefined): ReadonlyArray<WatchEvent> => {
   const { top } = slot
   if (top === undefined) {
     if (before === undefined) return []

@@ -1,4 +1,5 @@
 /** The members that host a sworm, as placement sees them, with their loads. */
+import { sectionOf } from "../../membership/memberViews.ts"
 import type { Candidate } from "../../Placement.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
@@ -6,7 +7,6 @@ import type { LocalProcesses } from "../../process/localProcesses.ts"
 import type { Directory } from "../directory/directory.ts"
 import type { Members, View } from "../../membership/backend.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { sectionOf } from "../../membership/views.ts"
 import { addCount } from "../../util/addCount.ts"
 
 /** The most host lists that are cached. There is one list for each sworm and type. */

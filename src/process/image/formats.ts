@@ -8,33 +8,33 @@
  * drop both entries, and use the timers in the process's claim.
  */
 import { Exit, SchemaAST } from "effect"
-import type { HostedType, PlainCodec } from "../../model/hosted/hosted.ts"
+import type { HostedType, PlainCodec } from "../../model/hosted/hostedSworm.ts"
+import { type ClockReading, ResponseCache } from "../../protocol/rules/responseCache.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
-import { KeyedAnswers, type Moment } from "../../protocol/rules/keyedAnswers.ts"
 import type { Spec } from "../../protocol/rules/claims.ts"
-import type { Ledger } from "../../protocol/rules/sends.ts"
-import { asArray, asFlag, asTexts } from "../../protocol/wire/reading.ts"
+import type { SendLedger } from "../../protocol/rules/sends.ts"
 import { ledgerFormat } from "../../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
-import type { Agenda, Attachments, Image } from "./image.ts"
+import { concatBytes } from "../../protocol/wire/concatBytes.ts"
+import { asArray, asFlag, asTexts } from "../../protocol/wire/decoders.ts"
+import { textOf } from "../../protocol/wire/failureText.ts"
+import { ownTimers } from "../../protocol/wire/quarantine.ts"
+import { catchAsFailure } from "../../util/exits.ts"
+import type { Attachments, Image, TimerState } from "./image.ts"
 import {
   type AttachedBytes,
   bytesOf,
   pack,
   type PackedState,
-  type StateWithAnswers,
+  type StateWithResponses,
   unpack,
   withAttachments,
   withRecentResponses
 } from "./packedState.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
-import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
-import { catchAsFailure } from "../../util/done.ts"
-import { joined } from "../../protocol/wire/joined.ts"
-import { textOf } from "../../protocol/wire/failures.ts"
 import { describe } from "../../util/describe.ts"
 
 // ---- the state
@@ -82,7 +82,7 @@ export const decodeImage = (
  * The id of the list entry that holds a process's timers. The id can't clash with the id of a remembered response,
  * which contains a line break.
  */
-const AGENDA_ID = "agenda"
+const TIMER_STATE_ID = "agenda"
 /** The id of the list entry that holds a process's sends. Unlike the id of a response, it has no line break. */
 const LEDGER_ID = "sends"
 
@@ -101,9 +101,11 @@ const encodeEntry = <Part extends object>(id: string, part: Part, encode: (part:
   return bytes
 }
 
-const encodeAgenda = ({ ended, isStopping, timers }: Agenda): unknown => [timers.map(encodeTimer), isStopping, ended]
+const encodeTimerState = (
+  { ended, isStopping, timers }: TimerState
+): unknown => [timers.map(encodeTimer), isStopping, ended]
 
-const decodeAgenda = (u: unknown): Agenda => {
+const decodeTimerState = (u: unknown): TimerState => {
   const [timers, isStopping, ended] = asArray(u)
   return { timers: ownTimers(asArray(timers).map(decodeTimer)), ended: asTexts(ended), isStopping: asFlag(isStopping) }
 }
@@ -113,13 +115,13 @@ const decodeAgenda = (u: unknown): Agenda => {
  * none of them.
  */
 export const attachedBytes = (
-  { agenda, answers: ownAnswers, ledger }: Attachments,
-  answers: KeyedAnswers["frozen"] | undefined = ownAnswers
+  { timerState, answers: ownAnswers, ledger }: Attachments,
+  answers: ResponseCache["frozen"] | undefined = ownAnswers
 ): AttachedBytes | undefined => {
   const remembered = answers?.size === 0 ? undefined : answers
-  if (agenda === undefined && ledger === undefined && remembered === undefined) return undefined
+  if (timerState === undefined && ledger === undefined && remembered === undefined) return undefined
   const recent: Array<Uint8Array> = []
-  if (agenda !== undefined) recent.push(encodeEntry(AGENDA_ID, agenda, encodeAgenda))
+  if (timerState !== undefined) recent.push(encodeEntry(TIMER_STATE_ID, timerState, encodeTimerState))
   if (ledger !== undefined) recent.push(encodeEntry(LEDGER_ID, ledger, ledgerFormat.encode))
   const bytes = recent.reduce((sum, { byteLength }) => sum + byteLength, remembered?.bytes ?? 0)
   if (remembered !== undefined) recent.push(remembered.recent)
@@ -132,7 +134,7 @@ export const attachedBytes = (
  */
 export const encodeAttachments = (attachments: Attachments): Uint8Array | undefined => {
   const parts = attachedBytes(attachments)
-  return parts && joined([...parts.recent, ...parts.blocks.map(({ bytes }) => bytes)], parts.bytes)
+  return parts && concatBytes([...parts.recent, ...parts.blocks.map(({ bytes }) => bytes)], parts.bytes)
 }
 
 /**
@@ -142,7 +144,7 @@ export const encodeAttachments = (attachments: Attachments): Uint8Array | undefi
 export const decodeAttachments = (
   type: HostedType | undefined,
   bytes: Uint8Array | undefined,
-  now: Moment
+  now: ClockReading
 ): Attachments => {
   if (bytes === undefined || bytes.byteLength === 0) return {}
   let rest = bytes
@@ -154,9 +156,9 @@ export const decodeAttachments = (
     rest = rest.subarray(end)
     return decode(value)
   }
-  const agenda = takeEntry(AGENDA_ID, decodeAgenda)
+  const timerState = takeEntry(TIMER_STATE_ID, decodeTimerState)
   const ledger = takeEntry(LEDGER_ID, ledgerFormat.decode)
-  return { agenda, ledger, answers: KeyedAnswers.decode(rest, now, type?.options.rememberKeysMs) }
+  return { timerState, ledger, answers: ResponseCache.decode(rest, now, type?.options.rememberKeysMs) }
 }
 
 // ---- snapshots
@@ -168,10 +170,10 @@ export const decodeAttachments = (
 export interface Savepoint {
   readonly image: Image
   readonly state: Uint8Array
-  readonly answers: KeyedAnswers["frozen"]
+  readonly answers: ResponseCache["frozen"]
 }
 
-const NO_ANSWERS = new KeyedAnswers().frozen
+const NO_ANSWERS = new ResponseCache().frozen
 
 /**
  * Creates a savepoint, or returns an error message if the state can't be encoded. `previousSnapshot` is used to
@@ -202,10 +204,10 @@ export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState
  * Replaces the ledger in a packed snapshot that already has a ledger. Nothing else is encoded again, since a running
  * turn may have changed the state or the responses in place.
  */
-export const withLedger = (packed: PackedState, ledger: Ledger): PackedState =>
-  withRecentResponses(packed as StateWithAnswers, (recent) => {
+export const withLedger = (packed: PackedState, ledger: SendLedger): PackedState =>
+  withRecentResponses(packed as StateWithResponses, (recent) => {
     const [first, firstEnd] = msgpack.decodePart(recent, 0)
-    const from = asArray(first)[0] === AGENDA_ID ? firstEnd : 0
+    const from = asArray(first)[0] === TIMER_STATE_ID ? firstEnd : 0
     const to = from === 0 ? firstEnd : msgpack.decodePart(recent, from)[1]
     return [recent.subarray(0, from), encodeEntry(LEDGER_ID, ledger, ledgerFormat.encode), recent.subarray(to)]
   })
@@ -215,7 +217,7 @@ export const packImage = (encoded: unknown, attachments: Attachments): PackedSta
   withAttachments(pack(encoded), attachedBytes(attachments))
 
 /** Decodes the bytes of a snapshot. */
-export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): Exit.Exit<Image, unknown> =>
+export const unpackImage = (type: HostedType, packed: Uint8Array, now: ClockReading): Exit.Exit<Image, unknown> =>
   catchAsFailure(() => {
     const { answers, state } = unpack(packed)
     return decodeImage(type, state, decodeAttachments(type, answers, now))
@@ -224,32 +226,32 @@ export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): 
 /** Removes the remembered responses from a snapshot. No schema is used, since a schema may run the user's code. */
 export const withoutAnswers = (packed: Uint8Array): Uint8Array => {
   const { answers, state } = unpack(packed)
-  const { agenda, ledger } = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: Infinity })
-  return bytesOf(packImage(state, { agenda, ledger }))
+  const { timerState, ledger } = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: Infinity })
+  return bytesOf(packImage(state, { timerState, ledger }))
 }
 
 /**
  * Returns the timers and the pending `stop` in a snapshot, without decoding its state. Returns `undefined` for an empty
  * or damaged snapshot.
  */
-export const agendaInSnapshot = (packed: Uint8Array): Agenda | undefined =>
+export const timerStateInSnapshot = (packed: Uint8Array): TimerState | undefined =>
   orUndefined(() => {
     const { answers } = unpack(packed)
-    const [id, , , agenda] = answers === undefined ? [] : asArray(msgpack.decodePart(answers, 0)[0])
-    return id === AGENDA_ID ? decodeAgenda(agenda) : undefined
+    const [id, , , timerState] = answers === undefined ? [] : asArray(msgpack.decodePart(answers, 0)[0])
+    return id === TIMER_STATE_ID ? decodeTimerState(timerState) : undefined
   })
 
 /** Whether a snapshot records a call of `stop` that deletes the process. A `permanent` process restarts instead. */
 export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean =>
-  agendaInSnapshot(packed)?.isStopping === true && spec?.restart !== "permanent"
+  timerStateInSnapshot(packed)?.isStopping === true && spec?.restart !== "permanent"
 
 /** Decodes responses that were stored as separate entries, or returns `undefined` if there are none. */
 export const decodeSpilled = (
   stored: ReadonlyArray<Uint8Array>,
-  now: Moment,
+  now: ClockReading,
   rememberMs: number
-): KeyedAnswers | undefined =>
-  stored.map((bytes) => KeyedAnswers.decode(bytes, now, rememberMs)).reduce<KeyedAnswers | undefined>(
-    KeyedAnswers.merge,
+): ResponseCache | undefined =>
+  stored.map((bytes) => ResponseCache.decode(bytes, now, rememberMs)).reduce<ResponseCache | undefined>(
+    ResponseCache.merge,
     undefined
   )

@@ -2,16 +2,16 @@
  * The _image_ of a process is all data that its next instance needs, and that a turn changes atomically. Moves,
  * failovers, conflicts and stores decide when an image is transferred. Only `../processImage.ts` changes an image. The
  * files in this folder merge (`merge.ts`) and encode (`formats.ts`) images, and transfer their deduplication tables
- * (`handled.ts`).
+ * (`dedupTable.ts`).
  */
-import type { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
-import type { Ledger } from "../../protocol/rules/sends.ts"
-import { type TimerList, withNextTicks, withoutWake } from "../../protocol/rules/timers.ts"
+import type { ResponseCache } from "../../protocol/rules/responseCache.ts"
+import type { SendLedger } from "../../protocol/rules/sends.ts"
+import { type TimerList, withNextTicks, withoutWakeTimer } from "../../protocol/rules/timers.ts"
 import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
 import type { PendingWrite } from "../../protocol/rules/collections.ts"
 
 /** What the code of a process has scheduled: its timers and its `stop`. */
-export interface Agenda {
+export interface TimerState {
   /** The timers with their exact due times. */
   readonly timers: TimerList
   /**
@@ -26,17 +26,17 @@ export interface Agenda {
 /** The data of a process other than its state. This data moves with the process even if the process has no state. */
 export interface Attachments {
   /** The remembered responses to messages with an idempotency key. */
-  readonly answers?: KeyedAnswers | undefined
+  readonly answers?: ResponseCache | undefined
   /**
    * The timers and the pending `stop`, or `undefined` until the process has had a timer. If a snapshot has no timer
    * state, the timers in the process's claim are used.
    */
-  readonly agenda?: Agenda | undefined
+  readonly timerState?: TimerState | undefined
   /**
    * The pending sends, and the progress of each process that has sent to this process. This is `undefined` until the
    * process has made or received a send.
    */
-  readonly ledger?: Ledger | undefined
+  readonly ledger?: SendLedger | undefined
   /**
    * The last uncommitted write to the process's collections. It is never sent to another node, since a commit stores
    * such writes as separate entries.
@@ -64,7 +64,7 @@ export interface Image extends Attachments {
 }
 
 /** The data from an earlier instance with which a process starts. Its state replaces the state that `init` returns. */
-export interface GivenState extends Image {
+export interface InheritedState extends Image {
   /**
    * The age of the snapshot from which this state was restored, or `undefined` if the state doesn't come from a
    * snapshot.
@@ -73,13 +73,13 @@ export interface GivenState extends Image {
 }
 
 /** The timer state of a process that has no timers, and has not called `stop`. */
-export const NO_AGENDA: Agenda = { timers: [], ended: [], isStopping: false }
+export const NO_TIMER_STATE: TimerState = { timers: [], ended: [], isStopping: false }
 
 /**
  * Builds the timer state from the timers in a claim or in the name store. The time of a repeated timer may be outdated
  * there, so its next tick is computed from `wallMs`.
  */
-export const agendaOfClaim = (timers: TimerList, wallMs: number): Agenda => ({
-  ...NO_AGENDA,
-  timers: withNextTicks(withoutWake(timers), wallMs)
+export const timerStateOfClaim = (timers: TimerList, wallMs: number): TimerState => ({
+  ...NO_TIMER_STATE,
+  timers: withNextTicks(withoutWakeTimer(timers), wallMs)
 })

@@ -2,15 +2,15 @@
  * Merges the data of two instances of one process: after a network partition, or when a snapshot is all that is left of
  * a lost instance.
  */
-import { textOf } from "../../protocol/wire/failures.ts"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
+import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { stampMillis } from "../../protocol/rules/stamp.ts"
 import { mergedTimers } from "../../protocol/rules/timers.ts"
 import type { ConflictSide } from "../../Process.ts"
-import type { HostedType } from "../../model/hosted/hosted.ts"
-import { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
 import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
-import type { Agenda, Attachments, Image, StateForm } from "./image.ts"
+import { ResponseCache } from "../../protocol/rules/responseCache.ts"
+import { textOf } from "../../protocol/wire/failureText.ts"
+import type { Attachments, Image, StateForm, TimerState } from "./image.ts"
 
 /** The state and the attachments of one of the two instances that are merged, with the identity of that instance. */
 export interface InstanceImage extends Image {
@@ -42,7 +42,7 @@ type Lineage = Pick<InstanceImage, "continuity">
 export const winsByDefault = (theirs: Lineage, mine: Lineage, isBehind: boolean): boolean =>
   theirs.continuity === mine.continuity ? isBehind : theirs.continuity < mine.continuity
 
-const joinedAgendas = (mine: Agenda | undefined, theirs: Agenda | undefined): Agenda | undefined =>
+const mergeTimerStates = (mine: TimerState | undefined, theirs: TimerState | undefined): TimerState | undefined =>
   mine === undefined || theirs === undefined
     ? mine ?? theirs
     : { ...mergedTimers(mine, theirs), isStopping: mine.isStopping }
@@ -54,8 +54,8 @@ const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined)
 }
 
 const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({
-  answers: KeyedAnswers.merge(mine.answers, theirs.answers),
-  agenda: joinedAgendas(mine.agenda, theirs.agenda),
+  answers: ResponseCache.merge(mine.answers, theirs.answers),
+  timerState: mergeTimerStates(mine.timerState, theirs.timerState),
   // The ledgers aren't merged. A process type whose instances are merged can have a ledger only from an earlier
   // deployment, in which the type could make sends.
   ledger: mine.ledger ?? theirs.ledger
@@ -81,12 +81,12 @@ export const mergeImages = (
       const sides = { sworm, name, mine: sideOf(mine), theirs: sideOf(theirs) }
       const state = type.enterLayerContext(() => resolve(mine.state, theirs.state, sides))
       const includesBothStates = (state === mine.state) === (state === theirs.state)
-      const { agenda, answers, form, ledger } = includesBothStates
+      const { timerState, answers, form, ledger } = includesBothStates
         ? { ...joinedAttachments(mine, theirs), form: joinedForms(mine.form, theirs.form) }
         : state === mine.state
         ? mine
         : theirs
-      return { ...mine, state, form, answers, agenda, ledger }
+      return { ...mine, state, form, answers, timerState, ledger }
     } catch (error) {
       warn(`resolveConflict of "${name}" threw, so the state that has existed for longer stays: ${textOf(error)}`)
     }

@@ -1,9 +1,9 @@
 /** Packs encoded states into the MessagePack bytes of a snapshot, together with their remembered responses. */
+import type { ResponseBlock } from "../../protocol/rules/responseCache.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
+import { concatBytes } from "../../protocol/wire/concatBytes.ts"
+import { asArray, asBytes, optional } from "../../protocol/wire/decoders.ts"
 import { areSame, diff, type Patch, type SplitPatch } from "../../protocol/wire/patches.ts"
-import { asArray, asBytes, optional } from "../../protocol/wire/reading.ts"
-import { joined } from "../../protocol/wire/joined.ts"
 
 /**
  * The maximum unused space in a buffer, as a fraction of the state's size. Beyond it, the state is copied to a smaller
@@ -37,13 +37,13 @@ export interface AttachedBytes {
  * The bytes of a snapshot. They are split into several parts only if the process has timers, sends or remembered
  * responses.
  */
-export type PackedState = Uint8Array | StateWithAnswers
+export type PackedState = Uint8Array | StateWithResponses
 
 /**
  * A snapshot that consists of the MessagePack array `[state, responses]`, held in several parts. Older releases read
  * only the state.
  */
-export class StateWithAnswers {
+export class StateWithResponses {
   /** The array's header, followed by the encoded state. */
   readonly state: Uint8Array
   /** The most recent responses. */
@@ -56,7 +56,7 @@ export class StateWithAnswers {
   constructor(state: Uint8Array, { blocks, bytes, recent }: AttachedBytes) {
     this.state = state.slice()
     this.state[0] = ARRAY_OF_TWO
-    this.recent = joined([EMPTY_BYTES, ...recent])
+    this.recent = concatBytes([EMPTY_BYTES, ...recent])
     setLength(this.recent, 0, bytes)
     this.blocks = blocks
     this.byteLength = this.state.byteLength + BYTES_HEADER_LENGTH + bytes
@@ -64,14 +64,14 @@ export class StateWithAnswers {
 
   /** Returns all parts as one byte array. */
   join(): Uint8Array {
-    return joined([this.state, this.recent, ...this.blocks.map(({ bytes }) => bytes)], this.byteLength)
+    return concatBytes([this.state, this.recent, ...this.blocks.map(({ bytes }) => bytes)], this.byteLength)
   }
 
   /** Returns the encoded responses without the last `skippedBlocks` blocks. */
   responsesWithoutLastBlocks(skippedBlocks: number): Uint8Array {
     if (skippedBlocks === this.blocks.length) return this.recent
     const parts = [this.recent, ...this.blocks.slice(0, this.blocks.length - skippedBlocks).map(({ bytes }) => bytes)]
-    return joined(parts)
+    return concatBytes(parts)
   }
 }
 
@@ -83,7 +83,7 @@ export const bytesOf = (packed: PackedState): Uint8Array => packed instanceof Ui
  * state, which is used to estimate the size.
  */
 export const pack = (plain: unknown, before?: PackedState): Uint8Array => {
-  const previousState = before instanceof StateWithAnswers ? before.state : before
+  const previousState = before instanceof StateWithResponses ? before.state : before
   if (previousState === undefined || previousState.byteLength < MIN_OWN_BUFFER_BYTES) {
     return new Uint8Array(msgpack.encode([plain]))
   }
@@ -94,7 +94,7 @@ export const pack = (plain: unknown, before?: PackedState): Uint8Array => {
 
 /** Appends encoded timers, sends and remembered responses to a state that `pack` has returned. */
 export const withAttachments = (state: Uint8Array, attached: AttachedBytes | undefined): PackedState =>
-  attached === undefined ? state : new StateWithAnswers(state, attached)
+  attached === undefined ? state : new StateWithResponses(state, attached)
 
 /** A snapshot after MessagePack decoding, before any schema is applied. */
 export interface Unpacked {
@@ -155,10 +155,10 @@ const commonBlocks = (a: ReadonlyArray<ResponseBlock>, b: ReadonlyArray<Response
 // ---- states whose older responses are stored elsewhere
 
 /** Packs a state and its most recent responses, followed by references to the older responses. */
-export const packWithReferences = ({ recent, state }: StateWithAnswers, refs: unknown): Uint8Array => {
+export const packWithReferences = ({ recent, state }: StateWithResponses, refs: unknown): Uint8Array => {
   const encodedRefs = msgpack.encode(refs)
   const recentLength = recent.byteLength
-  const packed = joined([state, recent, encodedRefs], state.byteLength + recentLength + encodedRefs.byteLength)
+  const packed = concatBytes([state, recent, encodedRefs], state.byteLength + recentLength + encodedRefs.byteLength)
   packed[0] = ARRAY_OF_THREE
   setLength(packed, state.byteLength, recentLength - BYTES_HEADER_LENGTH)
   return packed
@@ -175,7 +175,7 @@ export const withBlocksInlined = (packed: Uint8Array, blocks: ReadonlyArray<Uint
   const [, from] = msgpack.decodePart(packed, 1)
   const [, to] = msgpack.decodePart(packed, from)
   const bytes = blocks.reduce((sum, { byteLength }) => sum + byteLength, 0)
-  const snapshot = joined([packed.subarray(0, to), ...blocks], to + bytes)
+  const snapshot = concatBytes([packed.subarray(0, to), ...blocks], to + bytes)
   snapshot[0] = ARRAY_OF_TWO
   setLength(snapshot, from, to - from - BYTES_HEADER_LENGTH + bytes)
   return snapshot
@@ -185,7 +185,7 @@ export const withBlocksInlined = (packed: Uint8Array, blocks: ReadonlyArray<Uint
 export const withOtherState = (packed: Uint8Array, plain: unknown): Uint8Array => {
   const attachments = packed.subarray(msgpack.decodePart(packed, 1)[1])
   const state = msgpack.encode(plain)
-  return joined([packed.subarray(0, 1), state, attachments], 1 + state.byteLength + attachments.byteLength)
+  return concatBytes([packed.subarray(0, 1), state, attachments], 1 + state.byteLength + attachments.byteLength)
 }
 
 /**
@@ -193,12 +193,12 @@ export const withOtherState = (packed: Uint8Array, plain: unknown): Uint8Array =
  * responses.
  */
 export const withRecentResponses = (
-  { blocks, recent, state }: StateWithAnswers,
+  { blocks, recent, state }: StateWithResponses,
   replace: (recent: Uint8Array) => ReadonlyArray<Uint8Array>
-): StateWithAnswers => {
+): StateWithResponses => {
   const parts = replace(recent.subarray(BYTES_HEADER_LENGTH))
   const bytes = [...parts, ...blocks.map(({ bytes }) => bytes)].reduce((sum, { byteLength }) => sum + byteLength, 0)
-  return new StateWithAnswers(state, { recent: parts, blocks, bytes })
+  return new StateWithResponses(state, { recent: parts, blocks, bytes })
 }
 
 /** Writes the length into the header of a MessagePack byte string that begins at the offset `at`. */

@@ -1,22 +1,22 @@
 /** The `timers` of a process: its code sets and cancels timers with it. */
 import { Cron, DateTime, Duration, Effect, Formatter, Option } from "effect"
-import type { Message } from "../../model/hosted/hosted.ts"
-import type { BusyTimers } from "../../model/hosted/ownCode.ts"
-import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
+import type { BusyTimers } from "../../model/hosted/selfInternals.ts"
+import { describeInvalidPayload } from "../../model/schemas/errorMessages.ts"
 import type { TimerEntry, TimerOptions, Timers, TimerSchedule } from "../../Process.ts"
 import { SHORTEST_PERIOD_MS } from "../../protocol/rules/claimExtras.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { ROOM_SWEEP_TAG } from "../../protocol/rules/timers.ts"
-import { firstBytes } from "../../protocol/wire/text.ts"
-import { weigh } from "../../protocol/wire/weigh.ts"
+import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
+import { firstBytes } from "../../protocol/wire/sanitizeText.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import * as Known from "../../util/knownOptions.ts"
-import { reportOptions } from "../../util/mistakes.ts"
-import type { ProcessBasics } from "../basics.ts"
+import { reportOptions } from "../../util/setupMistakes.ts"
+import type { ProcessBase } from "../processBase.ts"
 import { CurrentWriter, type Writer } from "../processImage.ts"
 import { decodeSchedule, encodeSchedule, nextInSchedule } from "./cron.ts"
-import type { Timetable } from "./timetable.ts"
+import type { TimerScheduler } from "./timerScheduler.ts"
 
 // These limits apply to each process, since its claim contains its timers, and every node holds every claim.
 const MAX_TIMERS = 64
@@ -27,9 +27,9 @@ const MAX_ID_BYTES = 1024
 export const OVERDUE_HOOK_DETAIL = "its stop hook has outlived shutdownTimeout, and its process has started again"
 
 /** The process to which the timers belong. */
-export interface TimerOwner extends ProcessBasics {
+export interface TimerOwner extends ProcessBase {
   readonly existing: { readonly retiredInstances: number }
-  readonly timetable: Pick<Timetable<never>, "cancel" | "set" | "setBusy" | "otherTimersThan" | "visible">
+  readonly timerScheduler: Pick<TimerScheduler<never>, "cancel" | "set" | "setBusy" | "otherTimersThan" | "visible">
 }
 
 type ComputeSchedule = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
@@ -106,15 +106,15 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   get #visibleTimers(): Effect.Effect<ReadonlyArray<Timer>> {
     // A read-only handler sees only the committed timers, unless it runs in a turn, which it does if a timer has sent
     // its message.
-    return Effect.map(CurrentWriter, (turn) => this.#process.timetable.visible(this.#isReadOnly && !turn))
+    return Effect.map(CurrentWriter, (turn) => this.#process.timerScheduler.visible(this.#isReadOnly && !turn))
   }
 
   get cancel(): Timers<never>["cancel"] {
-    return (id) => this.#change((writer) => this.#process.timetable.cancel(writer, id))
+    return (id) => this.#change((writer) => this.#process.timerScheduler.cancel(writer, id))
   }
 
   markBusy(isBusy: boolean): Effect.Effect<void> {
-    return this.#change((writer) => this.#process.timetable.setBusy(writer, isBusy))
+    return this.#change((writer) => this.#process.timerScheduler.setBusy(writer, isBusy))
   }
 
   #change(change: (writer: Writer | undefined) => void): Effect.Effect<void> {
@@ -145,7 +145,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       reportOptions("a timer", Known.timer, options)
       const timer: Timer = { id: checkedId(options?.id ?? tag), ...schedule, tag, payload: encoded.value }
       if (isOfProgram(timer)) checkLimits(process, timer)
-      process.timetable.set(writer, timer)
+      process.timerScheduler.set(writer, timer)
     })
   }
 }
@@ -180,11 +180,11 @@ const payloadOf = (message: Message, input: unknown): unknown => {
 }
 
 const checkLimits = (process: TimerOwner, timer: Timer): void => {
-  const otherTimers = process.timetable.otherTimersThan(timer.id).filter(isOfProgram)
+  const otherTimers = process.timerScheduler.otherTimersThan(timer.id).filter(isOfProgram)
   if (otherTimers.length >= MAX_TIMERS) {
     throw new InvalidInput({ what: "timer", detail: `"${process.name}" already has ${MAX_TIMERS} timers` })
   }
-  const bytes = otherTimers.reduce((sum, { payload }) => sum + weigh(payload), weigh(timer.payload))
+  const bytes = otherTimers.reduce((sum, { payload }) => sum + estimateBytes(payload), estimateBytes(timer.payload))
   if (bytes > MAX_TIMER_BYTES) {
     const detail =
       `the payloads of "${process.name}" take ${bytes} bytes; ${MAX_TIMER_BYTES} are allowed for all together`

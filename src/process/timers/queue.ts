@@ -91,7 +91,7 @@ export class TimerQueue {
 
   #fire(alarm: TimerAlarm): void {
     const { dueMs, id, process } = alarm
-    if (!process.timetable.mayFireTimer()) return this.#setAlarm(process, id, this.#nowMs() + RETRY_MS, dueMs)
+    if (!process.timerScheduler.mayFireTimer()) return this.#setAlarm(process, id, this.#nowMs() + RETRY_MS, dueMs)
     // A timer must not overtake an earlier timer that was postponed, so all alarms are reset to their due times.
     const processAlarms = [...this.#alarmsByProcess.get(process)?.values() ?? []]
     if (processAlarms.some((other) => other.atMs !== other.dueMs && other.dueMs < dueMs)) {
@@ -99,7 +99,7 @@ export class TimerQueue {
       return this.replace(process, new Map(processAlarms.map((other) => [other.id, other.dueMs])))
     }
     this.#removeAlarm(alarm)
-    process.timetable.fire(id)
+    process.timerScheduler.fire(id)
   }
 
   #removeAlarm({ id, process }: TimerAlarm): void {

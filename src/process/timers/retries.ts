@@ -4,7 +4,7 @@
  * a fixed program.
  */
 import type { Timer } from "../../protocol/rules/claims.ts"
-import { isRepeated, isSameMessage, isSameSetting, ownId } from "../../protocol/rules/timers.ts"
+import { isRepeated, isSameMessage, isSameSetting, userTimerId } from "../../protocol/rules/timers.ts"
 import { nextRunMs } from "./cron.ts"
 
 /**
@@ -50,7 +50,7 @@ const attemptsBelongToTimer = ({ isUnreadable, timer: triedTimer }: TimerAttempt
   if (isUnreadable) return isSameSetting(triedTimer, timer)
   return isRepeated(triedTimer) || isRepeated(timer)
     ? isSameMessage(triedTimer, timer)
-    : ownId(triedTimer) === ownId(timer)
+    : userTimerId(triedTimer) === userTimerId(timer)
 }
 
 const findAttempts = (process: object, timer: Timer): TimerAttempts | undefined =>
@@ -101,7 +101,7 @@ const NO_STUCK_TIMERS: ReadonlyArray<StuckTimer> = []
 export const stuckTimersOf = (process: object): ReadonlyArray<StuckTimer> =>
   attemptsByProcess.get(process)?.flatMap(({ failures, isUnreadable, timer }) => {
     const hasFailed = failures >= FAST_RETRY_COUNT
-    return hasFailed || isUnreadable ? [{ id: ownId(timer), hasFailed }] : []
+    return hasFailed || isUnreadable ? [{ id: userTimerId(timer), hasFailed }] : []
   }) ?? NO_STUCK_TIMERS
 
 /**
@@ -136,7 +136,7 @@ export const forget = (process: object, timer: Timer, listedTimers: ReadonlyArra
   const existing = findAttempts(process, timer)
   if (
     existing === undefined ||
-    listedTimers.some((other) => other.id !== ownId(other) && attemptsBelongToTimer(existing, other))
+    listedTimers.some((other) => other.id !== userTimerId(other) && attemptsBelongToTimer(existing, other))
   ) {
     return false
   }

@@ -3,9 +3,9 @@
  * and gets the latest value next. The patch from an earlier value to the latest value is computed once for all readers.
  */
 import { Effect, Exit, type Schema } from "effect"
+import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
 import type { CallError } from "../../SwormError.ts"
 import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
-import { weigh } from "../../protocol/wire/weigh.ts"
 import { patchBetween } from "./patches.ts"
 
 /** The interval at which a reader that waits for its next value checks whether the view has ended. */
@@ -197,6 +197,6 @@ export class LatestValue {
     if (before === undefined || !this.#parts.isJson) return { all: after }
     const patch = patchBetween(before, after)
     if (patch.length === 0) return undefined
-    return weigh(patch) < weigh(after) ? { patch } : { all: after }
+    return estimateBytes(patch) < estimateBytes(after) ? { patch } : { all: after }
   }
 }

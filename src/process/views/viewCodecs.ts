@@ -1,10 +1,10 @@
 /** Codecs of the values of views, compiled at their first use. */
 import { Exit, Function, SchemaAST } from "effect"
-import type { PlainCodec } from "../../model/hosted/hosted.ts"
+import type { PlainCodec } from "../../model/hosted/hostedSworm.ts"
+import { containsAny } from "../../model/schemas/unsendableValues.ts"
 import type { StateView } from "../../Process.ts"
-import { textOf } from "../../protocol/wire/failures.ts"
 import { plainCodec } from "../../model/schemas/plainCodec.ts"
-import { containsAny } from "../../model/schemas/unchecked.ts"
+import { textOf } from "../../protocol/wire/failureText.ts"
 
 export interface ViewCodec extends PlainCodec {
   /** Whether all encoded values are JSON: `Schema.Any` lets other plain data through. */

@@ -1,7 +1,7 @@
 /** The message by which a node follows a view. Its reply is a stream of frames. */
 import { Exit, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
+import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import type { StateView } from "../../Process.ts"
 import { plainCodec } from "../../model/schemas/plainCodec.ts"
 

@@ -16,10 +16,10 @@
  * ```
  */
 import { overloadResponse, SUCCESS } from "../wire/callFrames.ts"
-import { asArray, asCount } from "../wire/reading.ts"
+import { asArray, asCount } from "../wire/decoders.ts"
 import type { SectionId } from "./ids.ts"
-import { RefusedCalls } from "./refusedCalls.ts"
 import { isCallNoLongerOpen, mergedOpenCalls, type OpenCalls } from "./openCalls.ts"
+import { RejectedCalls } from "./rejectedCalls.ts"
 
 /** The state of one incoming call, as the receiving node has recorded it. */
 export type CallRecord =
@@ -42,7 +42,7 @@ interface StoredCall {
 interface CallerRecord {
   readonly calls: Map<number, StoredCall>
   /** The caller's low watermark: the caller waits for no call with a lower number than this. */
-  floor: number
+  watermark: number
   /** The highest number among the calls that have left or reached this node together with their process. */
   lastMoved: number
   /**
@@ -80,8 +80,9 @@ export interface MovedCall {
  */
 const WATERMARK_SEQ = 0
 
-const isCallBelowWatermark = ({ floor, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
-  seq < floor || (processWatermarks.size > 0 && isCallNoLongerOpen(processWatermarks.get(process)?.calls ?? [], seq))
+const isCallBelowWatermark = ({ watermark, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
+  seq < watermark ||
+  (processWatermarks.size > 0 && isCallNoLongerOpen(processWatermarks.get(process)?.calls ?? [], seq))
 
 /** The one `CallRecord` that represents every call that this node has rejected because it was overloaded. */
 const REJECTED_CALL_RECORD: CallRecord = {
@@ -94,7 +95,7 @@ const REJECTED_CALL_RECORD: CallRecord = {
 /** The calls that this node has received from other nodes, with their responses. */
 export class CallTable {
   readonly #callers = new Map<SectionId, CallerRecord>()
-  readonly #rejectedCalls = new RefusedCalls()
+  readonly #rejectedCalls = new RejectedCalls()
   /**
    * An index of the calls by process and caller, which finds the calls of a moving process without a scan. The index is
    * built when a process moves and dropped when it is idle, because maintaining it for every call would cost more than
@@ -107,7 +108,7 @@ export class CallTable {
   #callerRecord(id: SectionId): CallerRecord {
     let caller = this.#callers.get(id)
     if (caller === undefined) {
-      caller = { calls: new Map(), floor: 0, lastMoved: 0, processWatermarks: new Map(), emptySinceMs: undefined }
+      caller = { calls: new Map(), watermark: 0, lastMoved: 0, processWatermarks: new Map(), emptySinceMs: undefined }
       this.#callers.set(id, caller)
     }
     return caller
@@ -200,7 +201,7 @@ export class CallTable {
     const record = this.#callers.get(caller)
     const call = record?.calls.get(seq)
     if (record === undefined || call === undefined) return
-    if (seq < record.floor) return this.#drop(record, caller, seq)
+    if (seq < record.watermark) return this.#drop(record, caller, seq)
     call._tag = "Answered"
     call.reply = reply
   }
@@ -215,14 +216,14 @@ export class CallTable {
    * Raises the low watermark of a caller, and drops the responses below it. Call numbers rise, so the oldest calls come
    * first in the map.
    */
-  settleBelow(caller: SectionId, floor: number): void {
+  raiseWatermark(caller: SectionId, watermark: number): void {
     const record = this.#callerRecord(caller)
-    if (floor > record.floor) {
-      record.floor = floor
+    if (watermark > record.watermark) {
+      record.watermark = watermark
       record.emptySinceMs = undefined
     }
     for (const [seq, call] of record.calls) {
-      if (seq >= floor) break
+      if (seq >= watermark) break
       if (call._tag === "Answered") this.#drop(record, caller, seq)
     }
   }
@@ -241,12 +242,12 @@ export class CallTable {
   }
 
   /** Yields each caller with its watermark, the lowest call number for which the caller may still wait. */
-  *floors(): Generator<readonly [caller: SectionId, floor: number]> {
-    for (const [id, { floor }] of this.#callers) if (floor > 0) yield [id, floor]
+  *watermarks(): Generator<readonly [caller: SectionId, watermark: number]> {
+    for (const [id, { watermark }] of this.#callers) if (watermark > 0) yield [id, watermark]
   }
 
-  floorOf(caller: SectionId): number | undefined {
-    return this.#callers.get(caller)?.floor
+  watermarkOf(caller: SectionId): number | undefined {
+    return this.#callers.get(caller)?.watermark
   }
 
   /**
@@ -263,7 +264,7 @@ export class CallTable {
         if (isExpired) this.#drop(caller, id, seq)
       }
       for (const [process, { calls, deadlineMs }] of caller.processWatermarks) {
-        if (deadlineMs + MAX_DUPLICATE_DELAY_MS < nowMs || (calls.at(-1) ?? 0) <= caller.floor) {
+        if (deadlineMs + MAX_DUPLICATE_DELAY_MS < nowMs || (calls.at(-1) ?? 0) <= caller.watermark) {
           caller.processWatermarks.delete(process)
         }
       }
@@ -311,7 +312,7 @@ export class CallTable {
       if (seq === WATERMARK_SEQ) {
         this.setProcessWatermark(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
       }
-      if (seq === WATERMARK_SEQ || seq < caller.floor) continue
+      if (seq === WATERMARK_SEQ || seq < caller.watermark) continue
       this.#drop(caller, id, seq)
       caller.calls.set(seq, { _tag: "Answered", process, deadlineMs, reply })
       this.#addToIndex(process, id, seq)

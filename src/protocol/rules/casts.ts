@@ -312,7 +312,7 @@ export class CastLog<A> {
   }
 
   /** Removes and returns the waiting casts, in order, for the node that runs the process next. */
-  takeEarly(): Array<A> {
+  takeOutOfOrder(): Array<A> {
     const casts = [...this.#senders?.values() ?? []].flatMap(({ early }) => early.splice(0).map(({ item }) => item))
     this.#earlyCount = 0
     return casts

@@ -7,16 +7,16 @@
  * In the normal case a name has one claim, its node is alive and runs the process, and nothing is to be done.
  * Otherwise:
  *
- * | what has happened                                 | decisions                                                    |
- * | ------------------------------------------------- | ------------------------------------------------------------ |
- * | another node has ended the registration           | `Stop`; `Reregister` if a lease expired but was renewed here |
- * | the node with the first claim has died (failover) | a survivor: `Renew`; else the home: `TakeOver`, or `Bury`    |
- * | the source of a handoff has released the name     | the target: `GoLive`                                         |
- * | a handoff was aborted                             | the source: `Resume`; the target: `Close`                    |
- * | two instances are live, as after a partition      | the second in order: `Settle`, then `Close`                  |
- * | an adopted name meets a process                   | the adopter: `Stop`                                          |
- * | a name was released to a node without an instance | that node: `Decline`                                         |
- * | another claim has replaced a released one         | `Erase`                                                      |
+ * | what has happened                                 | decisions                                                        |
+ * | ------------------------------------------------- | ---------------------------------------------------------------- |
+ * | another node has ended the registration           | `Stop`; `Reregister` if a lease expired but was renewed here     |
+ * | the first claim's node has died (failover)        | a survivor: `Renew`; else the home: `TakeOver` or `DeleteOrphan` |
+ * | the source of a handoff has released the name     | the target: `GoLive`                                             |
+ * | a handoff was aborted                             | the source: `Resume`; the target: `Close`                        |
+ * | two instances are live, as after a partition      | the second in order: `Settle`, then `Close`                      |
+ * | an adopted name meets a process                   | the adopter: `Stop`                                              |
+ * | a name was released to a node without an instance | that node: `Decline`                                             |
+ * | another claim has replaced a released one         | `Erase`                                                          |
  */
 import { ADOPTION_ENDED_MARKER, claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
 import {
@@ -99,7 +99,7 @@ export type Decision =
    * An adopted process has died with the node that adopted it. This node writes a tombstone for the name (rule R4 in
    * protocol.md).
    */
-  | { readonly _tag: "Bury"; readonly epoch: number; readonly registrations: ReadonlyArray<string> }
+  | { readonly _tag: "DeleteOrphan"; readonly epoch: number; readonly registrations: ReadonlyArray<string> }
   /**
    * This node's instance keeps running, and its claim gets this epoch and these registrations (rules R4 and R5 in
    * protocol.md).
@@ -154,7 +154,7 @@ export const decide = (view: NameView, ownEntry: NameEntry | undefined, local: L
   const ownClaim = ownEntry?.claim
   const descendants = endedByOrigin(view)
   if (descendants.length > 0) return { _tag: "EndDescendants", registrations: descendants }
-  if (ownClaim !== undefined && view.tombed.length > 0 && includesAll(view.tombed, ownClaim.registrations)) {
+  if (ownClaim !== undefined && view.deletedIds.length > 0 && includesAll(view.deletedIds, ownClaim.registrations)) {
     return decideForEndedRegistration(view, ownClaim, local)
   }
   if (ownClaim?.mode === "adopted" && conflictsWithProcess(view, ownClaim)) return { _tag: "Stop" }
@@ -197,10 +197,10 @@ const decideForEndedRegistration = (view: NameView, ownClaim: Claim, local: Loca
  * Whether a registration has lapsed because another instance failed, and not because its lease expired. Only the latest
  * tombstone has a reason, and that reason may belong to a later adoption or lease of the name.
  */
-const hasLapsedByFailure = ({ endReason, tombed }: NameView, ownClaim: Claim): boolean => {
+const hasLapsedByFailure = ({ endReason, deletedIds }: NameView, ownClaim: Claim): boolean => {
   if (endReason === "GivenUp" || endReason === "Crashed") return true
   const isRequestedEnd = endReason === "Ended" ||
-    (endReason === "Unregistered" && !tombed.includes(ADOPTION_ENDED_MARKER))
+    (endReason === "Unregistered" && !deletedIds.includes(ADOPTION_ENDED_MARKER))
   return !isRequestedEnd && ownClaim.extras?.leaseMs === undefined
 }
 
@@ -305,7 +305,7 @@ const decideForLostHolder = (view: NameView, topClaim: Held, local: LocalState):
   if (!isHome()) return declineDecision
   const from = view.claims.find(({ claim }) => claim.spec !== undefined)
   if (from === undefined || topClaim.claim.mode === "adopted") {
-    return { _tag: "Bury", epoch: view.highestEpoch, registrations }
+    return { _tag: "DeleteOrphan", epoch: view.highestEpoch, registrations }
   }
   return { _tag: "TakeOver", epoch, registrations, from: from.claim }
 }
@@ -324,7 +324,7 @@ const decideAsHolder = (view: NameView, topClaim: Held, local: LocalState): Deci
   )
   const registrations = hasMoreRegistrations ? registrationsOf([topClaim, ...deadClaims]) : topClaim.claim.registrations
   const hasTiedEpoch = deadClaims.some(({ claim }) => claim.epoch === topClaim.claim.epoch)
-  if (hasTiedEpoch || view.endedEpoch >= topClaim.claim.epoch) return { _tag: "Renew", epoch, registrations }
+  if (hasTiedEpoch || view.deletedEpoch >= topClaim.claim.epoch) return { _tag: "Renew", epoch, registrations }
   if (registrations.length > topClaim.claim.registrations.length) {
     return { _tag: "Renew", epoch: topClaim.claim.epoch, registrations }
   }
@@ -343,7 +343,7 @@ const decideWithoutInstance = (view: NameView, topClaim: Held, local: LocalState
   if (other !== undefined || !isHome()) return undefined
   const from = view.claims.find(({ claim }) => claim.spec !== undefined)
   const registrations = registrationsOf(view.claims)
-  if (from === undefined) return { _tag: "Bury", epoch: view.highestEpoch, registrations }
+  if (from === undefined) return { _tag: "DeleteOrphan", epoch: view.highestEpoch, registrations }
   return { _tag: "TakeOver", epoch: view.highestEpoch + 1, registrations, from: from.claim }
 }
 

@@ -5,11 +5,11 @@
 import type { ColdNames } from "../table/coldNames.ts"
 import { nameKey } from "../wire/entries.ts"
 import type { EntryWriter } from "../wire/entryWriter.ts"
+import { estimateBytes } from "../wire/estimateBytes.ts"
 import type { SectionId } from "./ids.ts"
 import { type DecodedEntry, PackedEntries } from "../wire/packedEntries.ts"
 import type { Section } from "../table/section.ts"
 import type { StoredEntry } from "../table/sectionEntries.ts"
-import { weigh } from "../wire/weigh.ts"
 
 /** Part of a section: every entry whose version is in (`from`, `to`], oldest first. */
 export interface Delta<Entries = ReadonlyArray<DecodedEntry>> {
@@ -43,7 +43,7 @@ export const decodedCut = (cold: ColdNames): Cut<ReadonlyArray<DecodedEntry>> =>
   let left = maxBytes
   for (const item of section.since(from)) {
     const entry = decodeItem(cold, item)
-    const size = entry[0].length + 16 + weigh(entry[2])
+    const size = entry[0].length + 16 + estimateBytes(entry[2])
     if (size > left && (entries.length > 0 || !isFirst)) return { entries, to: entries.at(-1)?.[1] ?? from, left: 0 }
     entries.push(entry)
     left -= size

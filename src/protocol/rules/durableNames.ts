@@ -4,14 +4,14 @@
  * claims, the higher epoch wins, and with equal epochs the first write wins. A deletion wins against any epoch, and so
  * does the first of two registrations. The expiry of a lease wins only up to its epoch.
  */
+import { asArray, asCount, asMillis, asText, fail } from "../wire/decoders.ts"
 import { extrasOf, nextFiringMs, withExtras } from "./claimExtras.ts"
 import { wakeAt, withMissedTicks, withNextTicks } from "./timers.ts"
 import { type Claim, type Replicas, union } from "./claims.ts"
 import { msgpack } from "../wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../wire/entries.ts"
 import { isLapse, lapsedIn, type RegistrationId, type SectionId } from "./ids.ts"
-import { areDifferentLives, hasLife, haveRegistrationsEnded, highestLifeNumber, overlap } from "./lives.ts"
-import { asArray, asCount, asMillis, asText, fail } from "../wire/reading.ts"
+import { areDifferentLives, haveRegistrationsEnded, highestLifeNumber, isTransactional, overlap } from "./lives.ts"
 
 /** A registration that has ended permanently. */
 interface EndedRegistration {
@@ -54,7 +54,7 @@ export interface NameWrite {
   /** The registrations that have ended. A registration whose lease has expired is written as `toLapseMarker(id)`. */
   readonly ended: ReadonlyArray<RegistrationId>
   /** The epoch up to which the registrations in `ended` have ended, or 0 if the list is empty. */
-  readonly endedEpoch: number
+  readonly deletedEpoch: number
   /** The ended registrations for which the process's row in the snapshot store has been erased. */
   readonly erased?: ReadonlyArray<RegistrationId> | undefined
   readonly renewedMs?: number | undefined
@@ -67,7 +67,7 @@ export interface NameWrite {
    * The registrations that the writer knows to have ended. The list is set for a process with snapshots, which may
    * replace another registration of the same name only if that registration has ended.
    */
-  readonly tombed?: ReadonlyArray<RegistrationId> | undefined
+  readonly deletedIds?: ReadonlyArray<RegistrationId> | undefined
   /**
    * This flag is set before `reset` drops the records by which the process detects duplicate sends, so that the senders
    * don't deliver handled sends again.
@@ -87,7 +87,7 @@ export type WriteOutcome = "written" | "outdated" | "ended"
  * The minimum time for which a record lists an ended registration, since a node that returns later may try to register
  * the name again.
  */
-export const END_RETENTION_MS = 7 * 24 * 60 * 60 * 1000
+export const DELETION_RETENTION_MS = 7 * 24 * 60 * 60 * 1000
 /**
  * The most ended registrations that a name's record lists. The list is limited because each write replaces the whole
  * record.
@@ -103,7 +103,7 @@ export const endedRegistrationsOfRecord = (record: DurableName | undefined): Rea
  * a different registration is such a proof, because a life stays in the record until it ends. The exception is a record
  * that was restored from a backup older than the registration.
  */
-export const recordProvesEnded = (
+export const recordProvesDeleted = (
   record: DurableName | undefined,
   registrations: ReadonlyArray<RegistrationId>
 ): boolean => {
@@ -132,7 +132,8 @@ export const isUnstored = (claim: Claim): boolean => claim.extras?.replicas === 
  * its way to the name store.
  */
 export const isRival = (record: Claim | undefined, claim: Claim): record is Claim =>
-  record !== undefined && isUnstored(claim) && !hasLife(claim) && !overlap(claim.registrations, record.registrations)
+  record !== undefined && isUnstored(claim) && !isTransactional(claim) &&
+  !overlap(claim.registrations, record.registrations)
 
 /**
  * Returns the registration ids that a tombstone lists, without the prefix that marks an id as _lapsed_, which means
@@ -185,12 +186,12 @@ export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: num
 export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite => {
   const ended = union(before.ended, after.ended)
   const claim = after.claim ?? before.claim
-  const { preservesMark, livedMs, tombed } = after.claim === undefined ? before : after
+  const { preservesMark, livedMs, deletedIds } = after.claim === undefined ? before : after
   return {
     ...after,
     preservesMark,
     livedMs,
-    tombed,
+    deletedIds,
     renewedMs: after.renewedMs ?? before.renewedMs,
     erased: after.erased ?? before.erased,
     dropsSenders: after.dropsSenders ?? before.dropsSenders,
@@ -198,7 +199,7 @@ export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite =>
       ? undefined
       : claim,
     ended,
-    endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
+    deletedEpoch: Math.max(before.deletedEpoch, after.deletedEpoch)
   }
 }
 
@@ -207,20 +208,20 @@ export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite =>
  * store has lost the record.
  */
 const mayHaveExpiredFromStore = ({ atMs, claim, livedMs = atMs }: NameWrite): boolean =>
-  hasLife(claim) && atMs - livedMs >= END_RETENTION_MS
+  isTransactional(claim) && atMs - livedMs >= DELETION_RETENTION_MS
 
 /** Returns a name's record in the name store after a write, and the outcome of the write. */
 export const applyWrite = (
   before: DurableName | undefined,
   write: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
-  const { atMs, claim, endedEpoch, holder, preservesMark, renewedMs = before?.renewedMs, tombed } = write
+  const { atMs, claim, deletedEpoch, holder, preservesMark, renewedMs = before?.renewedMs, deletedIds } = write
   const listedIds = before === undefined && mayHaveExpiredFromStore(write)
     ? [...write.ended, ...claim!.registrations]
     : write.ended
   // The expiry of a lease is ignored for the registrations of a stored instance with a higher epoch. The expiry may
   // arrive after a failover, when the next instance may already have renewed its lease.
-  const continuedRegistrations = before?.claim !== undefined && before.claim.epoch > endedEpoch
+  const continuedRegistrations = before?.claim !== undefined && before.claim.epoch > deletedEpoch
     ? before.claim.registrations
     : []
   const newEndedIds = [
@@ -228,7 +229,7 @@ export const applyWrite = (
       withoutLapseMarks(listedIds.filter((id) => !isLapse(id) || !continuedRegistrations.includes(lapsedIn(id))))
     )
   ]
-  const recentEnded = (before?.ended ?? []).filter((end) => atMs - end.atMs < END_RETENTION_MS)
+  const recentEnded = (before?.ended ?? []).filter((end) => atMs - end.atMs < DELETION_RETENTION_MS)
   const isNew = (id: RegistrationId): boolean => !recentEnded.some(({ registration }) => registration === id)
   const ended = [...recentEnded, ...newEndedIds.filter(isNew).map((registration) => ({ registration, atMs }))].slice(
     -MAX_ENDED
@@ -239,10 +240,10 @@ export const applyWrite = (
     : before.claim
   // While a life exists, the late deletion of another registration doesn't raise the record's epoch. Otherwise the
   // writes of the current registration would count as outdated.
-  const epoch = Math.max(before?.epoch ?? 0, hasLife(survivingClaim) ? 0 : endedEpoch)
+  const epoch = Math.max(before?.epoch ?? 0, isTransactional(survivingClaim) ? 0 : deletedEpoch)
   const mayLoseSends = survivingClaim === undefined || write.dropsSenders === true
   const forcedEndMs = mayLoseSends && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
-  const forcedEndField = forcedEndMs !== undefined && atMs - forcedEndMs < END_RETENTION_MS ? { forcedEndMs } : {}
+  const forcedEndField = forcedEndMs !== undefined && atMs - forcedEndMs < DELETION_RETENTION_MS ? { forcedEndMs } : {}
   const renewalField = renewedMs === undefined || survivingClaim === undefined ? {} : { renewedMs }
   const baseRecord: DurableName = {
     epoch,
@@ -253,11 +254,13 @@ export const applyWrite = (
     ...renewalField
   }
   if (claim === undefined) return [baseRecord, "written"]
-  if (recordProvesEnded({ ...baseRecord, epoch: before?.epoch ?? 0 }, claim.registrations)) return [baseRecord, "ended"]
+  if (recordProvesDeleted({ ...baseRecord, epoch: before?.epoch ?? 0 }, claim.registrations)) {
+    return [baseRecord, "ended"]
+  }
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
-  const losesToRival = tombed !== undefined && isRival(survivingClaim, claim) &&
-    !haveRegistrationsEnded(survivingClaim.registrations, tombed)
+  const losesToRival = deletedIds !== undefined && isRival(survivingClaim, claim) &&
+    !haveRegistrationsEnded(survivingClaim.registrations, deletedIds)
   if (!isLater || losesToRival) return [baseRecord, "outdated"]
   const hadSends = survivingClaim?.extras?.hasSends === true
   const claimToWrite = preservesMark === true && hadSends ? withExtras(claim, { hasSends: true }) : claim
@@ -274,14 +277,14 @@ export const hasPreservedMark = (after: DurableName, { claim }: NameWrite): bool
 
 /**
  * Whether the process was deleted after `sinceMs` while its flag `hasSends` was set, so that sends may have been lost.
- * `tombed` lists ended registrations that the name's record may still lack.
+ * `deletedIds` lists ended registrations that the name's record may still lack.
  */
 export const hasEndedByForce = (
   { claim, forcedEndMs = -Infinity }: DurableName,
-  tombed: ReadonlyArray<RegistrationId>,
+  deletedIds: ReadonlyArray<RegistrationId>,
   sinceMs: number
 ): boolean =>
-  forcedEndMs > sinceMs || (claim?.extras?.hasSends === true && haveRegistrationsEnded(claim.registrations, tombed))
+  forcedEndMs > sinceMs || (claim?.extras?.hasSends === true && haveRegistrationsEnded(claim.registrations, deletedIds))
 
 /**
  * Returns when a sleeping process must wake by itself: to deliver its sends, for its next timer, or to be deleted if

@@ -1,7 +1,7 @@
 /** The history of a name, merged from what several nodes have observed and from the name's claim. */
 import type { Claim } from "./claims.ts"
+import { stampMillis } from "./hybridClock.ts"
 import { nodeOf, type SectionId } from "./ids.ts"
-import { stampMillis } from "./stamp.ts"
 
 /** The parts of a node's claim that distinguish one instance of a process from another. */
 export interface NotedHolder {

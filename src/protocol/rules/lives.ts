@@ -29,7 +29,7 @@ export const highestLifeNumber = (registrations: Registrations): number => {
 }
 
 /** Whether a claim or a stored snapshot belongs to a life, which is a numbered registration of a durable name. */
-export const hasLife = (holder: { readonly registrations: Registrations } | undefined): boolean =>
+export const isTransactional = (holder: { readonly registrations: Registrations } | undefined): boolean =>
   holder !== undefined && holder.registrations.findLast(isLife) !== undefined
 
 export const overlap = (a: Registrations, b: Registrations): boolean => a.some((id) => b.includes(id))

@@ -2,8 +2,8 @@
  * A relayed connection, with flow control: the sender limits the bytes in flight, so that the relay need not queue
  * more.
  */
+import { concatBytes, totalBytes } from "../wire/concatBytes.ts"
 import type { Lane, RelayedMessage, RelayPeer } from "../wire/relayFrames.ts"
-import { joined, totalBytes } from "../wire/joined.ts"
 
 /** The most bytes that may be in flight, which means sent but not yet confirmed by the receiving node. */
 const WINDOW_BYTES = 1024 * 1024
@@ -92,6 +92,6 @@ export class RelayedConnection {
     const isTooLarge = totalBytes(parts) > this.#limits.maxFrameBytes
     if (hasMore && !isTooLarge) return undefined
     const frameParts = parts.splice(0)
-    return isTooLarge ? undefined : joined(frameParts)
+    return isTooLarge ? undefined : concatBytes(frameParts)
   }
 }

@@ -3,9 +3,11 @@
  * that is connected to both.
  *
  * A relay forwards only between nodes to which it is directly connected, so a route has at most one relay and can't
- * loop. A direct connection that has proved unreliable is only tested, beside the relayed connection (`trials.ts`).
- * This module is pure: it takes connection events and the time, and returns frames and changes of reachability.
+ * loop. A direct connection that has proved unreliable is only tested, beside the relayed connection
+ * (`circuitBreaker.ts`). This module is pure: it takes connection events and the time, and returns frames and changes
+ * of reachability.
  */
+import { CircuitBreaker, TrialConnection } from "./circuitBreaker.ts"
 import { hash32 } from "./hash.ts"
 import {
   type Lane,
@@ -15,7 +17,6 @@ import {
   relayFrame,
   type RelayPeer
 } from "../wire/relayFrames.ts"
-import { Trial, Trials } from "./trials.ts"
 import { RelayedConnection, type RelayLimits } from "./relayedConnection.ts"
 
 export type RelayOutput =
@@ -75,8 +76,8 @@ export class Relays {
    * The unreliable direct connections that are being tested while a relayed connection carries the traffic. Of the two
    * nodes, the node with the lower id decides when the direct connection is used again.
    */
-  readonly #connectionsOnTrial = new Map<string, Trial>()
-  readonly #trials = new Trials()
+  readonly #connectionsOnTrial = new Map<string, TrialConnection>()
+  readonly #trials = new CircuitBreaker()
   readonly #relayedConnections = new Map<string, RelayedConnection>()
   readonly #searches = new Map<string, Search>()
   /** For each node that no relay could reach, when the next search may begin, and how many relays have been tried. */
@@ -123,7 +124,7 @@ export class Relays {
         detail: "the last direct connections were lost early: too soon to try another"
       })
     } else if (isRelayed && (this.#self > id || this.#trials.isUnreliable(id, now))) {
-      this.#connectionsOnTrial.set(id, new Trial(peer, now))
+      this.#connectionsOnTrial.set(id, new TrialConnection(peer, now))
     } else {
       this.#useDirect(peer, now)
       if (this.#needsFallback(id, now)) this.#scheduleSearch(id, now, 0)
@@ -221,7 +222,7 @@ export class Relays {
     return this.#takeOutputs()
   }
 
-  #runTrial(trial: Trial, now: number): void {
+  #runTrial(trial: TrialConnection, now: number): void {
     const { peer, sinceMs } = trial
     if (trial.hasResponded && this.#trials.hasPassed(peer.id, now - sinceMs, now)) return this.#useDirect(peer, sinceMs)
     if (!trial.startTest(now)) return
@@ -382,7 +383,7 @@ export class Relays {
     const directConnection = this.#directConnections.get(peer.id)
     if (directConnection !== undefined) {
       this.#removeDirect(peer.id, "the last direct connections were lost early: this one is on trial", now)
-      this.#connectionsOnTrial.set(peer.id, new Trial(directConnection.peer, directConnection.sinceMs))
+      this.#connectionsOnTrial.set(peer.id, new TrialConnection(directConnection.peer, directConnection.sinceMs))
     }
     this.#searches.delete(peer.id)
     this.#failedSearches.delete(peer.id)

@@ -16,7 +16,7 @@
  * contiguous: a copy rejects a delta that begins above its own version, so no copy ever has a gap.
  *
  * The claims of other nodes that rarely change are held as bytes, in cold storage (`coldNames.ts`). These claims are
- * merged (`arrivals.ts`) and sent (`deltas.ts`) without an object for each.
+ * merged (`mergePacked.ts`) and sent (`deltas.ts`) without an object for each.
  *
  * An erased key leaves a deletion marker until every node has that marker (`sweep`). The section of a dead node is
  * dropped when no node needs it any more (`bury`).
@@ -24,7 +24,6 @@
  * After scuttlebutt reconciliation: van Renesse et al., "Efficient Reconciliation and Flow Control for Anti-Entropy
  * Protocols", 2008.
  */
-import { type ArrivalsOf, mergePacked, type MergeTarget } from "./arrivals.ts"
 import type { NameEntry } from "./claims.ts"
 import { type ColdHolder, type ColdKey, type ColdName, ColdNames } from "../table/coldNames.ts"
 import { type AnyDelta, decodedCut, type Delta, missingDeltas, packedCut, type VersionVector } from "./deltas.ts"
@@ -35,6 +34,7 @@ import { compareText, type SectionId } from "./ids.ts"
 import type { HashKey } from "../table/keyedHash.ts"
 import { type DecodedEntry, PackedEntries } from "../wire/packedEntries.ts"
 import { Section } from "../table/section.ts"
+import { type ArrivalsOf, mergePacked, type MergeTarget } from "./mergePacked.ts"
 
 interface WrittenKey {
   readonly key: string

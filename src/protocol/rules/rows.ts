@@ -10,7 +10,7 @@
  */
 import { applyChange, type Change, extrasOf, withExtras } from "./claimExtras.ts"
 import { type Claim, type NameView, union } from "./claims.ts"
-import { hasLife, haveRegistrationsEnded, isLaterLife, overlap, withoutLives } from "./lives.ts"
+import { haveRegistrationsEnded, isLaterLife, isTransactional, overlap, withoutLives } from "./lives.ts"
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
 import { type Generations, NO_GENERATIONS } from "./collections.ts"
@@ -184,7 +184,7 @@ export type RowVerdict = InstanceFacts["resolution"] | "yield" | "end"
  */
 export const verdictOn = (row: ProcessRow | undefined, instance: InstanceFacts): RowVerdict => {
   if (row === undefined) return "replace"
-  if (headShowsEnded(row.head, instance.registrations)) return "end"
+  if (headShowsDeleted(row.head, instance.registrations)) return "end"
   if (isCommitInRanges(instance.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
   if (row.epoch > instance.epoch || (row.epoch === instance.epoch && row.holder !== instance.holder)) return "yield"
   return row.type === instance.type ? instance.resolution : "replace"
@@ -199,26 +199,32 @@ export const sharesRegistration = ({ head }: ProcessRow, registrations: Readonly
  * A change of a process's groups, aliases or metadata, or a renewal of its lease, that is requested from outside the
  * process. Such a change stays valid on top of any stored state.
  */
-export type Order = Extract<Change, { readonly _tag: "Join" | "Leave" | "Alias" | "Unalias" | "Metadata" | "Renew" }>
+export type PendingChange = Extract<
+  Change,
+  { readonly _tag: "Join" | "Leave" | "Alias" | "Unalias" | "Metadata" | "Renew" }
+>
 
-export const isOrder = (change: Change): change is Order =>
+export const isPendingChange = (change: Change): change is PendingChange =>
   change._tag !== "SetTimer" && change._tag !== "ClearTimer" && change._tag !== "Link"
 
-const changeTargetOf = (order: Order): string =>
-  "group" in order ? `group ${order.group}` : "alias" in order ? `alias ${order.alias}` : order._tag
+const changeTargetOf = (change: PendingChange): string =>
+  "group" in change ? `group ${change.group}` : "alias" in change ? `alias ${change.alias}` : change._tag
 
 /**
  * Appends a requested change of groups, aliases, metadata or the lease, and removes an earlier change of the same
  * thing.
  */
-export const withOrder = (orders: ReadonlyArray<Order>, order: Order): ReadonlyArray<Order> => [
-  ...orders.filter((earlier) => changeTargetOf(earlier) !== changeTargetOf(order)),
-  order
+export const withPendingChange = (
+  pendingChanges: ReadonlyArray<PendingChange>,
+  change: PendingChange
+): ReadonlyArray<PendingChange> => [
+  ...pendingChanges.filter((earlier) => changeTargetOf(earlier) !== changeTargetOf(change)),
+  change
 ]
 
 /** Whether the list has this change, or a later change that has replaced it. */
-export const includesOrder = (orders: ReadonlyArray<Order>, order: Order): boolean =>
-  orders.some((other) => changeTargetOf(other) === changeTargetOf(order))
+export const includesChange = (pendingChanges: ReadonlyArray<PendingChange>, change: PendingChange): boolean =>
+  pendingChanges.some((other) => changeTargetOf(other) === changeTargetOf(change))
 
 export const detailsOf = (claim: Claim, claimVersion: number): ClaimDetails => ({
   metadata: claim.metadata,
@@ -234,20 +240,24 @@ export const detailsOf = (claim: Claim, claimVersion: number): ClaimDetails => (
 export const withDetails = (
   claim: Claim,
   { aliases, groups, metadata }: ClaimDetails,
-  orders: ReadonlyArray<Order>
-): Claim => orders.reduce<Claim>(applyChange, withExtras({ ...claim, groups, metadata }, { aliases }))
+  pendingChanges: ReadonlyArray<PendingChange>
+): Claim => pendingChanges.reduce<Claim>(applyChange, withExtras({ ...claim, groups, metadata }, { aliases }))
 
 /**
  * Returns the claim of an instance that has taken over the state in a stored row. If the row belongs to another
  * registration of the name, the groups and aliases of both are merged, as in a conflict.
  */
-export const claimAfter = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<Order>): Claim => {
+export const claimWithRowDetails = (
+  row: ProcessRow,
+  claim: Claim,
+  pendingChanges: ReadonlyArray<PendingChange>
+): Claim => {
   const { details, registrations } = row.head
   const mergedClaim = { ...claim, registrations: union(claim.registrations, registrations) }
   if (details === undefined) return mergedClaim
-  if (sharesRegistration(row, claim.registrations)) return withDetails(mergedClaim, details, orders)
+  if (sharesRegistration(row, claim.registrations)) return withDetails(mergedClaim, details, pendingChanges)
   const [groups, aliases] = [union(claim.groups, details.groups), union(extrasOf(claim).aliases, details.aliases)]
-  return withDetails(mergedClaim, { ...details, groups, aliases }, orders)
+  return withDetails(mergedClaim, { ...details, groups, aliases }, pendingChanges)
 }
 
 export const isAmendment = ({ id, version }: RowHead): boolean => version > 0 && id.includes("+")
@@ -268,10 +278,10 @@ export const amendmentId = (head: RowHead, uniqueSuffix: string): string => {
 export const amendedRow = (
   row: ProcessRow,
   claim: Claim,
-  orders: ReadonlyArray<Order>,
+  pendingChanges: ReadonlyArray<PendingChange>,
   uniqueSuffix: string
 ): ProcessRow => {
-  const details = row.head.details && detailsOf(withDetails(claim, row.head.details, orders), 0)
+  const details = row.head.details && detailsOf(withDetails(claim, row.head.details, pendingChanges), 0)
   return { ...row, head: { ...row.head, id: amendmentId(row.head, uniqueSuffix), details } }
 }
 
@@ -284,7 +294,7 @@ export const amendedRow = (
 const MAX_ENDED = 8
 
 /** Whether the header of a process's row in the snapshot store shows that these registrations have ended. */
-export const headShowsEnded = (head: RowHead, registrations: ReadonlyArray<RegistrationId>): boolean =>
+export const headShowsDeleted = (head: RowHead, registrations: ReadonlyArray<RegistrationId>): boolean =>
   haveRegistrationsEnded(registrations, head.ended) || isLaterLife(head.registrations, registrations)
 
 /**
@@ -295,7 +305,7 @@ export const headShowsEnded = (head: RowHead, registrations: ReadonlyArray<Regis
 export const isEmptyRow = ({ type }: Snapshot): boolean => type === ""
 
 /** The deletion of a process: the registrations that have ended, and the epoch up to which they have ended. */
-export interface RowEnd {
+export interface RowDeletion {
   readonly registrations: ReadonlyArray<RegistrationId>
   readonly epoch: number
 }
@@ -304,8 +314,8 @@ export interface RowEnd {
  * Whether the deletion of a process erases this row of the snapshot store. A registration that has never committed has
  * continued from the row of an earlier registration, so deleting its process erases that row, too.
  */
-export const isRowErasedByDeletion = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
-  if (row !== undefined && hasLife(row.head)) {
+export const isRowErasedByDeletion = (row: ProcessRow | undefined, { epoch, registrations }: RowDeletion): boolean => {
+  if (row !== undefined && isTransactional(row.head)) {
     return sharesRegistration(row, registrations) || isLaterLife(registrations, row.head.registrations)
   }
   if (row === undefined || (isEmptyRow(row) && row.head.garbage.length > 0)) return true
@@ -320,11 +330,11 @@ export const isRowErasedByDeletion = (row: ProcessRow | undefined, { epoch, regi
  */
 export const isRowDeletedByTombstones = (
   { epoch, head }: ProcessRow,
-  { endedEpoch, endReason, tombed }: Pick<NameView, "endedEpoch" | "endReason" | "tombed">
+  { deletedEpoch, endReason, deletedIds }: Pick<NameView, "deletedEpoch" | "endReason" | "deletedIds">
 ): boolean => {
-  if (endReason === "GivenUp" || epoch > endedEpoch) return false
-  return haveRegistrationsEnded(head.registrations, tombed) ||
-    (!hasLife(head) && !haveRegistrationsEnded(tombed.slice(-1), head.ended))
+  if (endReason === "GivenUp" || epoch > deletedEpoch) return false
+  return haveRegistrationsEnded(head.registrations, deletedIds) ||
+    (!isTransactional(head) && !haveRegistrationsEnded(deletedIds.slice(-1), head.ended))
 }
 
 /**
@@ -344,7 +354,7 @@ export interface RowStamp {
   readonly wallMs: number
 }
 
-const endedRegistrationsAfter = (before: RowHead, registrations: RowEnd["registrations"]): RowHead["ended"] => {
+const endedRegistrationsAfter = (before: RowHead, registrations: RowDeletion["registrations"]): RowHead["ended"] => {
   const ended = union(before.ended, registrations, before.registrations)
   return ended.length === 0 ? NO_HEAD.ended : ended.slice(-MAX_ENDED)
 }
@@ -355,7 +365,7 @@ const endedRegistrationsAfter = (before: RowHead, registrations: RowEnd["registr
  */
 export const endedRow = (
   before: RowHead,
-  { epoch, registrations }: RowEnd,
+  { epoch, registrations }: RowDeletion,
   { holder, id, wallMs }: RowStamp
 ): ProcessRow => ({
   epoch,

@@ -1,6 +1,6 @@
 /**
- * Stored sends: a transactional outbox at the sender, and an idempotent receiver. Both processes store a `Ledger` with
- * their state, which lists their pending sends and the senders whose sends they have handled.
+ * Stored sends: a transactional outbox at the sender, and an idempotent receiver. Both processes store a `SendLedger`
+ * with their state, which lists their pending sends and the senders whose sends they have handled.
  *
  * ```text
  *   sender                                             receiver
@@ -70,11 +70,11 @@ export interface StoredSend extends SendId, SendAddress {
    * This field is set once the receiver has rejected the send. The send then waits only for the turn of the `returned`
    * hook.
    */
-  readonly refusal?: Refusal | undefined
+  readonly refusal?: SendRejection | undefined
 }
 
 /** Why a receiver has permanently rejected a send. */
-export interface Refusal {
+export interface SendRejection {
   readonly reason: "Failed" | "Crashed" | "NotRegistered" | "OutcomeUnknown"
   readonly detail: string
   /** The handler's error, encoded. */
@@ -89,17 +89,19 @@ export interface KnownSender extends SendId, SendAddress {
    * The name or alias by which the sender has addressed the receiver. Sends are delivered in order for each such name.
    */
   readonly to: string
-  /** The value of the receiver's change counter, `Ledger.lastSerial`, when this record of a sender was last written. */
+  /**
+   * The value of the receiver's change counter, `SendLedger.lastSerial`, when this record of a sender was last written.
+   */
   readonly serial: number
   /** The outcome of the send with `number`; `undefined` if it was handled. */
-  readonly refusal: Refusal | undefined
+  readonly refusal: SendRejection | undefined
 }
 
 /**
  * The data about sends that a process stores with its state: its outbox, and its records of the senders whose sends it
  * has handled.
  */
-export interface Ledger {
+export interface SendLedger {
   /** The sends that await their receipts, in the order of sending. */
   readonly pending: ReadonlyArray<StoredSend>
   /**
@@ -117,7 +119,7 @@ export interface Ledger {
   readonly forgottenSerial: number
 }
 
-export const EMPTY_LEDGER: Ledger = {
+export const EMPTY_LEDGER: SendLedger = {
   pending: [],
   lastNumber: 0,
   senders: [],
@@ -127,23 +129,23 @@ export const EMPTY_LEDGER: Ledger = {
 }
 
 /**
- * Returns the first `Ledger` of a process. The ledger treats all earlier sends as possible duplicates, and all earlier
- * tickets as expired, because the process may have had a ledger that a node of an earlier release has erased.
+ * Returns the first `SendLedger` of a process. The ledger treats all earlier sends as possible duplicates, and all
+ * earlier tickets as expired, because the process may have had a ledger that a node of an earlier release has erased.
  */
-export const firstLedger = (wallMs: number): Ledger => {
+export const firstLedger = (wallMs: number): SendLedger => {
   const now = Math.floor(wallMs) * NUMBERS_PER_MS
   return { ...EMPTY_LEDGER, lastSerial: now, forgottenNumber: now, forgottenSerial: now }
 }
 
 /** Whether a process has pending sends or records of senders, which must not be erased. */
-export const isInUse = (ledger: Ledger | undefined): boolean =>
+export const isInUse = (ledger: SendLedger | undefined): boolean =>
   ledger !== undefined && ledger.pending.length + ledger.senders.length > 0
 
 /**
  * Makes a harmless change to a process's ledger, which forces a commit. The turn's response then proves that the store
  * still accepts this instance.
  */
-export const touchedLedger = (ledger: Ledger): Ledger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
+export const touchedLedger = (ledger: SendLedger): SendLedger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
 
 // ---- the sender
 
@@ -165,24 +167,24 @@ export const bytesOfSend = ({ payload, start }: Pick<StoredSend, "payload" | "st
  * Whether the outbox has room for a send. The `returned` hook gets twice the room, because the sends that fill the
  * outbox may all be waiting behind the send that the hook handles.
  */
-export const hasRoomFor = ({ pending }: Ledger, send: StoredSend, isFromReturnedHook: boolean): boolean => {
+export const hasRoomFor = ({ pending }: SendLedger, send: StoredSend, isFromReturnedHook: boolean): boolean => {
   const factor = isFromReturnedHook ? 2 : 1
   return pending.length < factor * MAX_PENDING_SENDS &&
     pending.reduce((sum, other) => sum + bytesOfSend(other), bytesOfSend(send)) <= factor * MAX_PENDING_BYTES
 }
 
-export const withSend = (ledger: Ledger, send: StoredSend): Ledger => ({
+export const withSend = (ledger: SendLedger, send: StoredSend): SendLedger => ({
   ...ledger,
   pending: [...ledger.pending, send],
   lastNumber: send.number
 })
 
 /** Removes the finished sends from the outbox. Returns the same object if nothing is removed. */
-export const withoutSends = (ledger: Ledger, isFinished: (send: StoredSend) => boolean): Ledger =>
+export const withoutSends = (ledger: SendLedger, isFinished: (send: StoredSend) => boolean): SendLedger =>
   ledger.pending.some(isFinished) ? { ...ledger, pending: ledger.pending.filter((send) => !isFinished(send)) } : ledger
 
 /** Removes a returned send, and the earlier sends to the same name, which already have their receipts. */
-export const withoutReturned = (ledger: Ledger, rejectedSend: StoredSend): Ledger => {
+export const withoutReturned = (ledger: SendLedger, rejectedSend: StoredSend): SendLedger => {
   const at = ledger.pending.findIndex((send) => isSameSend(send, rejectedSend))
   return {
     ...ledger,
@@ -191,7 +193,10 @@ export const withoutReturned = (ledger: Ledger, rejectedSend: StoredSend): Ledge
 }
 
 /** Records the rejections of pending sends. Returns the same ledger if all rejections are already recorded. */
-export const withRefusals = (ledger: Ledger, refusalOf: (send: StoredSend) => Refusal | undefined): Ledger => {
+export const withRefusals = (
+  ledger: SendLedger,
+  refusalOf: (send: StoredSend) => SendRejection | undefined
+): SendLedger => {
   const isNewlyRejected = (send: StoredSend): boolean => send.refusal === undefined && refusalOf(send) !== undefined
   if (!ledger.pending.some(isNewlyRejected)) return ledger
   return {
@@ -200,7 +205,7 @@ export const withRefusals = (ledger: Ledger, refusalOf: (send: StoredSend) => Re
   }
 }
 
-export const withPin = (ledger: Ledger, alias: SendAddress, pinned: string): Ledger => ({
+export const withPin = (ledger: SendLedger, alias: SendAddress, pinned: string): SendLedger => ({
   ...ledger,
   pending: ledger.pending.map((send) =>
     send.pinned === undefined && isAddressedTo(send, alias) ? { ...send, pinned } : send
@@ -226,7 +231,11 @@ export const nextBatch = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<Store
  * Whether a sender will never deliver the sends up to `number` again, provided that the first argument is the sender's
  * latest outbox.
  */
-export const hasFinishedSendsUpToNumber = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
+export const hasFinishedSendsUpToNumber = (
+  { pending }: SendLedger,
+  to: SendAddress,
+  { series, number }: SendId
+): boolean =>
   !pending.some((send) =>
     send.series === series && send.number <= number && isAddressedTo(send, to) && send.refusal === undefined
   )
@@ -246,15 +255,15 @@ export interface Proof {
   readonly ticket: number | undefined
 }
 
-export const recordOf = ({ senders }: Ledger, series: string, to: string): KnownSender | undefined =>
+export const recordOf = ({ senders }: SendLedger, series: string, to: string): KnownSender | undefined =>
   senders.find((record) => record.series === series && record.to === to)
 
 /** Whether a delivery begins with a send whose outcome the receiver has already stored. */
-export const isRepeated = (ledger: Ledger, { sends, series, to }: SendBatch): boolean =>
+export const isRepeated = (ledger: SendLedger, { sends, series, to }: SendBatch): boolean =>
   sends[0]!.number <= (recordOf(ledger, series, to)?.number ?? -1)
 
 /** Whether a send is known not to have been delivered before, although the receiver has no record of its sender. */
-export const isNew = (ledger: Ledger, continuity: number, number: number, proof: Proof | undefined): boolean =>
+export const isNew = (ledger: SendLedger, continuity: number, number: number, proof: Proof | undefined): boolean =>
   proof?.continuity === continuity &&
   (number > ledger.forgottenNumber || (proof.ticket !== undefined && ledger.forgottenSerial <= proof.ticket))
 
@@ -262,9 +271,9 @@ export const isNew = (ledger: Ledger, continuity: number, number: number, proof:
  * Issues a ticket, a number with which an unknown sender later proves that its send is not a duplicate. The ticket
  * stays valid until the receiver drops a record of a sender that was created or changed after the ticket.
  */
-export const issueSenderTicket = (ledger: Ledger): number => ledger.lastSerial
+export const issueSenderTicket = (ledger: SendLedger): number => ledger.lastSerial
 
-export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">): Ledger => {
+export const withRecord = (ledger: SendLedger, record: Omit<KnownSender, "serial">): SendLedger => {
   const before = recordOf(ledger, record.series, record.to)
   const serial = ledger.lastSerial + 1
   return {
@@ -275,7 +284,7 @@ export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">):
 }
 
 /** Drops a receiver's records of the senders that have finished. Returns the same object if nothing is dropped. */
-export const withoutRecords = (ledger: Ledger, isDone: (record: KnownSender) => boolean): Ledger => {
+export const withoutRecords = (ledger: SendLedger, isDone: (record: KnownSender) => boolean): SendLedger => {
   const finishedRecords = ledger.senders.filter(isDone)
   return finishedRecords.length === 0 ? ledger : {
     ...ledger,
@@ -328,7 +337,7 @@ export const mayWaitForSender = (wait: SendWait | undefined, instanceId: string)
  * Returns the ledger that remains when a process's state is dropped, which has no pending sends and no records of
  * senders.
  */
-export const emptiedLedger = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
+export const emptiedLedger = (ledger: SendLedger): SendLedger => withoutRecords({ ...ledger, pending: [] }, () => true)
 
 // ---- messages between the sender and the receiver
 
@@ -348,7 +357,7 @@ export interface SendBatch {
 
 /** Why a receiver has not handled a send. */
 export type SendObstacle =
-  | { readonly _tag: "Refused"; readonly refusal: Refusal }
+  | { readonly _tag: "Refused"; readonly refusal: SendRejection }
   /** The handler has died, and may be tried again. */
   | { readonly _tag: "Died"; readonly detail: string }
   | { readonly _tag: "Later"; readonly detail: string }

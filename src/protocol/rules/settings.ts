@@ -2,9 +2,9 @@
  * Compares the settings of two nodes that should be equal throughout a cluster: options, placements, and the schemas of
  * process types. Each node sends its settings to the others, and warns of differences and their consequences.
  */
+import { asArray, asText, asTexts } from "../wire/decoders.ts"
 import { hash64 } from "./hash.ts"
-import { asArray, asText, asTexts } from "../wire/reading.ts"
-import { decodeShape, encodeShape, hashOf, type Shape, showShape, whyUnreadable } from "./shapes.ts"
+import { decodeShape, encodeShape, hashOf, type Shape, showShape, whyUnreadable } from "./schemaShapes.ts"
 
 /** The consequence of a setting that differs between two nodes, and the advice for the operator. */
 export interface DifferenceRule {

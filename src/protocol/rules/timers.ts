@@ -3,7 +3,7 @@
  * again if its node is lost meanwhile.
  *
  * In a process's image, the time of a repeated timer is exact, because each tick advances it. If only the process's
- * claim has the timer, the time just gives the phase, except for the cases that `Timetable.inherit` lists.
+ * claim has the timer, the time just gives the phase, except for the cases that `TimerScheduler.inherit` lists.
  */
 import { nextFiringMs } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"
@@ -29,7 +29,7 @@ export const busySince = (atMs: number): Timer => ({ id: BUSY_ID, atMs, everyMs:
 
 export const isBusy = (timers: TimerList): boolean => timers.some(({ id }) => id === BUSY_ID)
 
-export const withoutBusy = (timers: TimerList): TimerList => withoutTimer(timers, BUSY_ID)
+export const withoutBusyMarks = (timers: TimerList): TimerList => withoutTimer(timers, BUSY_ID)
 
 /**
  * The tag and id of the timer with which a room closes its lost connections. The timer doesn't belong to the program,
@@ -38,7 +38,7 @@ export const withoutBusy = (timers: TimerList): TimerList => withoutTimer(timers
 export const ROOM_SWEEP_TAG = "~Sweep"
 
 /** The id that the process has given to a timer. */
-export const ownId = ({ id }: Pick<Timer, "id">): string =>
+export const userTimerId = ({ id }: Pick<Timer, "id">): string =>
   id.endsWith(FIRED_SUFFIX) ? id.slice(0, -FIRED_SUFFIX.length) : id
 
 /** Whether two timers stand for the same message at the same time. */
@@ -46,20 +46,20 @@ export const isSameFiring = (a: Timer, b: Timer): boolean => a === b || (a.atMs 
 
 const asOverdueTimer = (timer: Timer, atMs: number = timer.atMs): Timer => ({
   ...timer,
-  id: ownId(timer) + FIRED_SUFFIX,
+  id: userTimerId(timer) + FIRED_SUFFIX,
   atMs,
   everyMs: undefined
 })
 
 const hasOverdueTimer = (timers: TimerList, timer: Timer): boolean =>
-  timers.some(({ id }) => id === ownId(timer) + FIRED_SUFFIX)
+  timers.some(({ id }) => id === userTimerId(timer) + FIRED_SUFFIX)
 
 /**
  * Sets a timer. At most one replaced timer with the same id stays in the list, if `isUnhandled` says that its message
  * has yet to be handled.
  */
 export const withTimer = (timers: TimerList, timer: Timer, isUnhandled: (replaced: Timer) => boolean): TimerList => {
-  const unhandledTimers = timers.filter((other) => ownId(other) === timer.id && isUnhandled(other))
+  const unhandledTimers = timers.filter((other) => userTimerId(other) === timer.id && isUnhandled(other))
   const remaining = unhandledTimers.find(({ id }) => id.endsWith(FIRED_SUFFIX)) ??
     (unhandledTimers[0] && asOverdueTimer(unhandledTimers[0]))
   return withoutTimer(timers, timer.id).concat(remaining ?? [], timer)
@@ -69,7 +69,10 @@ export const withTimer = (timers: TimerList, timer: Timer, isUnhandled: (replace
  * Returns the placeholder that replaces a timer once a part of the turn that handles the timer is committed. The
  * placeholder has no message, and is removed when that turn ends.
  */
-export const halfDoneMark = (timer: Timer): Timer => ({ ...wakeAt(timer.atMs), id: ownId(timer) + HALF_DONE_SUFFIX })
+export const halfDoneMark = (timer: Timer): Timer => ({
+  ...wakeAt(timer.atMs),
+  id: userTimerId(timer) + HALF_DONE_SUFFIX
+})
 
 /** Returns the id of the original timer if the argument is a placeholder from `halfDoneMark`. */
 export const halfDoneId = ({ id }: Timer): string | undefined =>
@@ -77,7 +80,7 @@ export const halfDoneId = ({ id }: Timer): string | undefined =>
 
 /** Whether two timers have the same id, tag and payload, whatever their times. */
 export const isSameMessage = (a: Timer, b: Timer): boolean =>
-  ownId(a) === ownId(b) && a.tag === b.tag &&
+  userTimerId(a) === userTimerId(b) && a.tag === b.tag &&
   areSame(new Uint8Array(msgpack.encode(a.payload ?? null)), msgpack.encode(b.payload ?? null))
 
 /**
@@ -107,7 +110,7 @@ export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number)
 }
 
 export const withoutTimer = (timers: TimerList, id: string): TimerList =>
-  timers.some((timer) => ownId(timer) === id) ? timers.filter((timer) => ownId(timer) !== id) : timers
+  timers.some((timer) => userTimerId(timer) === id) ? timers.filter((timer) => userTimerId(timer) !== id) : timers
 
 /**
  * Removes a one-time timer, or advances a repeated timer. Returns `undefined` if the timer was cancelled or replaced
@@ -161,7 +164,9 @@ const MAX_ENDED_TIMERS = 64
 const keyOf = (timer: Timer): string =>
   scheduleOf(timer) !== undefined
     ? `${timer.cron!.sinceMs}/cron ${timer.id}`
-    : `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${ownId(timer)}`
+    : `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${
+      userTimerId(timer)
+    }`
 
 /** Extends a list of ended timers by the timers that a change has consumed, cancelled or replaced. */
 export const withEndedTimers = (
@@ -205,7 +210,7 @@ export const mergedTimers = (mine: InstanceTimers, theirs: InstanceTimers): Inst
  * ended. A repeated timer that continues with another phase doesn't count as dropped.
  */
 export const droppedByMerge = (result: InstanceTimers, timers: TimerList): TimerList =>
-  withoutBusy(withoutWake(timers)).filter((timer) =>
+  withoutBusyMarks(withoutWakeTimer(timers)).filter((timer) =>
     !result.ended.includes(keyOf(timer)) && !result.timers.some((remaining) => isSameSetting(remaining, timer))
   )
 
@@ -218,8 +223,8 @@ export const earliestMs = (timers: TimerList): number => Math.min(...timers.map(
  */
 export const onePerId = (timers: TimerList): TimerList => {
   const userTimers = timers.filter(({ tag }) => tag !== "")
-  const merged = Array.from(new Set(userTimers.map(ownId)), (id): Timer => {
-    const timersWithId = userTimers.filter((timer) => ownId(timer) === id)
+  const merged = Array.from(new Set(userTimers.map(userTimerId)), (id): Timer => {
+    const timersWithId = userTimers.filter((timer) => userTimerId(timer) === id)
     const current = timersWithId.find((timer) => timer.id === id) ?? { ...timersWithId[0]!, id, cron: undefined }
     return { ...current, atMs: earliestMs(timersWithId) }
   })
@@ -228,7 +233,7 @@ export const onePerId = (timers: TimerList): TimerList => {
 
 export const wakeAt = (atMs: number): Timer => ({ id: WAKE_ID, atMs, everyMs: undefined, tag: "", payload: null })
 
-export const withoutWake = (timers: TimerList): TimerList => withoutTimer(timers, WAKE_ID)
+export const withoutWakeTimer = (timers: TimerList): TimerList => withoutTimer(timers, WAKE_ID)
 
 /** Compares lists by their ids, times and messages. */
 export const areSameTimers = (a: TimerList, b: TimerList): boolean =>

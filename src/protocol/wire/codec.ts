@@ -1,7 +1,7 @@
 /** Encodes values as bytes, behind one interface, so that the wire format can be changed in one place. */
-import { MessagePacker } from "./packing.ts"
-import { allocate } from "./slabs.ts"
-import { MessageUnpacker } from "./unpacking.ts"
+import { MessagePacker } from "./messagePacker.ts"
+import { MessageUnpacker } from "./messageUnpacker.ts"
+import { allocate } from "./slabAllocator.ts"
 
 /** The type byte of MessagePack's "array 32". */
 const ARRAY = 0xdd

@@ -18,11 +18,11 @@ import type {
 } from "../rules/claims.ts"
 import {
   type Change,
-  markedType,
   NO_EXTRAS,
   SHORTEST_PERIOD_MS,
-  unmarkedType,
-  withExtras
+  withExtras,
+  withoutSendsSuffix,
+  withSendsSuffix
 } from "../rules/claimExtras.ts"
 import {
   asArray,
@@ -36,9 +36,9 @@ import {
   asTexts,
   fail,
   optional
-} from "./reading.ts"
-import { splitSuspicion, withSuspicion } from "./suspicion.ts"
+} from "./decoders.ts"
 import * as Wire from "./formats.ts"
+import { splitSuspicion, withSuspicion } from "./quarantine.ts"
 
 // ---- claims; their frequent parts are encoded by hand, for speed
 
@@ -135,11 +135,11 @@ const decodeExtras = (u: unknown): Extras => {
 }
 
 const specWithSendsFlag = (spec: Spec, { extras }: Claim): Spec =>
-  extras?.hasSends === true ? { ...spec, type: markedType(spec.type) } : spec
+  extras?.hasSends === true ? { ...spec, type: withSendsSuffix(spec.type) } : spec
 
 const withSendsFlagDecoded = (claim: Claim): Claim => {
   const { spec } = claim
-  const type = spec === undefined ? undefined : unmarkedType(spec.type)
+  const type = spec === undefined ? undefined : withoutSendsSuffix(spec.type)
   return type === spec?.type ? claim : withExtras({ ...claim, spec: { ...spec!, type: type! } }, { hasSends: true })
 }
 
@@ -186,25 +186,25 @@ const END_REASONS: ReadonlyArray<EndReason> = [
   "OwnerGone"
 ]
 
-const encodeTomb = (
+const encodeTombstone = (
   tombstone: Tombstone
 ): ReadonlyArray<unknown> => [tombstone.registrations, tombstone.epoch, END_REASONS.indexOf(tombstone.reason)]
 
-const decodeTomb = (u: unknown): Tombstone => {
+const decodeTombstone = (u: unknown): Tombstone => {
   const [registrations, epoch, reason] = asArray(u, 3)
   return { registrations: asTexts(registrations), epoch: asCount(epoch), reason: asIndexOf(END_REASONS, reason) }
 }
 
 const encodeEntry = ({ claim, tombstone }: NameEntry): ReadonlyArray<unknown> => [
   claim === undefined ? null : encodeClaim(claim),
-  tombstone === undefined ? null : encodeTomb(tombstone)
+  tombstone === undefined ? null : encodeTombstone(tombstone)
 ]
 
 const decodeEntry = (u: unknown): NameEntry => {
   const [claim, tombstone] = asArray(u, 2)
   return {
     claim: claim === null ? undefined : decodeClaim(claim),
-    tombstone: tombstone === null ? undefined : decodeTomb(tombstone)
+    tombstone: tombstone === null ? undefined : decodeTombstone(tombstone)
   }
 }
 
@@ -249,14 +249,17 @@ export const nameKey = (sworm: string, name: string): string => {
   return lastNameKey
 }
 
-/** Returns the registry key under which a node announces that it hosts a sworm. The value is an `Offer`. */
+/** Returns the registry key under which a node announces that it hosts a sworm. The value is a `HostOffer`. */
 export const swormKey = (sworm: string): string => `s${sworm}`
 
 /** Returns the registry key of a metadata value that belongs to a sworm as a whole. */
 export const metaKey = (sworm: string, key: string): string => `m${sworm}\n${key}`
 
-/** Returns the registry key that records that a process exceeded its restart limit on this node (`GivenUpEntry`). */
-export const givenUpKey = (sworm: string, name: string): string => `g${sworm}\n${name}`
+/**
+ * Returns the registry key that records that a process exceeded its restart limit on this node
+ * (`PermanentFailureEntry`).
+ */
+export const permanentFailureKey = (sworm: string, name: string): string => `g${sworm}\n${name}`
 
 /**
  * Returns the registry key that announces an instance that is still releasing its resources, although its process was
@@ -265,7 +268,7 @@ export const givenUpKey = (sworm: string, name: string): string => `g${sworm}\n$
 export const closingKey = (sworm: string, name: string): string => `c${sworm}\n${name}`
 
 /** A node's announcement that it hosts a sworm, with its process types, placement and capacity. */
-export interface Offer {
+export interface HostOffer {
   /** The names of the process types that the node can start. */
   readonly types: ReadonlyArray<string>
   /** The name of the node's placement strategy for the sworm. Nodes with different strategies can't agree on homes. */
@@ -284,7 +287,7 @@ export interface MetaEntry {
 }
 
 /** A process that exceeded its restart limit, with all that is needed to start it again. */
-export interface GivenUpEntry {
+export interface PermanentFailureEntry {
   readonly epoch: number
   /** When the process exceeded the limit, as a hybrid logical timestamp. */
   readonly stamp: number
@@ -318,7 +321,7 @@ export const parseKey = (key: string): ParsedKey | undefined => {
 
 const entryFormat = Wire.format("entry", decodeEntry, encodeEntry)
 
-const offerFormat: Wire.WireFormat<Offer> = Wire.exactFields({
+const offerFormat: Wire.WireFormat<HostOffer> = Wire.exactFields({
   placement: Wire.text,
   types: Wire.texts,
   maxChildren: limitFormat
@@ -332,7 +335,7 @@ const metaFormat: Wire.WireFormat<MetaEntry> = Wire.fields({
   value: { ...Wire.plain, omits: (value: unknown) => value === undefined }
 })
 
-const givenUpFormat: Wire.WireFormat<GivenUpEntry> = Wire.exactFields({
+const permanentFailureFormat: Wire.WireFormat<PermanentFailureEntry> = Wire.exactFields({
   epoch: Wire.count,
   stamp: Wire.count,
   detail: Wire.text,
@@ -348,7 +351,7 @@ const FORMATS_BY_KIND = new Map<string | undefined, object>([
   ["n", entryFormat],
   ["s", offerFormat],
   ["m", metaFormat],
-  ["g", givenUpFormat]
+  ["g", permanentFailureFormat]
 ])
 
 const formatOf = (key: string) => (FORMATS_BY_KIND.get(key[0]) ?? Wire.plain) as Wire.WireFormat<unknown>

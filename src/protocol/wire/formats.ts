@@ -15,7 +15,7 @@ import {
   BadFrame,
   fail,
   optional
-} from "./reading.ts"
+} from "./decoders.ts"
 
 export interface WireFormat<A> {
   /** A description of the encoded form, for the table of requests in requests.md. */

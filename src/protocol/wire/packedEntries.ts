@@ -5,10 +5,10 @@
  */
 import { msgpack } from "./codec.ts"
 import type { NameEntry } from "../rules/claims.ts"
+import { asCount, asText, fail } from "./decoders.ts"
 import { decodeValue, nameKey } from "./entries.ts"
 import { EntryWriter } from "./entryWriter.ts"
 import { type ClaimShape, nameText, PlainClaim, plainEntry, PlainReader } from "./plainClaims.ts"
-import { asCount, asText, fail } from "./reading.ts"
 
 export type DecodedEntry = readonly [key: string, version: number, value: unknown]
 

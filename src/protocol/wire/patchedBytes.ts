@@ -2,8 +2,8 @@
  * A byte array in several parts, so that a patch can change it without copying the unchanged bytes. A replica gets a
  * patch with each call, but reads the state only when the process's node is lost.
  */
+import { concatBytes, totalBytes } from "./concatBytes.ts"
 import type { Patch, SplitPatch } from "./patches.ts"
-import { joined, totalBytes } from "./joined.ts"
 
 /** Beyond this many parts, the parts are joined into one array. */
 const MAX_PARTS = 64
@@ -20,7 +20,7 @@ export class PatchedBytes {
 
   /** Returns all bytes as one array. */
   join(): Uint8Array {
-    if (this.#parts.length !== 1) this.#parts = [joined(this.#parts)]
+    if (this.#parts.length !== 1) this.#parts = [concatBytes(this.#parts)]
     return this.#parts[0]!
   }
 
@@ -34,7 +34,7 @@ export class PatchedBytes {
 
   /** Applies a patch to a range, and returns the parts that replace the range. */
   #patch({ length, parts, tail }: Patch, from: number, to: number): ReadonlyArray<Uint8Array> {
-    const changed = joined([...this.#slice(from, Math.min(to, from + length - tail))], length - tail)
+    const changed = concatBytes([...this.#slice(from, Math.min(to, from + length - tail))], length - tail)
     for (const [at, bytes] of parts) changed.set(bytes, at)
     return [changed, ...this.#slice(to - tail, to)].filter(({ byteLength }) => byteLength > 0)
   }

@@ -3,7 +3,7 @@
  * were inserted, deleted or replaced. So the end is compared backwards, and the rest block by block at the same
  * offsets.
  */
-import { asArray, asBytes, asCount, fail } from "./reading.ts"
+import { asArray, asBytes, asCount, fail } from "./decoders.ts"
 import { count, exactFields, format, type WireFormat } from "./formats.ts"
 
 export interface Patch {

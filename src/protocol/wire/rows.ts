@@ -6,8 +6,8 @@
 import { type ClaimDetails, commitId, NO_HEAD, type ProcessRow, type RowHead } from "../rules/rows.ts"
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshots.ts"
 import { msgpack } from "./codec.ts"
+import { asArray, asCount, asText, asTexts, optional } from "./decoders.ts"
 import { joinedBytes } from "./patchedBytes.ts"
-import { asArray, asCount, asText, asTexts, optional } from "./reading.ts"
 import { type Generations, NO_GENERATIONS } from "../rules/collections.ts"
 
 const HEAD_CALLER = "0/row"
@@ -70,7 +70,7 @@ const decodeHead = (u: unknown): RowHead => {
 export const decodeRow = (bytes: Uint8Array): ProcessRow => {
   const snapshot = decodeSnapshot(msgpack.decode(bytes))
   const { epoch, holder, seq, takenMs } = snapshot
-  const [encodedCalls, casts, floors] = asArray(snapshot.handled ?? [[], [], []])
+  const [encodedCalls, casts, watermarks] = asArray(snapshot.handled ?? [[], [], []])
   const calls = asArray(encodedCalls).map((call) => asArray(call))
   // Only a header that was written at the row's own epoch counts, because an earlier release may copy an outdated
   // header into a row with a later epoch.
@@ -78,7 +78,7 @@ export const decodeRow = (bytes: Uint8Array): ProcessRow => {
   return {
     ...snapshot,
     state: joinedBytes(snapshot.state),
-    handled: [calls.filter(([caller]) => caller !== HEAD_CALLER), casts, floors],
+    handled: [calls.filter(([caller]) => caller !== HEAD_CALLER), casts, watermarks],
     head: headEntry === undefined
       ? { ...NO_HEAD, id: commitId(`${takenMs}/${epoch}/${holder}`, seq) }
       : decodeHead(asArray(headEntry[3])[1])

@@ -2,10 +2,10 @@
  * Encodes a process's ledger, and the deliveries and receipts of sends, as positional arrays. Later versions may append
  * fields.
  */
-import type { KnownSender, Ledger, Receipt, Refusal, SendBatch, StoredSend } from "../rules/sends.ts"
+import type { KnownSender, Receipt, SendBatch, SendLedger, SendRejection, StoredSend } from "../rules/sends.ts"
+import { asArray, asBytes, asCount, asFlag, asIndexOf, asText, fail, optional } from "./decoders.ts"
 import { RESTARTS } from "./entries.ts"
 import * as Wire from "./formats.ts"
-import { asArray, asBytes, asCount, asFlag, asIndexOf, asText, fail, optional } from "./reading.ts"
 
 type SendFields = ReadonlyArray<unknown>
 
@@ -14,13 +14,13 @@ const asOwnBytes = (u: unknown): Uint8Array => new Uint8Array(asBytes(u))
 
 const copiedBytesFormat = Wire.format("bytes", asOwnBytes)
 
-export const refusal: Wire.WireFormat<Refusal> = Wire.fields({
+export const refusal: Wire.WireFormat<SendRejection> = Wire.fields({
   reason: Wire.indexed("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
   detail: Wire.text,
   error: Wire.nullable(copiedBytesFormat)
 })
 
-// ---- the stored `Ledger`; its elements are encoded by hand for speed, since each commit encodes them all
+// ---- the stored `SendLedger`; its elements are encoded by hand for speed, since each commit encodes them all
 
 const encodeSend = (send: StoredSend): SendFields => {
   const fields: Array<unknown> = [
@@ -84,7 +84,7 @@ const decodeKnownSender = (u: unknown): KnownSender => {
   }
 }
 
-export const ledgerFormat: Wire.WireFormat<Ledger> = Wire.fields({
+export const ledgerFormat: Wire.WireFormat<SendLedger> = Wire.fields({
   pending: Wire.list(Wire.format("send", decodeSend, encodeSend)),
   lastNumber: Wire.count,
   senders: Wire.list(Wire.format("sender", decodeKnownSender, encodeKnownSender)),

@@ -3,7 +3,7 @@
  * backend uses. Decoders return a well-formed message or throw `BadFrame`; nothing of a malformed message is applied.
  */
 export * from "./entries.ts"
-export { asArray, asBytes, asCount, asFlag, asMillis, asText, asTexts, BadFrame, optional } from "./reading.ts"
+export { asArray, asBytes, asCount, asFlag, asMillis, asText, asTexts, BadFrame, optional } from "./decoders.ts"
 
 /**
  * The channels of a connection between nodes. Each frame belongs to one channel, and a backend reads only the channels

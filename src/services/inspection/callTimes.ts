@@ -1,9 +1,9 @@
 /** Defines call times as nodes exchange them, and as the JSON routes `/times` and `/nodes` show them. */
-import { PARTS, type Parts } from "../../process/recordedCalls.ts"
 import type { CallTotals, RecentCallTotals } from "../../process/callLatency.ts"
 import type { SentTimes } from "../../messaging/requests/messages/reports.ts"
+import { CALL_PHASES, type PhaseTimes } from "../../process/callStatistics.ts"
 
-export { noParts, PARTS, type Parts } from "../../process/recordedCalls.ts"
+export { CALL_PHASES, type PhaseTimes, zeroPhaseTimes } from "../../process/callStatistics.ts"
 
 /** The times of the calls with one message, or to one process. All times are averages in ms, except `longestMs`. */
 export interface CallTimes {
@@ -17,9 +17,9 @@ export interface CallTimes {
   readonly ms: number
   readonly longestMs: number
   /** The breakdown of `ms` into phases. */
-  readonly parts: Parts
+  readonly parts: PhaseTimes
   /** The phase that takes the most time. */
-  readonly mostly: keyof Parts
+  readonly mostly: keyof PhaseTimes
 }
 
 /** The call times of a node, the slowest first. */
@@ -33,17 +33,19 @@ export interface NodeTimes {
 const rounded = (ms: number): number => Math.round(ms * 1000) / 1000
 
 const timesOf = ({ calls, longest, message, name, parts, sworm, type }: CallTotals): CallTimes => {
-  const average = Object.fromEntries(PARTS.map((part) => [part, rounded(parts[part] / calls)])) as unknown as Parts
+  const average = Object.fromEntries(
+    CALL_PHASES.map((part) => [part, rounded(parts[part] / calls)])
+  ) as unknown as PhaseTimes
   return {
     sworm,
     type,
     ...message === undefined ? {} : { message },
     ...name === undefined ? {} : { name },
     calls,
-    ms: rounded(PARTS.reduce((sum, part) => sum + parts[part], 0) / calls),
+    ms: rounded(CALL_PHASES.reduce((sum, part) => sum + parts[part], 0) / calls),
     longestMs: rounded(longest),
     parts: average,
-    mostly: PARTS.reduce((slowestPart, part) => parts[part] > parts[slowestPart] ? part : slowestPart)
+    mostly: CALL_PHASES.reduce((slowestPart, part) => parts[part] > parts[slowestPart] ? part : slowestPart)
   }
 }
 
@@ -57,7 +59,7 @@ export const nodeTimesOf = ({ forMs, messages, processes }: RecentCallTotals, li
 export const receivedTimes = ({ forMs, messages, processes }: SentTimes): NodeTimes => {
   const complete = ({ calls: sentCalls, longestMs, parts, ...identity }: SentTimes["messages"][number]): CallTimes => {
     const calls = Math.max(1, sentCalls)
-    const sums = Object.fromEntries(PARTS.map((part) => [part, parts[part] * calls])) as unknown as Parts
+    const sums = Object.fromEntries(CALL_PHASES.map((part) => [part, parts[part] * calls])) as unknown as PhaseTimes
     return timesOf({ ...identity, calls, longest: longestMs, parts: sums } as CallTotals)
   }
   return { forMs, messages: messages.map(complete), processes: processes.map(complete) }

@@ -5,14 +5,14 @@
  */
 import { Effect } from "effect"
 import { isRoutine, type LoggedEvent } from "../../node/eventLog.ts"
-import { RECORDED_MINUTES, type RecordedMessage } from "../../process/recordedCalls.ts"
 import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
 import type { Core } from "../../node/core.ts"
-import { MAX_POINTS, type Point, POINT_MS, type Recorder } from "./recorder.ts"
+import { RECORDED_MINUTES, type RecordedMessage } from "../../process/callStatistics.ts"
+import { MAX_POINTS, type MetricsPoint, type MetricsRecorder, POINT_MS } from "./metricsRecorder.ts"
 
-export type { LoggedEvent, Point, RecordedMessage }
+export type { LoggedEvent, MetricsPoint, RecordedMessage }
 export { POINT_MS }
 
 const REQUEST_TIMEOUT_MS = 1000
@@ -32,7 +32,7 @@ export interface NodeRecord {
   /** Whether the node has failed to respond to the latest request. */
   readonly isSilent: boolean
   /** The node's data points, oldest first. Their time slots are converted to this node's clock. */
-  readonly points: ReadonlyArray<Point>
+  readonly points: ReadonlyArray<MetricsPoint>
   /** The node's events. The array keeps its identity until an event changes. */
   readonly events: ReadonlyArray<LoggedEvent>
 }
@@ -44,7 +44,7 @@ export interface NodeMessages {
 }
 
 export interface ClusterRecord {
-  /** Returns the number of the current time slot (see `Point.slot`). */
+  /** Returns the number of the current time slot (see `MetricsPoint.slot`). */
   readonly slot: () => number
   readonly nodes: Effect.Effect<ReadonlyArray<NodeRecord>>
   readonly messages: (minutes: number) => Effect.Effect<ReadonlyArray<NodeMessages>>
@@ -59,7 +59,7 @@ class CachedRecord {
   #slotsAhead = 0
   #lastSlot = 0
   #eventsVersion = 0
-  #points: Array<Point> = []
+  #points: Array<MetricsPoint> = []
   readonly #events = new Map<string, LoggedEvent>()
   #eventList: ReadonlyArray<LoggedEvent> = []
   isSilent = true
@@ -112,7 +112,7 @@ class CachedRecord {
   }
 }
 
-export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord => {
+export const makeClusterRecord = (core: Core, recorder: MetricsRecorder): ClusterRecord => {
   const { fork, isVisitor, members, node, nowMs, requests } = core.parts
   const slot = (): number => recorder.slot
   if (isVisitor) return { slot, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }
@@ -128,7 +128,7 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
       }
     }))
   requests.answer(Method.recordedMessages, ({ minutes }) => Effect.sync(() => recorder.messages(minutes)))
-  const presentMembers = (): ReadonlyArray<MemberRecord> =>
+  const runningMembers = (): ReadonlyArray<MemberRecord> =>
     members.everyone().filter(({ status }) => !isGone(status)).slice(0, MAX_NODES)
 
   const cachedRecords = new Map<string, CachedRecord>()
@@ -162,7 +162,7 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
       isEvictionScheduled = true
       fork(evictWhenUnused)
     }
-    const otherMembers = presentMembers().filter(({ id }) => id !== node.id)
+    const otherMembers = runningMembers().filter(({ id }) => id !== node.id)
     const membershipReporters = otherMembers.toSorted((a, b) => a.boot - b.boot).slice(0, MEMBERSHIP_REPORTER_COUNT)
     const fetchUpdates = Effect.forEach(
       otherMembers,
@@ -200,7 +200,7 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
       let cachedRequest = messages.get(minutes)
       if (cachedRequest === undefined) {
         const fetchMessages = Effect.suspend(() =>
-          Effect.forEach(presentMembers(), (member) => messagesOf(member, minutes), {
+          Effect.forEach(runningMembers(), (member) => messagesOf(member, minutes), {
             concurrency: REQUEST_CONCURRENCY
           })
         )

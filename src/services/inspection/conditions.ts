@@ -3,13 +3,13 @@
  * from all nodes on demand. Members respond only to members, so a visitor gets no health data.
  */
 import { Duration, Effect, Metric } from "effect"
+import { sectionOf } from "../../membership/memberViews.ts"
 import { webConnections } from "../../messaging/calls/webConnections.ts"
-import { sectionOf } from "../../membership/views.ts"
 import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { usage } from "../../util/environment.ts"
 import { type NodeTimes, nodeTimesOf, receivedTimes } from "./callTimes.ts"
-import type { InspectedParts } from "./parts.ts"
+import type { InspectedParts } from "./inspectedParts.ts"
 import { problemsOf } from "./problems.ts"
 import type { SentCondition } from "../../messaging/requests/messages/reports.ts"
 
@@ -64,7 +64,7 @@ const ownCondition = Effect.fnUntraced(
     }
     return {
       ...usage(),
-      memoryFull: parts.memory.fullness(),
+      memoryFull: parts.memory.usageRatio(),
       processes: count,
       waiting,
       busiest,
@@ -124,8 +124,8 @@ export const makeConditions = (engine: InspectedParts): ConditionRequests => {
   )
   const cachedConditions = (withProblems: boolean): Effect.Effect<Conditions> => {
     const requestAll = Effect.suspend(() => {
-      const presentMembers = members.everyone().filter(({ status }) => !isGone(status))
-      return Effect.forEach(presentMembers, (member) => requestCondition(member, withProblems), {
+      const runningMembers = members.everyone().filter(({ status }) => !isGone(status))
+      return Effect.forEach(runningMembers, (member) => requestCondition(member, withProblems), {
         concurrency: REQUEST_CONCURRENCY
       })
     })

@@ -1,11 +1,11 @@
 /** Lists the counters of rejections, losses and merged conflicts, so that the metrics show each of them even at 0. */
 import type { Metric } from "effect"
 import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
-import { overloaded } from "../../process/workload.ts"
-import { eventCounters } from "../../node/reports.ts"
+import { refused } from "../../messaging/transport/visitorRejections.ts"
+import { eventCounters } from "../../node/eventReporter.ts"
+import { overloaded } from "../../process/loadMonitor.ts"
 import { notReplicated } from "../../storage/snapshots/replication.ts"
-import { resolvedConflicts } from "../../supervisor/merging.ts"
-import { refused } from "../../messaging/transport/refusing.ts"
+import { resolvedConflicts } from "../../supervisor/conflictMerger.ts"
 
 export const counters: ReadonlyArray<Metric.Counter<number>> = [
   dropped,

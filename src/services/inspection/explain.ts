@@ -1,25 +1,25 @@
 /** Explains why a process runs where it does, and simulates changes of placement. Nothing here changes any state. */
 import { Effect } from "effect"
+import { runningNames } from "../../node/directory/runningNames.ts"
+import { hasSendsMark } from "../../node/placement/sendSupport.ts"
 import type { Candidate, Placement } from "../../Placement.ts"
-import { markedType } from "../../protocol/rules/claimExtras.ts"
+import { withSendsSuffix } from "../../protocol/rules/claimExtras.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { historyOf } from "../../protocol/rules/history.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
+import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
-import { stampMillis } from "../../protocol/rules/stamp.ts"
-import { ungatedPickFunction } from "../../util/withoutQuorum.ts"
 import type { Explanation, Plan, PlanChange } from "../../Supervisor.ts"
-import type { InspectedParts } from "./parts.ts"
-import { inspectOnHost } from "./inspecting.ts"
 import type { Core } from "../../node/core.ts"
 import { UNREADABLE_RECORD } from "../../storage/names/storeAccess.ts"
 import type { DurableEntry } from "../../Registry.ts"
 import { registrarOf } from "../../registry/registrarOf.ts"
-import { hasSendsMark } from "../../node/placement/sendHosts.ts"
 import { whyTypeIsMissing } from "../../node/placement/missingTypes.ts"
 import { whyWaiting } from "../../supervisor/whyWaiting.ts"
-import { findAsleep } from "./sleepingNames.ts"
-import { presentNames } from "../../node/directory/presentNames.ts"
+import { ungatedPickFunction } from "../../util/ungatedPick.ts"
+import type { InspectedParts } from "./inspectedParts.ts"
+import { inspectOnHost } from "./inspectOnHost.ts"
+import { findSleepingName } from "./sleepingNames.ts"
 
 const ASLEEP_REASON = "it sleeps: only the store of names knows it, and its next message wakes it"
 
@@ -37,12 +37,12 @@ const statusOf = ({ parts: { directory } }: Core, top: Held | undefined, isClaim
  */
 export const explain = Effect.fnUntraced(
   function* (engine: InspectedParts, sworm: string, name: string): Effect.fn.Return<Explanation> {
-    const { core: { hosts, parts: { directory } }, witnesses } = engine
+    const { core: { hosts, parts: { directory } }, processReports } = engine
     const slot = directory.resolve(sworm, name)
     // A name that is missing from the registry is looked up in the name store, since its process may be asleep. Such a
     // process has no node and no history.
     if (slot === undefined) {
-      const storedEntry = (yield* storedEntryOf(engine, sworm, name)) ?? (yield* findAsleep(engine, sworm, name))
+      const storedEntry = (yield* storedEntryOf(engine, sworm, name)) ?? (yield* findSleepingName(engine, sworm, name))
       const explanation = { ...localExplanation(engine, sworm, storedEntry?.name ?? name), history: [] }
       if (storedEntry === undefined) return explanation
       // A missing type means that the name's record in the name store is unreadable, since every readable record has a
@@ -52,7 +52,7 @@ export const explain = Effect.fnUntraced(
     }
     const holder = directory.ref(sworm, name)?.node
     const reports = [
-      witnesses.collectReports(sworm, slot.name, holder),
+      processReports.collectReports(sworm, slot.name, holder),
       remoteExplanation(engine, sworm, slot.name)
     ] as const
     const [{ accounts, holdUp, status }, reason] = yield* Effect.all(reports, { concurrency: "unbounded" })
@@ -115,7 +115,7 @@ const storedEntryOf = (
 
 /** Explains a name from this node's own data, without any request. */
 export const localExplanation = (
-  { core, redistribution, takeovers }: InspectedParts,
+  { core, rebalancer, takeovers }: InspectedParts,
   sworm: string,
   name: string
 ): Omit<Explanation, "history"> => {
@@ -129,7 +129,7 @@ export const localExplanation = (
   const isSticky = hosted?.placement.isSticky === true
   const home = hosted === undefined || type === undefined || isSticky
     ? undefined
-    : core.placing.home(hosted, registeredName, type)?.id
+    : core.nodeSelector.home(hosted, registeredName, type)?.id
   const placement = hosted?.placement.name ?? remotePlacementName(core, sworm) ?? "unknown"
   const holder = slot === undefined ? undefined : directory.ref(sworm, name)
   const process = processes.get(sworm, registeredName)
@@ -137,8 +137,10 @@ export const localExplanation = (
   const isHolderCordoned = core.hosts.of(sworm).some(({ id, isCordoned }) => id === holder?.node && isCordoned)
   const moveTarget = process === undefined
     ? holder !== undefined && home !== undefined && home !== holder.node && !isHolderCordoned ? home : undefined
-    : redistribution.target(process)
-  const offeredType = type !== undefined && hasSendsMark(directory, sworm, registeredName) ? markedType(type) : type
+    : rebalancer.target(process)
+  const offeredType = type !== undefined && hasSendsMark(directory, sworm, registeredName)
+    ? withSendsSuffix(type)
+    : type
   return {
     name: registeredName,
     home,
@@ -274,7 +276,7 @@ export const plan = (core: Core, sworm: string, change: PlanChange): Plan | unde
     return true
   }
   const unplaced: Array<readonly [name: string, from: string]> = []
-  for (const [{ name }, { claim, section }] of presentNames(directory, sworm)) {
+  for (const [{ name }, { claim, section }] of runningNames(directory, sworm)) {
     const from = nodeOf(section)
     if (claim.spec === undefined || cordonedIds.has(from)) continue
     if (!place(name, from)) unplaced.push([name, from])

@@ -1,20 +1,20 @@
 /**
  * Collects the problems of one node that need an operator. `sworm doctor` and `sworm status` show them from any node.
  */
-import { labelOf } from "../../model/hosted/hosted.ts"
+import { labelOf } from "../../model/hosted/hostedSworm.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { describeProjection, describeUnknownRows } from "../../protocol/rules/projections.ts"
 import { whyBehind } from "../../storage/projections/status.ts"
-import { storeOutageReason } from "../../supervisor/unreadable.ts"
+import { storeOutageReason } from "../../supervisor/undecodableNames.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
 import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
-import type { InspectedParts } from "./parts.ts"
+import { currentMistakes } from "../../util/setupMistakes.ts"
 import { overdueSends } from "./pendingSends.ts"
-import { currentMistakes } from "../../util/mistakes.ts"
 import { foldWarnings } from "./foldedWarnings.ts"
-import { awaitedMembers } from "./forgetting.ts"
 import { timerAheadOf } from "../../process/timers/queue.ts"
+import { awaitedMembers } from "./forgetMember.ts"
+import type { InspectedParts } from "./inspectedParts.ts"
 
 /** How long a logged warning is shown. */
 const WARNINGS_MS = 10 * 60_000
@@ -79,10 +79,13 @@ export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
 ]
 
 export const obstaclesOf = (
-  { core, leavingMemory, names, projections, reconciler, sends }: InspectedParts
+  { core, sleepScheduler, names, projections, reconciler, sends }: InspectedParts
 ): ReadonlyArray<Obstacle> => {
-  const { firstStarts: { whyFailing }, parts: { authority, directory, members, nowMs, processes, workload }, reports } =
-    core
+  const {
+    badDeployDetector: { whyFailing },
+    parts: { authority, directory, members, nowMs, processes, loadMonitor },
+    reports
+  } = core
   const obstacles = new Map<ObstacleKind, Obstacle>()
   const add = (kind: ObstacleKind, text: string | undefined): void => {
     if (text === undefined) return
@@ -94,7 +97,7 @@ export const obstaclesOf = (
   for (const { store, text } of reports.storeFailures.within(FAILURES_MS)) add(store, text)
   add("names", textIfRecent(authority?.lastFailure))
   add("spent timer", textIfRecent(reports.spentTimer))
-  if (nowMs() - workload.store.overloadedMs < FAILURES_MS) {
+  if (nowMs() - loadMonitor.store.overloadedMs < FAILURES_MS) {
     add("overloaded store", "The store is overloaded: calls wait for it, or are refused")
   }
   const { id, status, synced } = members.self()
@@ -111,7 +114,7 @@ export const obstaclesOf = (
   // Waiting and overdue processes are reported only for the sworms that this node hosts. The processes of a sworm that
   // a deployment has removed would wait forever, which is not a problem.
   for (const sworm of processes.sworms()) {
-    add("waiting name", reconciler.longWaits.describe(sworm.id))
+    add("waiting name", reconciler.longWaitLog.describe(sworm.id))
     add("skipping timer", names.due.skippingTimer(sworm.id))
     add("overdue name", names.due.overdue(sworm.id))
   }
@@ -149,7 +152,7 @@ export const obstaclesOf = (
     )
   }
   const [deadMember] = awaitedMembers(core)
-  if (deadMember !== undefined && leavingMemory.awaitsMembers) {
+  if (deadMember !== undefined && sleepScheduler.awaitsMembers) {
     const text = `Idle names stay in memory, since the dead node "${deadMember.id}" may return`
     obstacles.set("dead member", { kind: "dead member", count: awaitedMembers(core).length, text })
   }

@@ -4,10 +4,10 @@
 import { Effect } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { withoutBusy } from "../../protocol/rules/timers.ts"
+import { withoutBusyMarks } from "../../protocol/rules/timers.ts"
 import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
 import { rowOfLastInstance, withTimersOfRow } from "../../storage/commit/rowTimers.ts"
-import type { InspectedParts } from "./parts.ts"
+import type { InspectedParts } from "./inspectedParts.ts"
 
 const REQUEST_TIMEOUT_MS = 3000
 
@@ -21,7 +21,7 @@ export const summaryOf = (name: string, claim: Claim): ClaimSummary => {
     aliases,
     groups: claim.groups,
     metadata: claim.metadata,
-    timers: withoutBusy(timers).map(({ atMs, everyMs, id, tag }) => ({ id, message: tag, atMs, everyMs }))
+    timers: withoutBusyMarks(timers).map(({ atMs, everyMs, id, tag }) => ({ id, message: tag, atMs, everyMs }))
   }
 }
 
@@ -36,11 +36,11 @@ type ReadAsleep = (engine: InspectedParts, sworm: string, name: string) => Effec
  * name's record in the name store is combined with the process's row in the snapshot store, because the record may lack
  * the latest changes of timers.
  */
-export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waking }, sworm, name) {
+export const readSleepingName: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waker }, sworm, name) {
   if (!durable.storesNamesOf(sworm)) return `the node has stopped hosting "${sworm}"`
   const ownClaim = core.names.entry(sworm, name)?.claim
   if (ownClaim?.mode === "live") return summaryOf(name, ownClaim)
-  const stored = yield* waking.find(sworm, name)
+  const stored = yield* waker.find(sworm, name)
   const row = stored && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: stored.name }), () => undefined))
   return stored && summaryOf(stored.name, withTimersOfRow(rowOfLastInstance(row, stored.record), stored.claim))
 }, Effect.catch(Effect.succeed))
@@ -49,8 +49,10 @@ export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durab
  * Reads the summary of a sleeping process's stored claim. Returns `undefined` both if the name doesn't exist and if the
  * read fails.
  */
-export const findAsleep = (...args: Parameters<typeof requestAsleep>): Effect.Effect<ClaimSummary | undefined> =>
-  Effect.map(requestAsleep(...args), (result) => typeof result === "object" ? result : undefined)
+export const findSleepingName = (
+  ...args: Parameters<typeof requestSleepingName>
+): Effect.Effect<ClaimSummary | undefined> =>
+  Effect.map(requestSleepingName(...args), (result) => typeof result === "object" ? result : undefined)
 
 /** Whether the current fiber runs under `Effect.runSync`, and therefore can't wait. */
 export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { scheduler } }) =>
@@ -58,16 +60,16 @@ export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { s
 )
 
 /**
- * Runs `readAsleep` on the process's node, or else on a node that has the sworm's name store. A caller that can't wait
- * (`Effect.runSync`) gets `undefined`.
+ * Runs `readSleepingName` on the process's node, or else on a node that has the sworm's name store. A caller that can't
+ * wait (`Effect.runSync`) gets `undefined`.
  */
-export const requestAsleep: ReadAsleep = (engine, sworm, name) =>
+export const requestSleepingName: ReadAsleep = (engine, sworm, name) =>
   Effect.flatMap(cannotWait, (isSync) => {
     const { core: { parts: { directory, node, requests } }, durable } = engine
     const host = directory.ref(sworm, name)?.node ??
       (durable.storesNamesOf(sworm) ? node : durable.storeHostsOf(sworm)[0])?.id
     if (host === undefined || isSync) return Effect.undefined
-    return host === node.id ? readAsleep(engine, sworm, name) : Effect.catch(
+    return host === node.id ? readSleepingName(engine, sworm, name) : Effect.catch(
       requests.ask(host, Method.asleep, { sworm, name }, REQUEST_TIMEOUT_MS),
       ({ detail }) => Effect.succeed(detail)
     )

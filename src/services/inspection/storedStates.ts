@@ -1,8 +1,8 @@
 /** Reads stored states for operators: as JSON, without secrets, and without waking their processes. */
 import { Effect, Stream } from "effect"
+import type { Hosted, HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
-import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
 import { collectionsOf } from "../../model/hosted/collections.ts"
 import { unpackState } from "../../process/image/packedState.ts"
 import { decodeKey, encodeKey, type EntryKey, keyAfter } from "../../protocol/rules/collections.ts"
@@ -20,8 +20,8 @@ import {
   type ScannedRow,
   scanRows
 } from "../../storage/snapshots/storeScan.ts"
-import type { InspectedParts } from "./parts.ts"
-import { findAsleep } from "./sleepingNames.ts"
+import type { InspectedParts } from "./inspectedParts.ts"
+import { findSleepingName } from "./sleepingNames.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
 export interface ShownState {
@@ -147,7 +147,7 @@ export const makeStateReading = (engine: InspectedParts): StateReading => {
   const open: StateReading["open"] = Effect.fnUntraced(function* (sworm, nameOrAlias) {
     const { hosted, store } = yield* sourceOf(sworm)
     const name =
-      (parts.directory.resolve(sworm, nameOrAlias) ?? (yield* findAsleep(engine, sworm, nameOrAlias)))?.name ??
+      (parts.directory.resolve(sworm, nameOrAlias) ?? (yield* findSleepingName(engine, sworm, nameOrAlias)))?.name ??
         nameOrAlias
     const scannedRow = yield* Effect.mapError(findRow(store, sworm, name), ({ message }) => message)
     if (scannedRow === undefined) return yield* Effect.fail(NO_STATE)

@@ -1,12 +1,11 @@
 /**
  * Defines the order of a commit: what is written where before a snapshot counts as stored. Usually only the row has to
- * be written, and the other steps return immediately, so that the commit needs no fiber (`util/plain.ts`).
+ * be written, and the other steps return immediately, so that the commit needs no fiber (`util/fiberless.ts`).
  */
 import { Effect } from "effect"
-import type { DurableParts } from "../names/parts.ts"
-import type { LogParts } from "../../model/hosted/ownCode.ts"
-import { encodeHandled } from "../../process/image/handled.ts"
+import type { LogParts } from "../../model/hosted/selfInternals.ts"
 import type { Core } from "../../node/core.ts"
+import { encodeDedup } from "../../process/image/dedupTable.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import {
   type CommitOutcome,
@@ -16,20 +15,21 @@ import {
   STORED,
   type TakenSnapshot
 } from "../../process/storage.ts"
-import { isStandalone, SECOND_PROGRAM_ADVICE } from "../snapshots/storeUse.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { SnapshotQueue } from "../../process/snapshotQueue.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { isInUse } from "../../protocol/rules/sends.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
-import { hasLife } from "../../protocol/rules/lives.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
+import * as Fiberless from "../../util/fiberless.ts"
+import type { DurableParts } from "../names/wiring.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
-import type { SnapshotParts } from "../snapshots/parts.ts"
 import { callerWatermarksOfProcess } from "../snapshots/finalSnapshots.ts"
+import { isStandalone, SECOND_PROGRAM_ADVICE } from "../snapshots/storeGuard.ts"
+import type { SnapshotParts } from "../snapshots/wiring.ts"
 import { RecordWriter, type RejectedInstances } from "./recordWriter.ts"
 import { logPartsOfStore } from "./rowItems.ts"
 import { type RowOutcome, RowWriter } from "./rowWriter.ts"
-import * as Plain from "../../util/plain.ts"
 import type { MovedCall } from "../../protocol/rules/calls.ts"
 
 const EMPTY_STATE = new Uint8Array()
@@ -68,7 +68,7 @@ interface PreparedCommit extends CommitInProgress {
  * responses are held back until this snapshot is stored, the process is deleted, or their handler has finished.
  */
 const pendingReplies = (process: LocalProcess, { answered }: TakenSnapshot): ReadonlyArray<MovedCall> => {
-  const deletionReply = process.existing.ending?.heldResponse
+  const deletionReply = process.existing.selfDeletion?.heldResponse
   const halfDone = process.isFree ? NONE : process.handlers.halfDone
   if (deletionReply === undefined && halfDone.length === 0) return answered
   return answered.concat(deletionReply ?? [], excludeCalls(halfDone, answered))
@@ -100,7 +100,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   commit(process: LocalProcess, taken: TakenSnapshot): CommitStep {
     const commit: CommitInProgress = { process, taken }
     if (!isInUse(taken.image.ledger)) return this.#writeRecord(true, commit)
-    return Plain.andThen(this.#parts.sends.mark(process), this, this.#writeRecord, commit)
+    return Fiberless.andThen(this.#parts.sends.mark(process), this, this.#writeRecord, commit)
   }
 
   /**
@@ -111,7 +111,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { process, taken } = commit
     if (!isSendsFlagSet) return failedStep
     if (this.#recordWriter.isWrittenWithRow(process, taken)) return this.#store(commit, true)
-    return Plain.andThen(this.#recordWriter.awaitRecordBeforeRow(process, taken), this, this.#afterRecord, commit)
+    return Fiberless.andThen(this.#recordWriter.awaitRecordBeforeRow(process, taken), this, this.#afterRecord, commit)
   }
 
   #afterRecord(recordOutcome: CommitOutcome, commit: CommitInProgress): CommitStep {
@@ -133,7 +133,7 @@ export class Committer implements StorageOwner<LocalProcess> {
       process.type.implementation?.resolveConflict !== undefined
     const isRowFirst = mergesConflicts && (row.base === undefined || !row.isWriterOf(row.base))
     const commit: PreparedCommit = { process, taken, claim, snapshot, replicas, withRecord, isRowFirst }
-    return Plain.andThen(isRowFirst ? storedStep : this.#replicate(STORED, commit), this, this.#writeRow, commit)
+    return Fiberless.andThen(isRowFirst ? storedStep : this.#replicate(STORED, commit), this, this.#writeRow, commit)
   }
 
   /** Step 3: sends the snapshot to the replicas, if the process has any. */
@@ -156,8 +156,8 @@ export class Committer implements StorageOwner<LocalProcess> {
     const record = withRecord ? this.#recordWriter.lend(process, claim, taken) : undefined
     if (withRecord && record === undefined) return this.commit(process, taken)
     const write: Effect.Effect<RowOutcome> = this.#rowWriter?.write(process, snapshot, taken, record) ?? storedStep
-    const written = isRowFirst ? Plain.andThen(write, this, this.#replicate<RowOutcome>, commit) : write
-    return Plain.andThen(written, this, this.#writeClaim, commit)
+    const written = isRowFirst ? Fiberless.andThen(write, this, this.#replicate<RowOutcome>, commit) : write
+    return Fiberless.andThen(written, this, this.#writeClaim, commit)
   }
 
   /** Step 5: updates the process's claim, which tells a failover where the snapshots are. */
@@ -167,10 +167,10 @@ export class Committer implements StorageOwner<LocalProcess> {
     if (written !== STORED) return Effect.succeed(written)
     const { lives, sharing } = this.#parts
     const isListed = withRecord ? this.#updateClaimAfterRecord(commit) : this.#listReplicas(commit)
-    if (!hasLife(claim)) lives.convert(process, claim.epoch)
+    if (!isTransactional(claim)) lives.convert(process, claim.epoch)
     // If the process is store-backed, the commit succeeds even if the claim wasn't updated. A rollback would leave the
     // state behind the collection entries that were just stored.
-    return isListed || sharing.isCached(process) ? storedStep : failedStep
+    return isListed || sharing.isStoreBacked(process) ? storedStep : failedStep
   }
 
   #updateClaimAfterRecord(commit: PreparedCommit): boolean {
@@ -196,7 +196,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, taken: TakenSnapshot): Snapshot {
     const { core } = this.#parts
     const { name, snapshots, sworm, type } = process
-    const floors = callerWatermarksOfProcess(core, process)
+    const watermarks = callerWatermarksOfProcess(core, process)
     const answered = pendingReplies(process, taken)
     return {
       epoch,
@@ -208,7 +208,7 @@ export class Committer implements StorageOwner<LocalProcess> {
       isComplete: snapshots!.isAtomic,
       type: type.name,
       state: EMPTY_STATE,
-      handled: encodeHandled(core.parts, sworm, name, process, { answered, floors, isForFailover: true })
+      handled: encodeDedup(core.parts, sworm, name, process, { answered, watermarks, isForFailover: true })
     }
   }
 
@@ -221,26 +221,26 @@ export class Committer implements StorageOwner<LocalProcess> {
    * backend needs no such copy, because its database has the only claim.
    */
   storesClaimChangesInRow({ type }: LocalProcess): boolean {
-    return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
+    return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canBeStoreBacked(type)
   }
 
-  isCached(process: LocalProcess): boolean {
-    return this.#parts.sharing.isCached(process)
+  isStoreBacked(process: LocalProcess): boolean {
+    return this.#parts.sharing.isStoreBacked(process)
   }
 
-  hasLife({ name, sworm, type }: LocalProcess): boolean {
+  isTransactional({ name, sworm, type }: LocalProcess): boolean {
     const { core, lives, sharing } = this.#parts
-    return sharing.canCache(type) && lives.has(sworm, core.names.entry(sworm, name)?.claim)
+    return sharing.canBeStoreBacked(type) && lives.has(sworm, core.names.entry(sworm, name)?.claim)
   }
 
-  commitEnd(process: LocalProcess, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined {
-    return this.#parts.sharing.isCached(process) ? this.#rowWriter!.end(process, isDue) : undefined
+  writeDeletion(process: LocalProcess, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined {
+    return this.#parts.sharing.isStoreBacked(process) ? this.#rowWriter!.end(process, isDue) : undefined
   }
 
   itemsOf(process: LocalProcess): ItemAccess | undefined {
     const { rows, sharing } = this.#parts
     const transactions = rows?.transactions
-    if (rows === undefined || transactions === undefined || !sharing.canCache(process.type)) return undefined
+    if (rows === undefined || transactions === undefined || !sharing.canBeStoreBacked(process.type)) return undefined
     const { name, sworm } = process
     return {
       isShared: sharing.canStoreEntries(process),

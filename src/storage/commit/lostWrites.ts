@@ -12,7 +12,7 @@ import { isExpiring, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import { overlap } from "../../protocol/rules/lives.ts"
 import { commitId, firstRow, type ProcessRow, sharesRegistration } from "../../protocol/rules/rows.ts"
 import { directoryKey } from "../snapshots/housekeeping.ts"
-import { commitEmptyRow } from "../snapshots/rowEnds.ts"
+import { commitEmptyRow } from "../snapshots/rowDeletion.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
@@ -39,7 +39,7 @@ const warnOfLostWrites = ({ reports }: Core, { name, sworm }: LocalProcess): voi
 const isCursorFromThisStore = (sharing: StoreSharing, process: LocalProcess): boolean => {
   const [{ sworm }, { row, storage }] = [process, process.snapshots!]
   return !row.hasMovedHere || sharing.isShared(sworm) ||
-    (storage.hasLife(process) && !sharing.doHostsUseDifferentStores(sworm))
+    (storage.isTransactional(process) && !sharing.doHostsUseDifferentStores(sworm))
 }
 
 /** Whether the row is older than `version`, the version that the process knew before the read. */
@@ -60,7 +60,7 @@ export const handleOlderRow = (
   if (!isCursorFromThisStore(sharing, process)) return
   warnOfLostWrites(core, process)
   const cursor = process.snapshots!.row
-  if (!cursor.isAnew && (cursor.collections?.size ?? 0) + row.head.collections.size > 0) cursor.disown()
+  if (!cursor.isFromArgs && (cursor.collections?.size ?? 0) + row.head.collections.size > 0) cursor.disown()
 }
 
 /** Whether overwriting this row would pair the state with collection entries from a different point in time. */
@@ -70,10 +70,10 @@ export const wouldMismatchEntries = (
   row: ProcessRow | undefined,
   version: number
 ): Effect.Effect<boolean, StoreRequestFailure> => {
-  const { collections = NO_GENERATIONS, isAnew, isReset } = process.snapshots!.row
+  const { collections = NO_GENERATIONS, isFromArgs, isReset } = process.snapshots!.row
   // Expiring collections don't count: losing old responses to idempotent calls is better than losing the whole state.
   const hasEntries = ![...collections.keys()].every(isExpiring) || (row?.head.collections.size ?? 0) > 0
-  if (version === 0 || !hasEntries || isAnew || isReset || !isCursorFromThisStore(sharing, process)) {
+  if (version === 0 || !hasEntries || isFromArgs || isReset || !isCursorFromThisStore(sharing, process)) {
     return Exit.succeed(false)
   }
   // A missing row is a mismatch only if the item that lists the collections is missing, too. If that item exists, only

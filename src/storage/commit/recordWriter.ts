@@ -6,7 +6,6 @@
  */
 import { Effect, Exit } from "effect"
 import type { LentRecord } from "../names/nameWriter.ts"
-import type { DurableParts } from "../names/parts.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import {
@@ -24,15 +23,16 @@ import { dueAt, isUnstored, LOST_REPLICAS } from "../../protocol/rules/durableNa
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { isInUse } from "../../protocol/rules/sends.ts"
 import { areSameTimers, type TimerList } from "../../protocol/rules/timers.ts"
-import { hasLife } from "../../protocol/rules/lives.ts"
-import type { SnapshotParts } from "../snapshots/parts.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
+import type { DurableParts } from "../names/wiring.ts"
+import type { SnapshotParts } from "../snapshots/wiring.ts"
 import { changesRecordDueTime, storesTimersInRow } from "./rowTimers.ts"
 
-/** The instances whose writes a store has rejected. The supervisor tracks them in `supervisor/outdatedCopies.ts`. */
+/** The instances whose writes a store has rejected. The supervisor tracks them in `supervisor/outdatedInstances.ts`. */
 export interface RejectedInstances {
   has(process: LocalProcess): boolean
   onRowWriteRejected(process: LocalProcess, row: ProcessRow): void
-  endedElsewhere(process: LocalProcess): void
+  deletedElsewhere(process: LocalProcess): void
   drop(process: LocalProcess): void
 }
 
@@ -44,14 +44,18 @@ export type RecordWriterParts =
 
 const storedExit = Exit.succeed(STORED)
 
-const timersOf = (claim: Claim, { image }: TakenSnapshot): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
+const timersOf = (claim: Claim, { image }: TakenSnapshot): TimerList =>
+  image.timerState?.timers ?? extrasOf(claim).timers
 
 /**
  * Returns when the process has to run next, for a timer or for its deletion, or `Infinity` if the snapshot changes
  * neither. Also remembers that the store may contain this due time.
  */
-const recordDueTime = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: TakenSnapshot): number => {
-  const dueMs = agenda === image.stored?.image.agenda ? Infinity : dueMsOf(agenda, takenMs)
+const recordDueTime = (
+  { image, snapshots }: LocalProcess,
+  { image: { timerState }, takenMs }: TakenSnapshot
+): number => {
+  const dueMs = timerState === image.stored?.image.timerState ? Infinity : dueMsOf(timerState, takenMs)
   snapshots!.mayBeDue(dueMs)
   return dueMs
 }
@@ -71,12 +75,12 @@ export class RecordWriter {
   isWrittenWithRow(process: LocalProcess, taken: TakenSnapshot): boolean {
     const { core, durable, lives, replication, rows } = this.#parts
     const { name, snapshots, sworm } = process
-    if (!durable.isIn(rows?.transactions?.names) || !durable.storesNamesOf(sworm) || !snapshots!.isAtomic) {
+    if (!durable.usesStore(rows?.transactions?.names) || !durable.storesNamesOf(sworm) || !snapshots!.isAtomic) {
       return false
     }
     const claim = core.names.claimOf(process)
     if (claim === undefined || snapshots!.row.base?.over.fence !== "none") return false
-    if (taken.image.agenda?.isStopping === true) return false
+    if (taken.image.timerState?.isStopping === true) return false
     const before = extrasOf(claim).timers
     const after = timersOf(claim, taken)
     const isChanged = isUnstored(claim) ||
@@ -120,7 +124,9 @@ export class RecordWriter {
     // The name's record is written again only if the new due time is earlier than the recorded one. Otherwise, the
     // writes in flight are enough.
     if (dueMs < Infinity && dueMs < (dueAt(claim, core.parts.wallMs()) ?? Infinity)) durable.claimed(sworm, name, claim)
-    const isFirstRow = hasLife(claim) ? process.snapshots!.row.base?.head.id === "" : durable.mayHaveRival(sworm, claim)
+    const isFirstRow = isTransactional(claim)
+      ? process.snapshots!.row.base?.head.id === ""
+      : durable.mayHaveRival(sworm, claim)
     const isNeeded = dueMs < Infinity || isInUse(taken.image.ledger) || isFirstRow
     return isNeeded ? this.settled(process) : storedExit
   }

@@ -3,22 +3,22 @@
  * entries), and finds the items that only the previous row needed.
  */
 import { Effect } from "effect"
+import { type LogParts, typesWithLogs } from "../../model/hosted/selfInternals.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
-import { type LogParts, typesWithLogs } from "../../model/hosted/ownCode.ts"
 import type { Image } from "../../process/image/image.ts"
 import { bytesOf, type PackedState, packWithReferences } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { TakenSnapshot } from "../../process/storage.ts"
-import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { fullParts, logsInState, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { queryAfter } from "../../model/rows/pages.ts"
 import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
+import type { ResponseBlock } from "../../protocol/rules/responseCache.ts"
 import type { RowChange, RowStore } from "../snapshots/rowStore.ts"
-import { sweepAnswers } from "../snapshots/housekeeping.ts"
+import { sweepResponses } from "../snapshots/housekeeping.ts"
+import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedResponses.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
-import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedAnswers.ts"
 import {
   entryPrefix,
   type Generations,
@@ -109,18 +109,23 @@ export const splitImage = (
   const hasResponses = (taken.image.answers?.bytes ?? 0) > 0 ||
     (entries.collections.size > 0 && [...entries.collections.keys()].some(isExpiring))
   const expiry = hasResponses && rows.transactions !== undefined
-    ? sweepAnswers(process, taken.takenMs, process.type.options.rememberKeysMs)
+    ? sweepResponses(process, taken.takenMs, process.type.options.rememberKeysMs)
     : undefined
-  const { isAnew } = process.snapshots!.row
+  const { isFromArgs } = process.snapshots!.row
   const unused = withoutKeys(base.blocks, answers.keys)
   return {
     state: answers.state,
     collections: entries.collections,
     items: entries.writes.length === 0 ? answers.writes : [...answers.writes, ...entries.writes],
     parts: expiry === undefined || expiry[0] === base.expiry ? writes : [...writes, expiry],
-    unused: isAnew ? [...unused, ...withoutKeys(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf))] : unused,
+    unused: isFromArgs ? [...unused, ...withoutKeys(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf))] : unused,
     // The previous list of logs stays, because the state may have a log that this program doesn't declare.
-    owned: { blocks: answers.keys, logs: logs === NONE && !isAnew ? base.logs : logs, parts: keys, expiry: expiry?.[0] }
+    owned: {
+      blocks: answers.keys,
+      logs: logs === NONE && !isFromArgs ? base.logs : logs,
+      parts: keys,
+      expiry: expiry?.[0]
+    }
   }
 }
 

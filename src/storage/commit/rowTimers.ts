@@ -4,7 +4,7 @@
  * record either. The next instance reads the timers from the row, and a record that is due too early only causes a
  * needless wake.
  */
-import { agendaInSnapshot } from "../../process/image/formats.ts"
+import { timerStateInSnapshot } from "../../process/image/formats.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
@@ -13,7 +13,7 @@ import { earliestMs, type TimerList } from "../../protocol/rules/timers.ts"
 import type { Lives } from "../names/lives.ts"
 
 export const storesTimersInRow = (lives: Lives, process: LocalProcess): boolean =>
-  process.snapshots!.storage.hasLife(process) && lives.mayBegin(process.sworm, process.type)
+  process.snapshots!.storage.isTransactional(process) && lives.mayBegin(process.sworm, process.type)
 
 /**
  * Whether a change of timers must also update the due time in the name's record. An update is needed if the earliest
@@ -40,8 +40,8 @@ export const rowOfLastInstance = <Row extends ProcessRow>(
  * the claim until the process has stored a snapshot.
  */
 export const withTimersOfRow = (row: ProcessRow | undefined, claim: Claim): Claim => {
-  const agenda = row !== undefined && sharesRegistration(row, claim.registrations)
-    ? agendaInSnapshot(row.state)
+  const timerState = row !== undefined && sharesRegistration(row, claim.registrations)
+    ? timerStateInSnapshot(row.state)
     : undefined
-  return agenda === undefined ? claim : withExtras(claim, { timers: agenda.timers })
+  return timerState === undefined ? claim : withExtras(claim, { timers: timerState.timers })
 }

@@ -5,25 +5,24 @@
  */
 import { type Cause, Effect, Equal, Exit } from "effect"
 import type { LentRecord } from "../names/nameWriter.ts"
-import type { DurableParts } from "../names/parts.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { areDifferentLives, hasLife, haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
+import { areDifferentLives, haveRegistrationsEnded, isTransactional } from "../../protocol/rules/lives.ts"
 import {
   amendedRow,
-  claimAfter,
   type ClaimDetails,
+  claimWithRowDetails,
   detailsOf,
   fencingVersionOfRow,
   isAmendment,
   isCommitInRanges,
   isEmptyRow,
   NO_HEAD,
-  type Order,
+  type PendingChange,
   preconditionForNextCommit,
   type ProcessRow,
   raiseVersionAboveEpoch,
@@ -34,16 +33,17 @@ import {
 import { mergedStatesOverRow, type Snapshot } from "../../protocol/rules/snapshots.ts"
 import { endedRegistrationsOfRecord } from "../../protocol/rules/durableNames.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
-import type { SnapshotParts } from "../snapshots/parts.ts"
-import { commitEnd } from "../snapshots/rowEnds.ts"
+import { isSuccessExit } from "../../util/exits.ts"
+import * as Fiberless from "../../util/fiberless.ts"
+import type { DurableParts } from "../names/wiring.ts"
+import { writeDeletion } from "../snapshots/rowDeletion.ts"
 import type { Committed, RowChange, RowStore } from "../snapshots/rowStore.ts"
 import { orMissing, type StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import type { SnapshotParts } from "../snapshots/wiring.ts"
+import { resolutionOf } from "./conflictResolution.ts"
 import { dropAfterLostWrites, handleOlderRow, wouldMismatchEntries } from "./lostWrites.ts"
 import type { RecordWriter, RejectedInstances } from "./recordWriter.ts"
-import { resolutionOf } from "./resolution.ts"
 import { type SplitImage, splitImage, withdrawBlocks } from "./rowItems.ts"
-import * as Plain from "../../util/plain.ts"
-import { isDone } from "../../util/done.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
 /** The maximum number of rejections before a commit fails. */
@@ -80,7 +80,7 @@ interface SentRow {
   readonly change: RowChange
   readonly owned: SplitImage["owned"]
   /** The changes of groups, aliases and metadata that this row stores. */
-  readonly orders: ReadonlyArray<Order>
+  readonly pendingChanges: ReadonlyArray<PendingChange>
 }
 
 type RowStep = Effect.Effect<RowOutcome, StoreRequestFailure>
@@ -94,7 +94,7 @@ const outcomeOfCause = (cause: Cause.Cause<StoreRequestFailure>): Effect.Effect<
   Effect.catch(Exit.failCause(cause), outcomeOf)
 
 const withRecordWriteReported = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
-  Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isDone(exit) && exit.value === STORED)))
+  Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isSuccessExit(exit) && exit.value === STORED)))
 
 const canExpire = ({ hosted, spec }: LocalProcess, claim: Claim): boolean =>
   extrasOf(claim).leaseMs !== undefined || (spec.restart === "temporary" && hosted.names !== "durable")
@@ -115,7 +115,7 @@ export class RowWriter {
   ): Effect.Effect<RowOutcome> {
     const beganMs = this.#parts.core.parts.timings.unblockedMs
     const firstAttempt = this.#attempt({ process, snapshot, taken, lent, beganMs, rejectionCount: 0 })
-    const written = Plain.orElse(firstAttempt, undefined, outcomeOfCause, undefined)
+    const written = Fiberless.orElse(firstAttempt, undefined, outcomeOfCause, undefined)
     return lent === undefined ? written : withRecordWriteReported(lent, written)
   }
 
@@ -126,7 +126,7 @@ export class RowWriter {
     const claim = core.names.claimOf(process)
     const base = claim === undefined || taken.isVoid() ? undefined : this.#expectedStoredRow(process, claim)
     if (claim === undefined || base === undefined) return this.#onRejection(attempt)
-    const { orders } = cursor
+    const { pendingChanges } = cursor
     const { collections, items, owned, parts, state, unused } = splitImage(rows, process, base, taken)
     const details = storage.storesClaimChangesInRow(process) ? this.#detailsOf(process, claim, base) : undefined
     const indexed = indexEntriesOf(process, process.type, state)
@@ -134,18 +134,18 @@ export class RowWriter {
     const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
     const after = mergedStatesOverRow(snapshot, process.type.implementation?.resolveConflict && base.snapshot)
     const change = { snapshot: { ...snapshot, after, state }, head, items, parts, unused, record: lent?.record }
-    const sent: SentRow = { attempt, base, change, owned, orders }
-    return Plain.andThen(rows.commit(process, base, change), this, this.#onCommitResponse, sent)
+    const sent: SentRow = { attempt, base, change, owned, pendingChanges }
+    return Fiberless.andThen(rows.commit(process, base, change), this, this.#onCommitResponse, sent)
   }
 
   #onCommitResponse(committed: Committed | undefined, sent: SentRow): RowStep {
-    const { attempt, change, orders } = sent
+    const { attempt, change, pendingChanges } = sent
     const cursor = attempt.process.snapshots!.row
     cursor.recordResponse()
     if (committed === undefined) return this.#onRejection(attempt)
     cursor.fence = 0
-    cursor.mayHaveEnded = false
-    cursor.removeStoredClaimChanges(orders)
+    cursor.mayBeDeleted = false
+    cursor.removeStoredClaimChanges(pendingChanges)
     // The committed row becomes the base of the next commit, unless the instance has been rolled back meanwhile, and so
     // lacks the row's state.
     if (cursor.includes(change.head)) this.#rememberCommittedRow(committed, sent)
@@ -161,7 +161,7 @@ export class RowWriter {
     const { ancestry, row: cursor } = process.snapshots!
     const { head: { collections }, items, snapshot: { after, continuity } } = change
     if (after !== snapshot.after) ancestry.recordMerge(after, false)
-    cursor.isReset = cursor.isAnew = false
+    cursor.isReset = cursor.isFromArgs = false
     if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
     if (collections.size > 0) this.#parts.rows.cache.advance(base.head, committed.head, items)
     const { blocks, expiry, logs } = owned
@@ -220,7 +220,7 @@ export class RowWriter {
     const cursor = snapshots.row
     const commitDeletion = Effect.gen({ self: this }, function* () {
       const { otherChangedMs } = cursor
-      if (!snapshots.storage.hasLife(process)) yield* records.writeBeforeDeletion(process)
+      if (!snapshots.storage.isTransactional(process)) yield* records.writeBeforeDeletion(process)
       for (
         let rejectionCount = 0;
         rejectionCount < MAX_REJECTIONS && cursor.otherChangedMs === otherChangedMs;
@@ -232,7 +232,7 @@ export class RowWriter {
         const after = base &&
           (yield* lives.has(process.sworm, claim)
             ? lives.commitDeletionIfRowUnchanged(process, claim, base)
-            : commitEnd(core, rows, process, base, claim))
+            : writeDeletion(core, rows, process, base, claim))
         if (after === "outdated") return (yield* records.isOutdated(process)) ? SUPERSEDED : FAILED
         if (after !== undefined) cursor.base = after
         const outcome = after === undefined ? yield* this.#resolveRejection(process, undefined) : STORED
@@ -242,7 +242,7 @@ export class RowWriter {
     })
     return Effect.matchEffect(commitDeletion, {
       onFailure: (failure) => {
-        cursor.mayHaveEnded = true
+        cursor.mayBeDeleted = true
         snapshots.commitAgain()
         return outcomeOf(failure)
       },
@@ -289,7 +289,7 @@ export class RowWriter {
       if (hasLostEntries) return yield* Effect.as(dropAfterLostWrites(this.#parts, process, claim, base), SUPERSEDED)
       const hasChangeByOtherInstance = row !== undefined && !isUnchanged &&
         (isAmendment(row.head) || !cursor.includes(row.head))
-      if (hasChangeByOtherInstance && sharing.isCached(process)) this.#adoptStoredClaimDetails(process, claim, row)
+      if (hasChangeByOtherInstance && sharing.isStoreBacked(process)) this.#adoptStoredClaimDetails(process, claim, row)
       return void cursor.advance(isUnchanged ? { ...previousBase, over: base.over } : base)
     }
     cursor.base = undefined
@@ -305,8 +305,10 @@ export class RowWriter {
     // The row says that the process was deleted, so this instance stops. The exception is a registration that may only
     // have expired, for example with its lease: unless the process is store-backed, it survives once the network
     // partition heals.
-    else if (sharing.isCached(process) || !canExpire(process, claim)) outdated.endedElsewhere(process)
-    if (verdict !== "end" && cursor.orders.length > 0) yield* this.#storePendingClaimChanges(process, claim, row)
+    else if (sharing.isStoreBacked(process) || !canExpire(process, claim)) outdated.deletedElsewhere(process)
+    if (verdict !== "end" && cursor.pendingChanges.length > 0) {
+      yield* this.#storePendingClaimChanges(process, claim, row)
+    }
     return SUPERSEDED
   })
 
@@ -315,7 +317,7 @@ export class RowWriter {
    * from its registration on, so the name's record has to show whether the row was lost, or removed after a deletion.
    */
   #decideOnMissingRow(process: LocalProcess): Effect.Effect<"replace" | undefined> {
-    if (!process.snapshots!.storage.hasLife(process)) return Exit.succeed("replace")
+    if (!process.snapshots!.storage.isTransactional(process)) return Exit.succeed("replace")
     return Effect.map(this.#parts.records.confirm(process), (outcome) => outcome === STORED ? "replace" : undefined)
   }
 
@@ -354,7 +356,7 @@ export class RowWriter {
     // registration is the valid one.
     const recordOutcome = yield* records.confirm(process)
     if (recordOutcome !== STORED) return recordOutcome === SUPERSEDED ? "yield" : undefined
-    if (hasLife(claim)) return "replace"
+    if (isTransactional(claim)) return "replace"
     const record = yield* Effect.orElseSucceed(durable.read(sworm, name), () => undefined)
     return record && (sharesRegistration(row, endedRegistrationsOfRecord(record)) ? "replace" : verdict)
   })
@@ -371,14 +373,14 @@ export class RowWriter {
   ): Effect.fn.Return<void, StoreRequestFailure> {
     const { rows } = this.#parts
     const cursor = process.snapshots!.row
-    const { orders } = cursor
+    const { pendingChanges } = cursor
     let row: ProcessRow | undefined = firstRow
     for (let rejectionCount = 0; rejectionCount < MAX_REJECTIONS; rejectionCount++, row = yield* rows.read(process)) {
       if (row?.head.details === undefined || areDifferentLives(row.head.registrations, claim.registrations)) return
-      const snapshot = amendedRow(row, claim, orders, rows.newId())
+      const snapshot = amendedRow(row, claim, pendingChanges, rows.newId())
       const change = { snapshot, head: snapshot.head, items: [], parts: [], unused: [] }
       if ((yield* rows.commit(process, rows.baseOf(process, row), change)) !== undefined) {
-        return cursor.removeStoredClaimChanges(orders)
+        return cursor.removeStoredClaimChanges(pendingChanges)
       }
     }
   })
@@ -390,7 +392,7 @@ export class RowWriter {
   #adoptStoredClaimDetails({ name, snapshots, sworm }: LocalProcess, claim: Claim, row: ProcessRow): void {
     const { names, parts } = this.#parts.core
     if (!sharesRegistration(row, claim.registrations)) return
-    const { extras, groups, metadata } = claimAfter(row, claim, snapshots!.row.orders)
+    const { extras, groups, metadata } = claimWithRowDetails(row, claim, snapshots!.row.pendingChanges)
     snapshots!.row.otherChangedMs = parts.nowMs()
     names.apply(sworm, name, { _tag: "Change", change: { _tag: "Restore", groups, extras } })
     if (!Equal.equals(metadata, claim.metadata)) {

@@ -2,7 +2,7 @@
  * Compares the processes of this node with their records in the name store, on a gossip backend. An instance learns
  * that it is outdated only when a store rejects its write, and an idle instance writes nothing. If the other side of a
  * network partition was lost, an idle instance would hide that side's stored states, timers and sends forever. The
- * audit therefore writes the record again, and the rejection is handled as usual (`supervisor/outdatedCopies.ts`).
+ * audit therefore writes the record again, and the rejection is handled as usual (`supervisor/outdatedInstances.ts`).
  *
  * While the other instance may still run, the claim is written again only if the process is in use, or the record is
  * overdue. Otherwise, two idle instances would keep overtaking each other.
@@ -15,9 +15,9 @@ import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { applyWrite, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
-import { inGroups } from "../../util/slices.ts"
+import { repeatWhile } from "../../util/pollingLoops.ts"
+import { inGroups } from "../../util/timeSlicing.ts"
 import type { DurableNames } from "./durableNames.ts"
-import { repeatWhile } from "../../util/loops.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 
 export const AUDIT_MS = 30_000
@@ -67,7 +67,13 @@ const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed:
     onSuccess: (record) => {
       const claim = core.names.entry(sworm, name)?.claim
       if (record === undefined || claim?.mode !== "live") return
-      const [, outcome] = applyWrite(record, { holder: node.section, atMs: wallMs(), claim, ended: [], endedEpoch: 0 })
+      const [, outcome] = applyWrite(record, {
+        holder: node.section,
+        atMs: wallMs(),
+        claim,
+        ended: [],
+        deletedEpoch: 0
+      })
       const mustRewriteClaim = outcome === "ended" || (outcome === "outdated" && (isUsed || isAbandoned(core, record)))
       if (mustRewriteClaim) durable.claimed(sworm, name, claim)
     }

@@ -10,9 +10,9 @@ import type { Core } from "../../node/core.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { polling } from "../../util/loops.ts"
+import { polling } from "../../util/pollingLoops.ts"
 import type { DurableNames } from "./durableNames.ts"
-import type { PacedWaking } from "./pacedWaking.ts"
+import type { WakeLimiter } from "./wakeLimiter.ts"
 
 /**
  * The number of jobs of a sworm that a node remembers. A program requests its jobs when it starts, so the first jobs
@@ -34,13 +34,13 @@ interface SwormJobs {
 export class CronJobs {
   readonly #core: Core
   readonly #durable: DurableNames
-  readonly #waking: PacedWaking
+  readonly #waker: WakeLimiter
   readonly #sworms = new Map<string, SwormJobs>()
 
-  constructor(core: Core, durable: DurableNames, waking: PacedWaking) {
+  constructor(core: Core, durable: DurableNames, waker: WakeLimiter) {
     this.#core = core
     this.#durable = durable
-    this.#waking = waking
+    this.#waker = waker
   }
 
   /** Called when `whereisOrRegister` or `ensureAll` has found or registered a process. */
@@ -91,7 +91,7 @@ export class CronJobs {
   )
 
   #wake(sworm: string, { names, toWake }: SwormJobs): Effect.Effect<void> {
-    return this.#waking.each(sworm, [...toWake], (name, outcome) =>
+    return this.#waker.each(sworm, [...toWake], (name, outcome) =>
       Effect.sync(() => {
         if (outcome._tag === "Absent") names.delete(name)
         if (outcome._tag !== "Failed" || outcome.isLasting) toWake.delete(name)

@@ -1,24 +1,24 @@
 /**
  * Wakes sleeping processes when a timer is due, or when their lease may have expired. One host of the sworm, its
  * _scanner_, does that for all names. The scanner may be cut off from other hosts, or have a slow clock, so every other
- * host also wakes the overdue names for which it is the waker (`Waking.wakingHostOfName`) or the home. The two differ
+ * host also wakes the overdue names for which it is the waker (`Waker.wakingHostOfName`) or the home. The two differ
  * if the sworm has a placement of its own, and a home that can run a process must not depend on another host.
  *
- * A cursor goes through the records of the name store in the order of their due times, as fast as `pacedWaking.ts`
+ * A cursor goes through the records of the name store in the order of their due times, as fast as `wakeLimiter.ts`
  * admits their names. A name is done once the registry has it: from then on its home starts the process, and retries if
  * that fails. Until then the name is pending, and is retried independently of the cursor.
  */
 import { Effect } from "effect"
-import { deletionOf, type DurableName, END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
+import { DELETION_RETENTION_MS, deletionOf, type DurableName } from "../../protocol/rules/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import type { WakeOutcome } from "../../Registry.ts"
+import { repeatWhile } from "../../util/pollingLoops.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { HostClocks } from "./hostClocks.ts"
-import type { PacedWaking } from "./pacedWaking.ts"
-import type { Waking } from "./waking.ts"
-import type { RowEnd } from "../../protocol/rules/rows.ts"
-import { repeatWhile } from "../../util/loops.ts"
+import type { RowDeletion } from "../../protocol/rules/rows.ts"
 import { describeTimerAhead, MAX_SKEW_MS } from "../../process/timers/cron.ts"
+import type { WakeLimiter } from "./wakeLimiter.ts"
+import type { Waker } from "./waker.ts"
 
 export const SCAN_INTERVAL_MS = 1000
 /**
@@ -112,24 +112,24 @@ interface DueSearch {
 }
 
 /** Erases the row of a deleted process from the snapshot store. */
-export type EraseRow = (sworm: string, name: string, end: RowEnd) => Effect.Effect<void>
+export type EraseRow = (sworm: string, name: string, end: RowDeletion) => Effect.Effect<void>
 
 /** Searches the name store for sleeping processes that are due, and wakes them. */
 export class DueNames {
   readonly #eraseRow: EraseRow
   readonly #core: Core
   readonly #durable: DurableNames
-  readonly #waking: Waking
-  readonly #pacedWaking: PacedWaking
+  readonly #waker: Waker
+  readonly #wakeLimiter: WakeLimiter
   readonly #searches = new Map<string, DueSearch>()
   #lastPurgeMs = -Infinity
 
-  constructor(core: Core, durable: DurableNames, waking: Waking, paced: PacedWaking, eraseRow: EraseRow) {
+  constructor(core: Core, durable: DurableNames, waker: Waker, wakeLimiter: WakeLimiter, eraseRow: EraseRow) {
     this.#eraseRow = eraseRow
     this.#core = core
     this.#durable = durable
-    this.#waking = waking
-    this.#pacedWaking = paced
+    this.#waker = waker
+    this.#wakeLimiter = wakeLimiter
   }
 
   /** Describes one due process of the sworm that repeatedly can't be woken, if there is such a process. */
@@ -152,7 +152,7 @@ export class DueNames {
       )
     const steps = [() => this.#scanDueRecords(sworm), () => this.#retryPending(sworm)]
     return Effect.andThen(
-      this.#core.warming.untilSyncedOrTimeout,
+      this.#core.initialSync.untilSyncedOrTimeout,
       Effect.forEach(steps, repeatStep, { concurrency: "unbounded", discard: true })
     )
   }
@@ -178,7 +178,7 @@ export class DueNames {
     const nowMs = this.#core.parts.nowMs()
     if (nowMs - this.#lastPurgeMs < PURGE_INTERVAL_MS) return Effect.void
     this.#lastPurgeMs = nowMs
-    return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - END_RETENTION_MS))
+    return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - DELETION_RETENTION_MS))
   }
 
   /**
@@ -232,7 +232,7 @@ export class DueNames {
           if (this.#core.parts.directory.isClaimed(sworm, name)) continue
           const record = this.#durable.access.decode(stored)
           const isHome = typeof record === "object" && this.#isHome(sworm, name, record)
-          if (!isScanner && !isHome && this.#waking.wakingHostOfName(sworm, name)?.id !== node.id) continue
+          if (!isScanner && !isHome && this.#waker.wakingHostOfName(sworm, name)?.id !== node.id) continue
           if (typeof record === "object" && record.claim === undefined) {
             erasures.push(this.#eraseRow(sworm, name, deletionOf(record)))
           } else if (this.#reserveMemory(sworm, search, name)) yield* this.#addPending(sworm, search, after, isHome)
@@ -273,9 +273,9 @@ export class DueNames {
   }
 
   #isHome(sworm: string, name: string, { claim }: DurableName): boolean {
-    const { parts: { node, processes }, placing } = this.#core
+    const { parts: { node, processes }, nodeSelector } = this.#core
     const [hosted, type] = [processes.hosted(sworm), claim?.spec?.type]
-    return hosted !== undefined && type !== undefined && placing.home(hosted, name, type)?.id === node.id
+    return hosted !== undefined && type !== undefined && nodeSelector.home(hosted, name, type)?.id === node.id
   }
 
   #checkFutureTimers(sworm: string, { ahead }: DueSearch): Effect.Effect<DueSearch["ahead"], string> {
@@ -325,7 +325,7 @@ export class DueNames {
     return Effect.forEach(due, ([name, pending]) => this.#attemptWake(sworm, search, name, pending), { discard: true })
   }
 
-  /** Waits until `PacedWaking` admits a name, and then wakes its process in the background. */
+  /** Waits until `WakeLimiter` admits a name, and then wakes its process in the background. */
   #attemptWake(sworm: string, search: DueSearch, name: string, pending: PendingName): Effect.Effect<void> {
     const { directory, fork, nowMs } = this.#core.parts
     pending.retryAtMs = Infinity
@@ -337,7 +337,7 @@ export class DueNames {
       if (nowMs() - pending.sinceMs >= OVERDUE_MS) pending.failure = text
       this.#core.reports.warnAbout({ sworm, name }, text, `due ${sworm}`)
     }
-    const admitted = this.#pacedWaking.admit(sworm, name, { isHome: pending.isHome })
+    const admitted = this.#wakeLimiter.admit(sworm, name, { isHome: pending.isHome })
     return Effect.map(admitted, (attempt) => fork(Effect.map(attempt, onOutcome)))
   }
 }

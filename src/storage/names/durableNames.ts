@@ -4,7 +4,7 @@
  * names of the previous cluster.
  *
  * Normally the holder of a name writes its claim whenever the claim changes, and `register` and `unregister` return
- * once the write is durable. A name that no node knows is looked up in the store and woken (`waking.ts`).
+ * once the write is durable. A name that no node knows is looked up in the store and woken (`waker.ts`).
  */
 import { Deferred, Effect, Equal, Exit } from "effect"
 import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
@@ -12,11 +12,15 @@ import type { Host } from "../../node/placement/hosts.ts"
 import type { Claim, Extras } from "../../protocol/rules/claims.ts"
 import * as Rules from "../../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
+import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { storeKey } from "../../protocol/wire/wire.ts"
 import type { Core } from "../../node/core.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { Alarms, later } from "../../util/alarms.ts"
+import { LateBound } from "../../util/lateBound.ts"
 import { keepAlarmsRunning, within } from "../../util/timeLimit.ts"
+import { mayHaveRow } from "../snapshots/rowDeletion.ts"
+import type { NamedProcess } from "../snapshots/storedResponses.ts"
 import { NameReader } from "./nameReader.ts"
 import { type LentRecord, NameWriter, type NameWriterParts, recordOf } from "./nameWriter.ts"
 import { RecentRecords } from "./recentRecords.ts"
@@ -25,10 +29,6 @@ import { isInMemory } from "../../util/storesInMemory.ts"
 import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import { earliestMs } from "../../protocol/rules/timers.ts"
 import type { RegistrationId } from "../../protocol/rules/ids.ts"
-import { stampMillis } from "../../protocol/rules/stamp.ts"
-import { mayHaveRow } from "../snapshots/rowEnds.ts"
-import type { NamedProcess } from "../snapshots/storedAnswers.ts"
-import { Port } from "../../util/port.ts"
 
 /** How long a registration or a deletion waits for the store. */
 export const SETTLE_MS = 8000
@@ -39,7 +39,7 @@ const NONE: ReadonlyArray<never> = []
 export interface RecordDraft {
   /** The record as this node knows it. If the store has a different record, the store rejects the transaction. */
   readonly known: Rules.DurableName | undefined
-  readonly after: (change: Pick<Rules.NameWrite, "claim" | "ended" | "endedEpoch">) => WrittenName
+  readonly after: (change: Pick<Rules.NameWrite, "claim" | "ended" | "deletedEpoch">) => WrittenName
 }
 
 /** This node's access to the name store: writes the records of its durable names, and reads the records of any name. */
@@ -67,13 +67,13 @@ export class DurableNames {
    */
   #processWithoutWrites: NamedProcess | undefined
   /** Is called for each claim that the name store has rejected. */
-  readonly onRefusal: Port<NameWriterParts["refused"]> = new Port()
+  readonly onRefusal: LateBound<NameWriterParts["refused"]> = new LateBound()
 
   /**
    * Is called when a name's stored record keeps the flag `hasSends`, although the claim that was written lacks the
    * flag.
    */
-  readonly onMarkPreserved: Port<NameWriterParts["markPreserved"]> = new Port()
+  readonly onMarkPreserved: LateBound<NameWriterParts["markPreserved"]> = new LateBound()
 
   constructor(core: Core, store: NameStore | undefined) {
     const { fork, nowMs } = core.parts
@@ -188,7 +188,7 @@ export class DurableNames {
   }
 
   /** Whether `store` is the store that has this node's durable names. */
-  isIn(store: NameStore | undefined): boolean {
+  usesStore(store: NameStore | undefined): boolean {
     return store !== undefined && store === this.#store
   }
 
@@ -226,11 +226,11 @@ export class DurableNames {
       atMs: wallMs(),
       claim: Rules.claimToStore(claim, wallMs(), snapshots?.dueMs),
       preservesMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
-      tombed: mayHaveRival ? directory.view(sworm, name).tombed : undefined,
+      deletedIds: mayHaveRival ? directory.view(sworm, name).deletedIds : undefined,
       livedMs: Math.max(stampMillis(claim.start), processes.get(sworm, name)?.image.stored?.takenMs ?? 0),
       renewedMs,
       ended: NONE,
-      endedEpoch: 0
+      deletedEpoch: 0
     }
   }
 
@@ -261,7 +261,7 @@ export class DurableNames {
 
   /** Queues a write to the name store that marks these registrations of a name as deleted. */
   ended(sworm: string, name: string, ended: ReadonlyArray<string>, epoch: number): void {
-    if (ended.length > 0) this.#put(sworm, name, { ended, endedEpoch: epoch })
+    if (ended.length > 0) this.#put(sworm, name, { ended, deletedEpoch: epoch })
   }
 
   /**
@@ -282,7 +282,7 @@ export class DurableNames {
   #put(sworm: string, name: string, change: Partial<Rules.NameWrite>): void {
     if (!this.storesNamesOf(sworm)) return
     const { node, wallMs } = this.#core.parts
-    const emptyWrite = { holder: node.section, atMs: wallMs(), claim: undefined, ended: NONE, endedEpoch: 0 }
+    const emptyWrite = { holder: node.section, atMs: wallMs(), claim: undefined, ended: NONE, deletedEpoch: 0 }
     this.#writer!.put(sworm, name, { ...emptyWrite, ...change })
   }
 
@@ -303,7 +303,12 @@ export class DurableNames {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
     const failAsLate = Effect.failSync(() => this.#access?.lastFailure ?? "the store of names has not answered yet")
-    return within(this.#deadlines, Math.max(SETTLE_MS, 1.5 * this.#access!.patience.limitMs), outcome, failAsLate)
+    return within(
+      this.#deadlines,
+      Math.max(SETTLE_MS, 1.5 * this.#access!.adaptiveTimeout.limitMs),
+      outcome,
+      failAsLate
+    )
   }
 
   /** Writes the remaining records when the node shuts down. */
@@ -313,7 +318,7 @@ export class DurableNames {
       : Effect.timeoutOrElse(this.#writer.close, { duration: SETTLE_MS, orElse: () => Effect.void })
   ).pipe(
     Effect.andThen(() => keepAlarmsRunning(this.#deadlines)),
-    Effect.andThen(() => this.#access?.patience.outlive ?? Effect.void)
+    Effect.andThen(() => this.#access?.adaptiveTimeout.keepTimeoutsRunning ?? Effect.void)
   )
 
   /** Reads the record of a name, after this node's earlier writes of that name have been stored. */
@@ -348,9 +353,9 @@ export class DurableNames {
     // The reader has cached the record. It is removed again, so that a retry reads the store.
     this.#recentRecords.take(sworm, name)
     const known = yield* this.decode(stored)
-    const after: RecordDraft["after"] = ({ claim, ended, endedEpoch }) => {
+    const after: RecordDraft["after"] = ({ claim, ended, deletedEpoch }) => {
       const storedClaim = claim && this.#writeOf(sworm, name, claim).claim
-      const write = { ended, endedEpoch, claim: storedClaim, holder: node.section, atMs: wallMs() }
+      const write = { ended, deletedEpoch, claim: storedClaim, holder: node.section, atMs: wallMs() }
       if (known?.claim?.extras?.hasSends === true) this.#reportForcedDeletion(sworm, name, known.epoch)
       return recordOf({ sworm, name, write }, Rules.applyWrite(known, write)[0], stored, false)
     }

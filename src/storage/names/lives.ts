@@ -14,30 +14,30 @@
  *   host has gone.
  */
 import { Effect, Exit, Schedule } from "effect"
+import { sectionOf } from "../../membership/memberViews.ts"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { WrittenName } from "../../NameStore.ts"
-import { sectionOf } from "../../membership/views.ts"
-import type { HostedType } from "../../model/hosted/hosted.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { hasImage } from "../../process/unusedOptions.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { endedRegistrationsOfRecord, recordProvesEnded } from "../../protocol/rules/durableNames.ts"
+import { endedRegistrationsOfRecord, recordProvesDeleted } from "../../protocol/rules/durableNames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { hasLife, haveRegistrationsEnded, withLife, withoutLives } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded, isTransactional, withLife, withoutLives } from "../../protocol/rules/lives.ts"
 import { commitId, firstRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { LIVES_KEY } from "../../protocol/wire/entries.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
-import type { SnapshotParts } from "../snapshots/parts.ts"
-import type { StoredState } from "../snapshots/recall.ts"
-import { commitEmptyRow, commitEnd, erase, MAX_READS } from "../snapshots/rowEnds.ts"
+import { commitEmptyRow, erase, MAX_READS, writeDeletion } from "../snapshots/rowDeletion.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
-import type { NamedProcess } from "../snapshots/storedAnswers.ts"
+import type { StoredState } from "../snapshots/stateRestorer.ts"
+import type { NamedProcess } from "../snapshots/storedResponses.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { type DurableNames, type RecordDraft, SETTLE_MS } from "./durableNames.ts"
 import { bytesOf } from "../../process/image/packedState.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
+import type { SnapshotParts } from "../snapshots/wiring.ts"
 
 /**
  * The result of storing a new life: the process's first row, `"refused"` if the name's stored data has changed since it
@@ -72,7 +72,7 @@ export class Lives {
   // ---- which names have lives
 
   get #hasStore(): boolean {
-    return this.#durable.isIn(this.#rows?.transactions?.names)
+    return this.#durable.usesStore(this.#rows?.transactions?.names)
   }
 
   /**
@@ -98,7 +98,7 @@ export class Lives {
    * transaction.
    */
   has(sworm: string, claim: Claim | undefined): boolean {
-    return hasLife(claim) && this.#durable.storesNamesOf(sworm) && this.#hasStore
+    return isTransactional(claim) && this.#durable.storesNamesOf(sworm) && this.#hasStore
   }
 
   /**
@@ -107,19 +107,20 @@ export class Lives {
    */
   mayBegin(sworm: string, type: HostedType | undefined): boolean {
     if (type === undefined || !this.#durable.storesNamesOf(sworm) || !this.#hasStore) return false
-    return hasImage(type) && this.#sharing.canCache(type) && this.allHostsDeleteTransactionally(sworm)
+    return hasImage(type) && this.#sharing.canBeStoreBacked(type) && this.allHostsDeleteTransactionally(sworm)
   }
 
   /**
    * Whether this node is the home of a name on a strict backend, and would register a process of this type with a
    * transaction in the store.
    */
-  beginsHere(sworm: string, name: string, type: string): boolean {
-    const { placing, parts: { authority, node, processes } } = this.#core
+  wouldCreateHere(sworm: string, name: string, type: string): boolean {
+    const { nodeSelector, parts: { authority, node, processes } } = this.#core
     const hosted = processes.hosted(sworm)
     // A sticky placement has no home, and may select another node each time.
     if (authority === undefined || hosted === undefined || hosted.placement.isSticky === true) return false
-    return this.mayBegin(sworm, hosted.types.get(type)) && placing.target(hosted, name, type, node.id)?.id === node.id
+    return this.mayBegin(sworm, hosted.types.get(type)) &&
+      nodeSelector.target(hosted, name, type, node.id)?.id === node.id
   }
 
   /** Whether all hosts of a sworm register and delete its processes with transactions in the store. */
@@ -133,14 +134,14 @@ export class Lives {
    * merged is skipped, since its claim must stay as it was sent to the other node.
    */
   convert(process: LocalProcess, epoch: number): void {
-    const { names, operations } = this.#core
+    const { names, nameLocks } = this.#core
     const { name, sworm, type } = process
     const claim = this.mayBegin(sworm, type) ? names.claimOf(process) : undefined
     if (
-      claim?.epoch !== epoch || hasLife(claim) || !process.isServing || operations.hasOperationInProgress(sworm, name)
+      claim?.epoch !== epoch || isTransactional(claim) || !process.isServing || nameLocks.isLocked(sworm, name)
     ) return
     const registrations = withLife(claim.registrations, epoch)
-    names.apply(sworm, name, { _tag: "Rise", epoch, registrations, isRunning: true })
+    names.apply(sworm, name, { _tag: "RaiseEpoch", epoch, registrations, isRunning: true })
   }
 
   // ---- beginning
@@ -157,14 +158,14 @@ export class Lives {
   ): Effect.fn.Return<Beginning, StoreRequestFailure> {
     const [rows, { directory }] = [this.#rows!, this.#core.parts]
     const withRetries = this.#makeRetrier()
-    const isContinued = stored.recalled !== undefined
+    const isContinued = stored.restored !== undefined
     for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
       const { after, known } = yield* withRetries(this.#readRecordDraft(process))
       if (haveRegistrationsEnded(withoutLives(claim.registrations), endedRegistrationsOfRecord(known))) return "over"
       // The name also counts as free if the registry shows that the stored registration has been deleted. For a
       // registration without a life, the deletion reaches the name store only later.
       const ended = known?.claim?.registrations ?? []
-      const isNameFree = haveRegistrationsEnded(ended, directory.view(process.sworm, process.name).tombed)
+      const isNameFree = haveRegistrationsEnded(ended, directory.view(process.sworm, process.name).deletedIds)
       if (!isNameFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
       let row: ProcessRow | undefined
       if (reads > 0 || isContinued) {
@@ -172,7 +173,7 @@ export class Lives {
         if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
         if (reads > 0) base = rows.baseOf(process, row, base.over)
       }
-      const record = after({ claim, ended, endedEpoch: 0 })
+      const record = after({ claim, ended, deletedEpoch: 0 })
       const firstBase = yield* withRetries(
         this.#commitRegistration(process, claim, base, record, isContinued ? row : undefined)
       )
@@ -230,9 +231,11 @@ export class Lives {
   commitDeletionIfRowUnchanged(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
     return Effect.flatMap(this.#readRecordDraft(process), (draft): DeletionCommit => {
       const { known } = draft
-      if (recordProvesEnded(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
+      if (recordProvesDeleted(known, claim.registrations)) {
+        return writeDeletion(this.#core, this.#rows!, process, base, claim)
+      }
       if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
-      return commitEnd(this.#core, this.#rows!, process, base, claim, recordAfterDeletion(draft, claim))
+      return writeDeletion(this.#core, this.#rows!, process, base, claim, recordAfterDeletion(draft, claim))
     })
   }
 
@@ -242,7 +245,7 @@ export class Lives {
    */
   end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, StoreRequestFailure> {
     const record = Effect.flatMap(this.#readRecordDraft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
-      if (recordProvesEnded(draft.known, claim.registrations)) return Exit.fail("over")
+      if (recordProvesDeleted(draft.known, claim.registrations)) return Exit.fail("over")
       const mayHaveSends = draft.known?.claim?.extras?.hasSends === true && !isForced
       return mayHaveSends ? Exit.fail("bound") : Exit.succeed(recordAfterDeletion(draft, claim))
     })
@@ -278,4 +281,4 @@ const withFirstState = (process: LocalProcess, { continuity }: Claim, row: Proce
  * deleted, too, because this instance may not know them all.
  */
 const recordAfterDeletion = ({ after, known }: RecordDraft, { epoch, registrations }: Claim): WrittenName =>
-  after({ claim: undefined, ended: [...known?.claim?.registrations ?? [], ...registrations], endedEpoch: epoch })
+  after({ claim: undefined, ended: [...known?.claim?.registrations ?? [], ...registrations], deletedEpoch: epoch })

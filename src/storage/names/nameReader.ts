@@ -1,8 +1,8 @@
 /** Reads the records of durable names. Concurrent reads are combined into batches. */
 import { Deferred, Effect, Exit } from "effect"
 import type { StoredName } from "../../NameStore.ts"
-import type { LookUp, StoredParts } from "../../model/rows/transactions.ts"
-import { inGroups } from "../../util/slices.ts"
+import type { StartLookup, StoredParts } from "../../model/rows/transactions.ts"
+import { inGroups } from "../../util/timeSlicing.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -38,7 +38,12 @@ export class NameReader {
    * Reads the record that has `name` as its name, and the record that has `name` as an alias. If the store offers
    * `lookUp` and `withRow` is set, the same request also reads the process's row.
    */
-  find(sworm: string, name: string, lookUp: LookUp | undefined, withRow: boolean): Effect.Effect<StoredParts, string> {
+  find(
+    sworm: string,
+    name: string,
+    lookUp: StartLookup | undefined,
+    withRow: boolean
+  ): Effect.Effect<StoredParts, string> {
     if (lookUp === undefined) {
       const aliased = this.#access.use("read names", (store) => store.withAlias(sworm, name))
       return Effect.all({ own: this.read(sworm, name), aliased }, { concurrency: 2 })

@@ -4,11 +4,11 @@
  * claim of a lost node with the name's record in that store.
  */
 import { Effect, Exit } from "effect"
+import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import { union } from "../../protocol/rules/claims.ts"
-import { claimToWake, recordProvesEnded } from "../../protocol/rules/durableNames.ts"
+import { claimToWake, recordProvesDeleted } from "../../protocol/rules/durableNames.ts"
 import { areDifferentLives } from "../../protocol/rules/lives.ts"
 import type { Core } from "../../node/core.ts"
-import type { Slot } from "../../node/directory/nameEntries.ts"
 import type { DurableNames } from "./durableNames.ts"
 
 /**
@@ -16,7 +16,7 @@ import type { DurableNames } from "./durableNames.ts"
  * claim or marks them as deleted, and returns `true`. Fails if the record can't be read, or if the previous instance is
  * still on this node. This node must own the name.
  */
-export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Effect.Effect<boolean, string> => {
+export const replaceStale = (core: Core, durable: DurableNames, slot: NameSlot): Effect.Effect<boolean, string> => {
   const { name, sworm, view } = slot
   const { directory, processes, wallMs } = core.parts
   // Only the claims of lost nodes can be stale, since a live node has built its claim from the name's record.
@@ -27,7 +27,7 @@ export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Eff
     const { claims, highestEpoch } = directory.view(sworm, name)
     if (record === undefined || claims.length === 0) return Exit.succeed(false)
     const claimedRegistrations = union(...claims.map(({ claim }) => claim.registrations))
-    const hasEnded = recordProvesEnded(record, claimedRegistrations)
+    const hasEnded = recordProvesDeleted(record, claimedRegistrations)
     if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return Exit.succeed(false)
     if (record.claim === undefined || areDifferentLives(claimedRegistrations, record.claim.registrations)) {
       core.names.apply(sworm, name, {

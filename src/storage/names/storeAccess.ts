@@ -3,12 +3,12 @@
  */
 import { Effect, Exit } from "effect"
 import type { CountQuery, NameCount, NameStore, StoredName } from "../../NameStore.ts"
-import type { Reports } from "../../node/reports.ts"
+import { AdaptiveTimeout } from "../../node/adaptiveTimeout.ts"
+import type { CoreParts } from "../../node/coreParts.ts"
+import type { EventReporter } from "../../node/eventReporter.ts"
 import { decodeDurableName, type DurableName } from "../../protocol/rules/durableNames.ts"
-import { textOf } from "../../protocol/wire/failures.ts"
-import type { CoreParts } from "../../node/parts.ts"
+import { textOf } from "../../protocol/wire/failureText.ts"
 import { describe } from "../../util/describe.ts"
-import { Patience } from "../../node/patience.ts"
 
 const TIMEOUT_MS = 5000
 
@@ -19,14 +19,18 @@ export const UNREADABLE_RECORD = "its record in the store of names can't be read
 /** Wraps the name store, so that each operation has a time limit, and failures are logged. */
 export class StoreAccess {
   readonly #store: NameStore
-  readonly #reports: Reports
-  readonly patience: Patience
+  readonly #reports: EventReporter
+  readonly adaptiveTimeout: AdaptiveTimeout
   #lastFailure: string | undefined
 
-  constructor(store: NameStore, reports: Reports, parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">) {
+  constructor(
+    store: NameStore,
+    reports: EventReporter,
+    parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "loadMonitor">
+  ) {
     this.#store = store
     this.#reports = reports
-    this.patience = new Patience(parts, "names", TIMEOUT_MS)
+    this.adaptiveTimeout = new AdaptiveTimeout(parts, "names", TIMEOUT_MS)
   }
 
   get id(): string {
@@ -40,7 +44,7 @@ export class StoreAccess {
 
   /** Runs an operation. `what` names it in errors, as in "read names". */
   use<A, E>(what: string, operation: (store: NameStore) => Effect.Effect<A, E>): Effect.Effect<A, string> {
-    return Effect.matchCauseEffect(this.patience.run({ begin: () => operation(this.#store) }), {
+    return Effect.matchCauseEffect(this.adaptiveTimeout.run({ begin: () => operation(this.#store) }), {
       onFailure: (cause) => {
         const failure = `${what}: ${describe(Exit.failCause(cause))}`
         this.#lastFailure = `the store of names failed to ${failure}`

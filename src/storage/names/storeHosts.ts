@@ -4,9 +4,9 @@
  */
 import { Effect } from "effect"
 import type { RequestKind } from "../../messaging/requests/table.ts"
-import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import type { Host } from "../../node/placement/hosts.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/retries.ts"
 
 /**
  * The number of hosts that one read tries. If the database is unavailable, every host fails, and trying all hosts of a

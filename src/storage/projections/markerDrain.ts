@@ -11,12 +11,12 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import {
   MAX_CONCURRENT_STATES,
-  type ProjectionWriting,
   readExpectedRow,
   TABLE_TIMEOUT_MS,
   TABLE_TIMEOUT_REASON,
-  warnOfProjection
-} from "./writing.ts"
+  warnOfProjection,
+  type WriterContext
+} from "./writerContext.ts"
 
 /**
  * A busy node commits many changes during each request to the store. To keep up, the writer must handle more markers than
@@ -33,7 +33,7 @@ const MAX_FAILING_NAMES = 10_000
 const STUCK_PAGE_PAUSE_MS = 1000
 
 export class MarkerDrain {
-  readonly #writing: ProjectionWriting
+  readonly #writing: WriterContext
   readonly #onProgress: () => void
   /** The names whose rows have failed on their own. After a pause, each is retried alone, at the end of its page. */
   readonly #failing = new Map<string, { readonly pauseMs: number; readonly retryAtMs: number }>()
@@ -42,7 +42,7 @@ export class MarkerDrain {
   /** The time that failed writes have taken in this pass. It is limited, so that a hanging table can't stall a pass. */
   #wastedMs = 0
 
-  constructor(writing: ProjectionWriting, onProgress: () => void) {
+  constructor(writing: WriterContext, onProgress: () => void) {
     this.#writing = writing
     this.#onProgress = onProgress
   }

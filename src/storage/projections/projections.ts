@@ -13,9 +13,9 @@ import {
 } from "../../protocol/rules/projections.ts"
 import { isProjection } from "../../model/hosted/indexes.ts"
 import { Unavailable } from "../../SwormError.ts"
-import { voidBuild } from "../indexes/builds.ts"
+import { invalidateBuild } from "../indexes/buildProgress.ts"
 import { announcedIndexes, type HostedIndex } from "../indexes/hostedIndex.ts"
-import type { Indexing } from "../indexes/indexing.ts"
+import type { IndexManager } from "../indexes/indexManager.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
@@ -35,18 +35,18 @@ const WRITER_ADVICE = "Check that a host has Projection.layer, and look for warn
 export class Projections implements NodeProjections {
   readonly #core: Core
   readonly #rows: RowStore | undefined
-  readonly #indexing: Indexing
+  readonly #indexManager: IndexManager
   readonly #triggers: WriterTriggers = { work: new PollTrigger(), progress: new PollTrigger() }
   readonly #statusByPrefix = new Map<string, ProjectionStatus>()
 
-  constructor(core: Core, rows: RowStore | undefined, indexing: Indexing) {
+  constructor(core: Core, rows: RowStore | undefined, indexManager: IndexManager) {
     this.#core = core
     this.#rows = rows
-    this.#indexing = indexing
+    this.#indexManager = indexManager
   }
 
   #hosted(id: ProjectionId): HostedIndex | undefined {
-    return this.#indexing.of(id.sworm).find(({ prefix }) => prefix === projectionPrefix(id))
+    return this.#indexManager.of(id.sworm).find(({ prefix }) => prefix === projectionPrefix(id))
   }
 
   #withStore<A>(
@@ -54,7 +54,7 @@ export class Projections implements NodeProjections {
     use: (rows: RowStore) => Effect.Effect<A, StoreRequestFailure>
   ): Effect.Effect<A, Unavailable> {
     const rows = this.#rows
-    return this.#core.warming.untilSyncedOrTimeout.pipe(
+    return this.#core.initialSync.untilSyncedOrTimeout.pipe(
       Effect.flatMap(() => rows?.transactions === undefined ? Effect.fail({ detail: NO_STORE }) : use(rows)),
       Effect.mapError(({ detail }) => new Unavailable({ operation, detail }))
     )
@@ -121,10 +121,13 @@ export class Projections implements NodeProjections {
     return this.#withProjection("rebuild", id, (stored) =>
       Effect.gen({ self: this }, function* () {
         if (hostsWith(stored) === "none") return yield* Effect.fail({ detail: NO_HOST })
-        const discardBuild = Effect.flatMap(stored.build(), (build) => voidBuild(stored.rows, stored.prefix, build))
+        const discardBuild = Effect.flatMap(
+          stored.build(),
+          (build) => invalidateBuild(stored.rows, stored.prefix, build)
+        )
         yield* Effect.retry(discardBuild, { times: MAX_VOID_RETRIES })
         yield* stored.requestComparison((right) => deleteUnknown ? "all" : right === "all" ? "none" : right)
-        yield* this.#indexing.remote.notifyBuilder(id.sworm, stored.prefix)
+        yield* this.#indexManager.remote.notifyBuilder(id.sworm, stored.prefix)
       }))
   }
 
@@ -135,7 +138,7 @@ export class Projections implements NodeProjections {
           return yield* Effect.fail({ detail: "a host still declares it. Deploy a program without it first" })
         }
         // The hosts may only be stopped. If they return with the projection, a backfill must replace the markers.
-        yield* voidBuild(stored.rows, stored.prefix, yield* stored.build())
+        yield* invalidateBuild(stored.rows, stored.prefix, yield* stored.build())
         for (let page = yield* stored.markers(); page.length > 0; page = yield* stored.markers(page.at(-1))) {
           yield* stored.update(undefined, page)
         }
@@ -156,7 +159,7 @@ export class Projections implements NodeProjections {
 
   /** Monitors a hosted sworm's projections. The writer can't do that, since a missing writer must be noticed too. */
   host(sworm: string): Effect.Effect<void, never, Scope.Scope> {
-    const projections = this.#indexing.of(sworm).filter(({ index }) => isProjection(index.declared))
+    const projections = this.#indexManager.of(sworm).filter(({ index }) => isProjection(index.declared))
     return Effect.forEach(projections, (hosted) => Effect.forkScoped(this.#monitor(hosted)), { discard: true })
   }
 

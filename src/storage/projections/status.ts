@@ -10,7 +10,7 @@ import {
   projectionIdOf,
   projectionPrefixIn
 } from "../../protocol/rules/projections.ts"
-import { readItems } from "../indexes/builds.ts"
+import { readItems } from "../indexes/buildProgress.ts"
 import { announcedIndexes } from "../indexes/hostedIndex.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"

@@ -12,7 +12,7 @@ import {
   type ProjectionId,
   projectionPrefix
 } from "../../protocol/rules/projections.ts"
-import { type Build, NO_BUILD, readBuilds, readItems } from "../indexes/builds.ts"
+import { type Build, NO_BUILD, readBuilds, readItems } from "../indexes/buildProgress.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 

@@ -7,12 +7,12 @@ import { describeUnknownRows, mayDeleteUnknown, UNKNOWN_ROWS_ADVICE } from "../.
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import {
   MAX_CONCURRENT_STATES,
-  type ProjectionWriting,
   readExpectedRow,
   TABLE_TIMEOUT_MS,
   TABLE_TIMEOUT_REASON,
-  warnOfProjection
-} from "./writing.ts"
+  warnOfProjection,
+  type WriterContext
+} from "./writerContext.ts"
 
 const COMPARE_EVERY_MS = 24 * 3_600_000
 /** A table with unknown rows is compared more often, so that the alert ends after the user has deleted those rows. */
@@ -20,7 +20,7 @@ const COMPARE_UNKNOWN_EVERY_MS = 3_600_000
 
 /** Counts the first `limit` rows of the table, and marks the superfluous ones, as far as `marks` allows. */
 const scanTable = Effect.fnUntraced(
-  function* (writing: ProjectionWriting, marks: "none" | "known" | "all", limit: number) {
+  function* (writing: WriterContext, marks: "none" | "known" | "all", limit: number) {
     const { stored: { prefix, rows }, target } = writing
     const counts = { all: 0, unknown: 0 }
     const visit = (name: string) =>
@@ -45,7 +45,7 @@ const scanTable = Effect.fnUntraced(
  * Checks the first rows of the table when a writer starts, because a deploy may have exchanged the table or the store.
  * Later, the projection's own rows could outnumber those of a wrong table, which would then pass as a few strays.
  */
-export const checkSample = (writing: ProjectionWriting): Effect.Effect<void, unknown> =>
+export const checkSample = (writing: WriterContext): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     const { all, unknown } = yield* scanTable(writing, "none", PROJECTION_PAGE_SIZE)
     const { compared } = yield* writing.stored.record()
@@ -54,7 +54,7 @@ export const checkSample = (writing: ProjectionWriting): Effect.Effect<void, unk
   })
 
 /** Compares the table after each build, on request, and once a day. Returns whether it has done so. */
-export const compareIfDue = (writing: ProjectionWriting): Effect.Effect<boolean, unknown> =>
+export const compareIfDue = (writing: WriterContext): Effect.Effect<boolean, unknown> =>
   Effect.gen(function* () {
     const { stored } = writing
     const { compared, mayDelete, requests } = yield* stored.record()

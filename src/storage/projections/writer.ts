@@ -2,7 +2,7 @@
 import { Deferred, Effect } from "effect"
 import { MarkerDrain } from "./markerDrain.ts"
 import { checkSample, compareIfDue } from "./tableComparison.ts"
-import { type ProjectionWriting, warnOfProjection } from "./writing.ts"
+import { warnOfProjection, type WriterContext } from "./writerContext.ts"
 
 const DRAIN_POLL_MS = 1000
 const COMPARISON_POLL_MS = 10_000
@@ -34,14 +34,14 @@ export interface WriterTriggers {
   readonly progress: PollTrigger
 }
 
-export const runWriter = (writing: ProjectionWriting, { progress, work }: WriterTriggers): Effect.Effect<void> =>
+export const runWriter = (writing: WriterContext, { progress, work }: WriterTriggers): Effect.Effect<void> =>
   Effect.suspend(() => {
     let isSampled = false
     const sampleOnce = Effect.suspend(() =>
       isSampled ? Effect.void : Effect.map(checkSample(writing), () => void (isSampled = true))
     )
     // A failing sample counts as a failing write, so the markers are compacted while the table is unavailable.
-    const write: ProjectionWriting["target"]["write"] = (rows, version) =>
+    const write: WriterContext["target"]["write"] = (rows, version) =>
       Effect.flatMap(sampleOnce, () => writing.target.write(rows, version))
     const drain = new MarkerDrain({ ...writing, target: { ...writing.target, write } }, progress.fire)
     const compare = Effect.matchCause(Effect.andThen(sampleOnce, compareIfDue(writing)), {

@@ -6,8 +6,8 @@ import {
   type ForwardingSworm,
   forwardingSworms
 } from "../../model/hosted/collections.ts"
-import type { HostedReceiver, PlainCodec } from "../../model/hosted/hosted.ts"
-import { internalsOf } from "../../model/hosted/ownCode.ts"
+import type { HostedReceiver, PlainCodec } from "../../model/hosted/hostedSworm.ts"
+import { internalsOf } from "../../model/hosted/selfInternals.ts"
 import type * as Process from "../../Process.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import type { Receiver } from "../../Sends.ts"

@@ -4,8 +4,9 @@
  * redelivery after a crash has no effect.
  */
 import { Effect, Exit, Fiber, Ref } from "effect"
-import type { DoneQuery, Pin, Return } from "../../messaging/calls/sendMessages.ts"
+import type { DoneQuery, Pin, Return } from "../../messaging/calls/storedSendMessages.ts"
 import { arePackedStatesEqual } from "../../process/image/packedState.ts"
+import { withIndexCheck } from "../../process/indexKeyCheck.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { decodeSpan } from "../../process/tracing.ts"
 import type { Turn, Writer } from "../../process/processImage.ts"
@@ -13,9 +14,8 @@ import * as Rules from "../../protocol/rules/sends.ts"
 import { CallError, Overloaded } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { decodeReturned, toBytes } from "./payloads.ts"
-import { TurnSteps } from "./steps.ts"
 import { isTestClock } from "../../util/clocks.ts"
-import { withIndexCheck } from "../../process/indexedTurn.ts"
+import { TurnSteps } from "./turnSteps.ts"
 
 /**
  * What this instance knows about a send that it has made. The facts hold only within one epoch, during which no other
@@ -56,7 +56,10 @@ export class Outbox {
    */
   readonly #confirmedIds = new Set<number | string>()
   /** The sends that their receivers have rejected, each with the `instanceId` under which the rejection arrived. */
-  readonly #rejections = new Map<number | string, { readonly refusal: Rules.Refusal; readonly instanceId: string }>()
+  readonly #rejections = new Map<
+    number | string,
+    { readonly refusal: Rules.SendRejection; readonly instanceId: string }
+  >()
   /**
    * The requests to return a send to this sender that have had no response. The turns that handle these requests may
    * still commit, so the sends must not be delivered.
@@ -90,7 +93,7 @@ export class Outbox {
     const ledger = process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
     const send = { series: this.#series, number, ...newSend }
-    const fits = (otherSends: Rules.Ledger): boolean =>
+    const fits = (otherSends: Rules.SendLedger): boolean =>
       Rules.hasRoomFor(otherSends, send, this.#returningTurns.has(turn))
     if (!fits(ledger)) {
       const lastNumberBeforeTurn = turn.checkpoint.image.ledger?.lastNumber ?? 0
@@ -157,7 +160,7 @@ export class Outbox {
     for (const send of sends) this.#confirmedIds.add(this.#idOf(send))
   }
 
-  recordRejection(send: Rules.StoredSend, refusal: Rules.Refusal, instanceId: string): void {
+  recordRejection(send: Rules.StoredSend, refusal: Rules.SendRejection, instanceId: string): void {
     this.#rejections.set(this.#idOf(send), { refusal, instanceId })
   }
 
@@ -165,7 +168,7 @@ export class Outbox {
    * Returns the receiver's rejection of a send, if any. A rejected send must not be delivered again, since its receiver
    * may have forgotten the send.
    */
-  readonly refusalOf = (send: Rules.StoredSend): Rules.Refusal | undefined => {
+  readonly refusalOf = (send: Rules.StoredSend): Rules.SendRejection | undefined => {
     const rejection = this.#rejections.get(this.#idOf(send))
     return send.refusal ??
       (rejection !== undefined && rejection.instanceId === this.instanceId ? rejection.refusal : undefined)
@@ -187,7 +190,7 @@ export class Outbox {
     return this.#confirmedIds.size > 0
   }
 
-  readonly #withReceipts = (ledger: Rules.Ledger): Rules.Ledger => {
+  readonly #withReceipts = (ledger: Rules.SendLedger): Rules.SendLedger => {
     const remainingLedger = Rules.withoutSends(ledger, (send) => this.#confirmedIds.has(this.#idOf(send)))
     return this.#rejections.size === 0 ? remainingLedger : Rules.withRefusals(remainingLedger, this.refusalOf)
   }
@@ -207,7 +210,7 @@ export class Outbox {
   forgetFinishedSends(): void {
     const { image } = this.process
     const referencedIds = new Set<number | string>()
-    const collect = (ledger: Rules.Ledger | undefined): void =>
+    const collect = (ledger: Rules.SendLedger | undefined): void =>
       ledger?.pending.forEach((send) => referencedIds.add(this.#idOf(send)))
     collect(image.stored?.image.ledger)
     collect(image.parts.ledger)
@@ -223,7 +226,7 @@ export class Outbox {
   }
 
   /** Whether this instance has made the send. If not, the instance may be outdated, with data from before the send. */
-  #hasMadeSend(ledger: Rules.Ledger, { number, series }: Rules.SendId): boolean {
+  #hasMadeSend(ledger: Rules.SendLedger, { number, series }: Rules.SendId): boolean {
     return series === this.#series && ledger.lastNumber >= number
   }
 
@@ -233,8 +236,8 @@ export class Outbox {
    */
   isDoneOutsideTurn(query: DoneQuery): Effect.Effect<boolean> {
     const { image, snapshots } = this.process
-    const stored = (): Rules.Ledger => image.stored?.image.ledger ?? Rules.EMPTY_LEDGER
-    const isDone = (ledger: Rules.Ledger): boolean => Rules.hasFinishedSendsUpToNumber(ledger, query.to, query)
+    const stored = (): Rules.SendLedger => image.stored?.image.ledger ?? Rules.EMPTY_LEDGER
+    const isDone = (ledger: Rules.SendLedger): boolean => Rules.hasFinishedSendsUpToNumber(ledger, query.to, query)
     if (!isDone(this.#withReceipts(stored()))) return Exit.succeed(false)
     const needsProof = !this.#hasMadeSend(stored(), query)
     if (isDone(stored()) && !needsProof && snapshots!.isStoredInEpoch) return Exit.succeed(true)
@@ -312,7 +315,7 @@ const tooManySendsError = (name: string): CallError => {
   return new CallError({ name, reason: "Encoding", detail })
 }
 
-const outboxFullError = (name: string, { pending }: Rules.Ledger): Overloaded => {
+const outboxFullError = (name: string, { pending }: Rules.SendLedger): Overloaded => {
   const [first] = pending
   const detail =
     `it has ${pending.length} pending sends, and no room for more: ${Rules.MAX_PENDING_SENDS} are allowed, of ` +

@@ -1,17 +1,17 @@
 /** Converts between the typed values of `self.send` and `returned`, and the bytes of a stored send. */
 import { Exit } from "effect"
-import type { HostedReceiver, HostedType, Message, PlainCodec } from "../../model/hosted/hosted.ts"
-import { checkName } from "../../node/attempts.ts"
+import type { HostedReceiver, HostedType, Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
+import { describeInvalidPayload } from "../../model/schemas/errorMessages.ts"
+import { checkName } from "../../node/retries.ts"
 import type { SendArguments } from "../../process/owner.ts"
-import { bytesOfSend, MAX_SEND_BYTES, type Refusal, type StoredSend } from "../../protocol/rules/sends.ts"
+import { bytesOfSend, MAX_SEND_BYTES, type SendRejection, type StoredSend } from "../../protocol/rules/sends.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { nestingOf } from "../../protocol/wire/nesting.ts"
-import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
+import { nestingOf } from "../../protocol/wire/depthLimit.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
+import { catchAsFailure } from "../../util/exits.ts"
 import * as Known from "../../util/knownOptions.ts"
-import { reportOptions } from "../../util/mistakes.ts"
-import { catchAsFailure } from "../../util/done.ts"
+import { reportOptions } from "../../util/setupMistakes.ts"
 
 export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array, unknown> => {
   const encoded = codec.encode(value)
@@ -95,7 +95,7 @@ export const encodeSendTo = (
 export const decodeReturned = (
   { receivers = [] }: HostedType,
   { name, payload: bytes, sworm, tag, type }: StoredSend,
-  { detail, error: errorBytes, reason }: Refusal,
+  { detail, error: errorBytes, reason }: SendRejection,
   isEnding: boolean
 ): Exit.Exit<unknown, unknown> => {
   const receiver = receivers.find((candidate) => candidate.sworm === sworm && candidate.type.name === type)

@@ -3,7 +3,7 @@
  * state.
  */
 import { Cause, Effect, type Exit } from "effect"
-import type { Message } from "../../model/hosted/hosted.ts"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { decodeSpan, inOwnSpan } from "../../process/tracing.ts"
@@ -11,9 +11,9 @@ import { invokeSent } from "../../process/invocation.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import type { SendDeaths } from "./deaths.ts"
+import type { DefectCounts } from "./defectCounts.ts"
 import { fromBytes, toBytes } from "./payloads.ts"
-import { TurnSteps } from "./steps.ts"
+import { TurnSteps } from "./turnSteps.ts"
 
 /**
  * The receiver's turn handles no further send after this long, so that its receipt arrives before the sender's timeout.
@@ -36,7 +36,7 @@ export interface ReceiverFacts {
   readonly instanceId: () => string
   /** Returns what each of the receiver's own pending sends is waiting for. */
   readonly waits: () => ReadonlyArray<Rules.SendWait>
-  readonly deaths: SendDeaths
+  readonly defectCounts: DefectCounts
 }
 
 const retryLater = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail })
@@ -100,7 +100,7 @@ const obstacleForFailure = (
 
 const handleSend = (
   process: LocalProcess,
-  { deaths, waits }: ReceiverFacts,
+  { defectCounts, waits }: ReceiverFacts,
   envelope: Envelope,
   steps: TurnSteps,
   { from, isLastTry, series, sends, to }: Rules.SendBatch,
@@ -116,7 +116,7 @@ const handleSend = (
   const span = decodeSpan(send.span)
   const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload.value)
   const traced = span === undefined ? handle : () => inOwnSpan(process, message, { parent: span }, handle)
-  const countDeath = (): boolean => deaths.add({ series, number }) || (isLastTry && send === sends[0])
+  const countDeath = (): boolean => defectCounts.add({ series, number }) || (isLastTry && send === sends[0])
   return steps.run(traced, (exit, isOverloaded) => {
     const fullOutbox = isOverloaded ? Rules.fullOutboxObstacle(waits().map(({ depth }) => depth)) : undefined
     const obstacle = exit._tag === "Success"
@@ -136,7 +136,7 @@ const handleSend = (
 
 /** Returns the receipt of a delivery that begins with sends whose outcome the ledger has, and otherwise `undefined`. */
 export const repeatedReceipt = (
-  ledger: Rules.Ledger,
+  ledger: Rules.SendLedger,
   { series, sends, to }: Rules.SendBatch
 ): Rules.Receipt | undefined => {
   const record = Rules.recordOf(ledger, series, to)

@@ -2,9 +2,9 @@
  * The requirements that the sender and the receiver of a stored send must meet. They are checked when a sworm's layer
  * is built, and again for each process. Logs and collections have the same requirements.
  */
-import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
 import { hasCollections } from "../../model/hosted/collections.ts"
-import { typesWithLogs } from "../../model/hosted/ownCode.ts"
+import type { Hosted, HostedType } from "../../model/hosted/hostedSworm.ts"
+import { typesWithLogs } from "../../model/hosted/selfInternals.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { indexesOf, isProjection } from "../../model/hosted/indexes.ts"
 

@@ -4,7 +4,7 @@ import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { droppedByMerge, ownId, type TimerList } from "../../protocol/rules/timers.ts"
+import { droppedByMerge, type TimerList, userTimerId } from "../../protocol/rules/timers.ts"
 
 type InstanceIdentity = Pick<InstanceImage, "section" | "continuity">
 
@@ -48,7 +48,7 @@ const reportDroppedTimers = (
     const detail = `its process ran twice, and only the copy on "${
       nodeOf(holder)
     }" had it, with the message "${timer.tag}"`
-    core.reports.emit({ _tag: "TimerDropped", ref, timer: ownId(timer), detail })
+    core.reports.emit({ _tag: "TimerDropped", ref, timer: userTimerId(timer), detail })
   }
 }
 
@@ -64,9 +64,9 @@ export const reportDropped = (
 ): void => {
   const dropped = merged === mine ? theirs : merged === theirs ? mine : undefined
   if (dropped !== undefined && isAllStored(core, process, merged, dropped)) return
-  const result = merged.agenda ?? { timers: [], ended: [] }
-  for (const { agenda, section } of [mine, theirs]) {
-    reportDroppedTimers(core, process, merged.epoch, section, droppedByMerge(result, agenda?.timers ?? []))
+  const result = merged.timerState ?? { timers: [], ended: [] }
+  for (const { timerState, section } of [mine, theirs]) {
+    reportDroppedTimers(core, process, merged.epoch, section, droppedByMerge(result, timerState?.timers ?? []))
   }
   if (dropped !== undefined && process.type.hasState && !Object.is(mine.state, theirs.state)) {
     reportDroppedState(core, process, merged, dropped)

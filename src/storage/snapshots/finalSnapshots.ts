@@ -1,29 +1,29 @@
 /** Builds the snapshot that an instance leaves behind when it closes while its process continues elsewhere or later. */
 import type { Acquired } from "../../membership/backend.ts"
-import type { HostedType } from "../../model/hosted/hosted.ts"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
+import { encodeDedup, type Watermarks } from "../../process/image/dedupTable.ts"
 import { decodeAttachments, packImage } from "../../process/image/formats.ts"
-import { encodeHandled, type Floors } from "../../process/image/handled.ts"
 import { bytesOf, type PackedState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
 import type { CallTable } from "../../protocol/rules/calls.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
-import { currentMoment } from "../../protocol/rules/keyedAnswers.ts"
+import { currentMoment } from "../../protocol/rules/responseCache.ts"
 import { FINAL_SEQ, type Snapshot, withMergedInstance, withMergedStates } from "../../protocol/rules/snapshots.ts"
 
 /**
  * Returns, for each caller of a process, the lowest number of a call whose response the caller still awaits. The
  * responses to earlier calls needn't be stored.
  */
-export const callerWatermarksOfProcess = (core: Core, { snapshots }: LocalProcess): Floors =>
-  snapshots?.hasCallers === true ? callerWatermarksFromTable(core.parts.dispatch.calls, snapshots) : NO_FLOORS
+export const callerWatermarksOfProcess = (core: Core, { snapshots }: LocalProcess): Watermarks =>
+  snapshots?.hasCallers === true ? callerWatermarksFromTable(core.parts.dispatch.calls, snapshots) : NO_WATERMARKS
 
-const NO_FLOORS: Floors = []
+const NO_WATERMARKS: Watermarks = []
 
-const callerWatermarksFromTable = (calls: Pick<CallTable, "floorOf">, snapshots: ProcessSnapshots): Floors =>
-  snapshots.pruneCallers((caller) => calls.floorOf(caller) !== undefined)
-    .map((caller) => [caller, calls.floorOf(caller) ?? 0] as const)
+const callerWatermarksFromTable = (calls: Pick<CallTable, "watermarkOf">, snapshots: ProcessSnapshots): Watermarks =>
+  snapshots.pruneCallers((caller) => calls.watermarkOf(caller) !== undefined)
+    .map((caller) => [caller, calls.watermarkOf(caller) ?? 0] as const)
 
 /** Builds the final snapshot of an instance. `holder` is this node, or the target of a move. */
 export const finalSnapshot = (
@@ -35,7 +35,7 @@ export const finalSnapshot = (
 ): Snapshot => {
   const { dispatch, node, wallMs } = core.parts
   const after = process.snapshots?.ancestry.after ?? []
-  const floors = kind === "entrusted" ? [...dispatch.calls.floors()] : callerWatermarksOfProcess(core, process)
+  const watermarks = kind === "entrusted" ? [...dispatch.calls.watermarks()] : callerWatermarksOfProcess(core, process)
   return {
     epoch,
     seq: FINAL_SEQ[kind],
@@ -47,8 +47,8 @@ export const finalSnapshot = (
     isComplete: kind === "entrusted" || process.isAtomic,
     type: process.type.name,
     state: bytesOf(packed),
-    handled: encodeHandled(core.parts, process.sworm, process.name, process, {
-      floors,
+    handled: encodeDedup(core.parts, process.sworm, process.name, process, {
+      watermarks,
       isForFailover: kind !== "retained"
     })
   }

@@ -6,12 +6,12 @@
  * A final state stays on this node until the registry shows what became of it, and is then removed exactly once: the
  * next instance has continued from the state, or the process was deleted, or the state is reported as lost. The state
  * of an instance that had to stop without a lease or a quorum is _parked_: the next node that starts the process can
- * fetch the state (`gathering.ts`). A network partition or an outage therefore loses no state unless another node has
- * taken the process over.
+ * fetch the state (`snapshotCollector.ts`). A network partition or an outage therefore loses no state unless another
+ * node has taken the process over.
  */
 import { Effect, Exit } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
-import type { HostedType } from "../../model/hosted/hosted.ts"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
@@ -19,11 +19,11 @@ import { claimId, type RegistrationId, type SectionId, sectionOfClaim } from "..
 import { overlap } from "../../protocol/rules/lives.ts"
 import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { polling } from "../../util/loops.ts"
-import { inSlices } from "../../util/slices.ts"
-import { backupOf, finalImage, type Loss, reportLoss } from "./backups.ts"
+import { polling } from "../../util/pollingLoops.ts"
+import { inSlices } from "../../util/timeSlicing.ts"
 import { EXIT_PLANS, type ExitCause, type ExitPlan } from "./exitPlans.ts"
 import { finalSnapshot } from "./finalSnapshots.ts"
+import { backupOf, finalImage, type Loss, reportLoss } from "./stateLoss.ts"
 
 const CHECK_INTERVAL_MS = 1000
 const LOCK_RETRY_MS = 50
@@ -71,7 +71,7 @@ export const isParkable = ({ parts }: Core, { hasState, options }: HostedType): 
  */
 const leavingSourceOf = ({ hosts, parts }: Core, process: LocalProcess, continuity: number): SectionId | undefined => {
   const { existing, name, sworm } = process
-  const source = existing.arrival?.handoffSourceSection
+  const source = existing.incomingMove?.handoffSourceSection
   if (source === undefined || parts.authority || hosts.of(sworm).some(({ section }) => section === source)) return
   return parts.directory.entryAt(source, sworm, name)?.claim?.continuity === continuity ? source : undefined
 }
@@ -103,16 +103,16 @@ export class FinalStates {
    * the caller must run the returned effect. Otherwise, the effect only waits for the process's hooks.
    */
   exit(process: LocalProcess, cause: ExitCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
-    const { closings, reports } = this.#core
+    const { closingProcesses, reports } = this.#core
     const plan: ExitPlan = EXIT_PLANS[cause]
     if (plan.claim !== "released after the close") {
       this.#recordFinalState(process, plan)
       // A superseded instance closes in the background, so its name is marked as closing, and a new registration waits
       // for the hooks.
-      if (plan.reason === "Superseded") closings.mark(process)
+      if (plan.reason === "Superseded") closingProcesses.mark(process)
       this.#remove(process, plan)
       if (plan.reason === "Superseded") reports.emit({ _tag: "Stopped", ref: process.ref })
-      return closings.close(process, plan.reason)
+      return closingProcesses.close(process, plan.reason)
     }
     const hasState = process.isUnstartedAfterMove ? process.deferredStart!.state !== undefined : process.isServing
     const shouldCommit = plan.commits && mayCommit && hasState && needsLastCommit(process)
@@ -124,11 +124,11 @@ export class FinalStates {
 
   /** Runs `exit` for an instance under the lock of its name, once no other operation has that lock. */
   exitWhenFree(process: LocalProcess, cause: ExitCause, mayCommit = false): Effect.Effect<void> {
-    const { operations, parts: { processes } } = this.#core
+    const { nameLocks, parts: { processes } } = this.#core
     const { name, sworm } = process
     return Effect.suspend(() => {
       if (processes.get(sworm, name) !== process) return Effect.void
-      return operations.run(sworm, name, () => this.exit(process, cause, undefined, mayCommit)) ??
+      return nameLocks.run(sworm, name, () => this.exit(process, cause, undefined, mayCommit)) ??
         Effect.delay(this.exitWhenFree(process, cause, mayCommit), LOCK_RETRY_MS)
     })
   }
@@ -139,7 +139,7 @@ export class FinalStates {
    */
   close(process: LocalProcess, cause: ExitCause, move?: Departure): Effect.Effect<void> {
     this.#recordFinalState(process, EXIT_PLANS[cause], move)
-    return this.#core.closings.closeInForeground(process, EXIT_PLANS[cause].reason)
+    return this.#core.closingProcesses.closeInForeground(process, EXIT_PLANS[cause].reason)
   }
 
   #recordFinalState(process: LocalProcess, { image, why }: ExitPlan, move?: Departure): void {
@@ -250,7 +250,7 @@ export class FinalStates {
     const claims = view.claims.filter(({ claim }) => overlap(claim.registrations, registrations))
     // Without a claim, the process was deleted or is asleep. Unless it was deleted at this state's epoch, another
     // instance has run since, so the state is lost if nobody has fetched it.
-    if (claims.length === 0) return !wasFetched && view.endedEpoch !== epoch
+    if (claims.length === 0) return !wasFetched && view.deletedEpoch !== epoch
     // For an instance that never finished moving here, a claim at the same epoch counts as later, because the source
     // may have offered that epoch to another node.
     const lastEpoch = (source ?? holder) === holder ? epoch : epoch - 1

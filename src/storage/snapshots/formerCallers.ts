@@ -3,8 +3,8 @@
  * wake would otherwise renew their entries, and a stored snapshot would list every node that has ever called its
  * process.
  */
-import type { CoreParts } from "../../node/parts.ts"
-import { decodeHandled, type HandledTable } from "../../process/image/handled.ts"
+import type { CoreParts } from "../../node/coreParts.ts"
+import { decodeDedup, type DedupTable } from "../../process/image/dedupTable.ts"
 import { FORGET_CALLER_MS } from "../../protocol/rules/calls.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
@@ -25,7 +25,7 @@ export class FormerCallers {
     this.#parts = parts
   }
 
-  tableOf({ handled, holder, takenMs }: Pick<Snapshot, "handled" | "holder" | "takenMs">): HandledTable {
+  tableOf({ handled, holder, takenMs }: Pick<Snapshot, "handled" | "holder" | "takenMs">): DedupTable {
     const { members, wallMs } = this.#parts
     const nowMs = this.#parts.nowMs()
     const statusOf = (section: SectionId) => members.member(nodeOf(section))?.status
@@ -42,11 +42,11 @@ export class FormerCallers {
       const ageMs = statusOf(caller) === "dead" || statusOf(holder) === "dead" ? 0 : wallMs() - takenMs
       return Math.max(ageMs, nowMs - sighting.atMs) <= remainingMs + FORGET_CALLER_MS
     }
-    const { calls, casts, floors } = decodeHandled(handled, nowMs)
+    const { calls, casts, watermarks } = decodeDedup(handled, nowMs)
     return {
       calls: calls.filter(({ caller, deadlineMs, seq }) => isStillNeeded(caller, "call", seq, deadlineMs - nowMs)),
       casts: casts.filter(({ sender, series }) => isStillNeeded(sender, "cast", series)),
-      floors: floors.filter(([caller, floor]) => isStillNeeded(caller, "call", floor))
+      watermarks: watermarks.filter(([caller, watermark]) => isStillNeeded(caller, "call", watermark))
     }
   }
 }

@@ -3,9 +3,9 @@
  * or is gone for good.
  */
 import type { Members } from "../../membership/backend.ts"
+import { sectionOf } from "../../membership/memberViews.ts"
 import type { NameView } from "../../protocol/rules/claims.ts"
 import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { sectionOf } from "../../membership/views.ts"
 import type { Core } from "../../node/core.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 

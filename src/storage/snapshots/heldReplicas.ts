@@ -1,5 +1,6 @@
 /** Holds the snapshots that other nodes have replicated to this node, and drops those that are no longer needed. */
 import { Effect } from "effect"
+import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
@@ -8,11 +9,10 @@ import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../../protocol/wire/patches.ts"
 import type { Core } from "../../node/core.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { makeRescan } from "../../util/slices.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
+import { makeRescan } from "../../util/timeSlicing.ts"
 import { hasHolderStopped } from "./formerHolders.ts"
-import type { Slot } from "../../node/directory/nameEntries.ts"
 
 /**
  * The delay before this replica tells a process's node about a snapshot that the process hasn't merged. The delay is
@@ -57,10 +57,10 @@ export class HeldReplicas {
 
   #onSnapshot(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {
     const { directory } = this.#core.parts
-    const { claims: [topClaim], endedEpoch } = directory.view(sworm, name)
+    const { claims: [topClaim], deletedEpoch } = directory.view(sworm, name)
     const isSuperseded = topClaim !== undefined && !directory.isGone(topClaim.section) &&
       topClaim.claim.epoch > snapshot.epoch
-    if (isSuperseded || snapshot.epoch <= endedEpoch) return { outcome: "superseded", promised: 0 }
+    if (isSuperseded || snapshot.epoch <= deletedEpoch) return { outcome: "superseded", promised: 0 }
     if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return { outcome: "full", promised: 0 }
     const key = keyOf(sworm, name)
     const result = this.table.put(key, snapshot)
@@ -97,7 +97,7 @@ export class HeldReplicas {
    * Checks whether the snapshots that this node holds for a name are still needed, after the name's registry entries
    * have changed.
    */
-  recheckHeldSnapshots(slot: Slot): void {
+  recheckHeldSnapshots(slot: NameSlot): void {
     if (this.table.isEmpty) return
     const { name, sworm } = slot
     const key = keyOf(sworm, name)
@@ -108,7 +108,7 @@ export class HeldReplicas {
     if (topClaim === undefined) return this.table.drop(key)
     for (const heldSnapshot of this.table.of(key)) {
       if (
-        heldSnapshot.epoch <= view.endedEpoch ||
+        heldSnapshot.epoch <= view.deletedEpoch ||
         (!directory.isGone(topClaim.section) && this.#isObsolete(heldSnapshot, topClaim, sworm))
       ) {
         this.table.drop(key, heldSnapshot.holder)
@@ -145,7 +145,7 @@ export class HeldReplicas {
    * Whether the running instance may lack this snapshot's state, and the node that took the snapshot won't merge that
    * state itself.
    */
-  #isUnmerged({ view }: Slot, { holder }: Snapshot): boolean {
+  #isUnmerged({ view }: NameSlot, { holder }: Snapshot): boolean {
     const { directory } = this.#core.parts
     const topClaim = view.claims[0]
     if (topClaim?.claim.mode !== "live" || topClaim.section === holder || directory.isGone(topClaim.section)) {
@@ -154,7 +154,7 @@ export class HeldReplicas {
     return hasHolderStopped(view, holder, directory.isGone(holder))
   }
 
-  #notifySoon({ name, sworm }: Slot): void {
+  #notifySoon({ name, sworm }: NameSlot): void {
     const key = keyOf(sworm, name)
     if (this.#notifyingKeys.has(key)) return
     this.#notifyingKeys.add(key)

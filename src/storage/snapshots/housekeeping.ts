@@ -3,15 +3,15 @@
  * the directory that preserves a process's collections when a node of an earlier release rewrites its row.
  */
 import type { RowBase } from "../../model/rows/rowCursor.ts"
-import { END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
+import { DELETION_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
 import type { ProcessRow, RowHead } from "../../protocol/rules/rows.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { asArray } from "../../protocol/wire/reading.ts"
+import { asArray } from "../../protocol/wire/decoders.ts"
 import { decodeGenerations } from "../../protocol/wire/rows.ts"
 import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import type { NamedProcess } from "./storedAnswers.ts"
+import type { NamedProcess } from "./storedResponses.ts"
 
 /** The name of the queue for cleanup tasks that any node can run. */
 export const SWEEP_QUEUE = "sweep"
@@ -33,7 +33,7 @@ const encodeFields = (fields: ReadonlyArray<unknown>): Uint8Array => new Uint8Ar
 
 /** Returns the cleanup task that removes the empty row of a deleted process from the store after the retention time. */
 export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: number): ItemWrite => [
-  sweepKey(wallMs + END_RETENTION_MS, id),
+  sweepKey(wallMs + DELETION_RETENTION_MS, id),
   encodeFields(["row", id, sworm, name])
 ]
 
@@ -41,7 +41,7 @@ export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: numb
  * Returns the cleanup task that drops the remembered responses from a process's row once all have expired. Commits that
  * are close in time get the same key, and so share a task.
  */
-export const sweepAnswers = ({ name, sworm }: NamedProcess, takenMs: number, rememberMs: number): ItemWrite => {
+export const sweepResponses = ({ name, sworm }: NamedProcess, takenMs: number, rememberMs: number): ItemWrite => {
   const periodMs = Math.max(ANSWER_MARGIN_MS, rememberMs / 4)
   const atMs = Math.ceil(Math.ceil((takenMs + rememberMs + ANSWER_MARGIN_MS) / periodMs) * periodMs)
   return [
@@ -74,16 +74,17 @@ export const collectionItems = (
   process: NamedProcess,
   base: RowBase,
   { head: { collections }, snapshot: { continuity } }: { readonly head: RowHead; readonly snapshot: Snapshot }
-): { readonly directory: ReadonlyArray<ItemWrite>; readonly trash: ReadonlyArray<RangeEntry> } => {
-  if (collections === base.head.collections && continuity === base.continuity) return { directory: [], trash: [] }
+): { readonly directory: ReadonlyArray<ItemWrite>; readonly sweepTasks: ReadonlyArray<RangeEntry> } => {
+  if (collections === base.head.collections && continuity === base.continuity) return { directory: [], sweepTasks: [] }
   const currentGenerations = new Set(collections.values())
   return {
     directory: [[
       directoryKey(process),
       collections.size === 0 ? undefined : encodeFields([continuity, [...collections]])
     ]],
-    trash: [...new Set(base.head.collections.values())].filter((generation) => !currentGenerations.has(generation)).map(
-      entryCleanupTask
-    )
+    sweepTasks: [...new Set(base.head.collections.values())].filter((generation) => !currentGenerations.has(generation))
+      .map(
+        entryCleanupTask
+      )
   }
 }

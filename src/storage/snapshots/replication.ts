@@ -1,7 +1,7 @@
 /**
  * Replicates the snapshots of this node's processes. The replicas of a name are the next nodes in its placement order.
  * Once all of them have a snapshot, the claim lists these nodes, so that a failover waits for their responses
- * (`recall.ts`), even if the members have changed since (failure history H23 in protocol.md).
+ * (`stateRestorer.ts`), even if the members have changed since (failure history H23 in protocol.md).
  */
 import { Effect, Exit, Metric } from "effect"
 import type { Candidate } from "../../Placement.ts"
@@ -12,10 +12,10 @@ import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
-import { makeRescan } from "../../util/slices.ts"
 import type { Host } from "../../node/placement/hosts.ts"
-import { prepareSending, REPLICA_TIMEOUT_MS, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
+import { makeRescan } from "../../util/timeSlicing.ts"
+import { prepareSending, REPLICA_TIMEOUT_MS, SnapshotSender, type SnapshotSending } from "./snapshotSender.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { areSameItems } from "../../util/areSameItems.ts"
 
@@ -101,7 +101,7 @@ export class SnapshotReplication {
    *   that have failed (`#requiredReplicas`), and to all if no time is left to try one (`#isClosingWithoutReplicas`).
    */
   replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
-    if (process.snapshots?.plan.hasOwnReplicas !== true && this.#sharing.isCached(process)) return NONE
+    if (process.snapshots?.plan.hasOwnReplicas !== true && this.#sharing.isStoreBacked(process)) return NONE
     if (this.#isClosingWithoutReplicas(process)) return NONE
     const selected = this.#select(process)
     const replicas = selected.length < (process.snapshots?.plan.replicas ?? 0)
@@ -174,7 +174,7 @@ export class SnapshotReplication {
   #pickNextReplica({ hosted }: LocalProcess, name: string, candidates: ReadonlyArray<Host>): Host {
     const picked: Candidate | undefined = hosted.placement.isSticky === true
       ? undefined
-      : this.#core.placing.pick(hosted, name, candidates)
+      : this.#core.nodeSelector.pick(hosted, name, candidates)
     return candidates.find((candidate) => candidate === picked) ?? rendezvous(hash32(name), candidates) ??
       candidates[0]!
   }
@@ -239,7 +239,7 @@ export class SnapshotReplication {
     const claim = this.#core.names.claimOf(process)
     if (claim === undefined || directory.view(sworm, name).claims[0]?.section !== node.section) return false
     const epoch = Math.max(this.#core.names.nextEpoch(sworm, name), promised + 1)
-    this.#core.names.apply(sworm, name, { _tag: "Rise", epoch, isRunning: true })
+    this.#core.names.apply(sworm, name, { _tag: "RaiseEpoch", epoch, isRunning: true })
     return true
   }
 

@@ -36,16 +36,16 @@ import {
   type Transactions,
   transactionsOf
 } from "../../model/rows/transactions.ts"
+import * as Fiberless from "../../util/fiberless.ts"
 import { keyOf } from "../../util/keyOf.ts"
+import { LateBound } from "../../util/lateBound.ts"
 import { type DescribedOperation, orMissing, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
-import { blockKey, blockRefsInState, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 import { PageCache } from "../../model/rows/pageCache.ts"
-import * as Plain from "../../util/plain.ts"
-import { Port } from "../../util/port.ts"
 import { indexWrites } from "./indexEntries.ts"
+import { blockKey, blockRefsInState, decodeBlock, type NamedProcess } from "./storedResponses.ts"
 
 /**
  * The maximum number of attempts to load a process's row if other nodes replace its blocks of remembered responses
@@ -199,16 +199,17 @@ export class RowStore {
   readonly requests: StoreRequests
   readonly cache: PageCache = new PageCache()
   /** The sweeper tasks that this node's commits have stored. This queue saves the sweeper from searching for them. */
-  readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(MAX_QUEUED_SWEEP_TASKS))
-  /** Opens when the store may have tasks for the sweeper that are not in `trash`. */
+  readonly sweepTasks: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(MAX_QUEUED_SWEEP_TASKS))
+  /** Opens when the store may have tasks for the sweeper that are not in `sweepTasks`. */
   readonly sweepTasksLatch: Latch.Latch = Latch.makeUnsafe(false)
   /** Is called with the id of the sworm whenever a stored row can't be decoded. */
-  readonly onDamaged: Port<(sworm: string) => void> = new Port()
+  readonly onDamaged: LateBound<(sworm: string) => void> = new LateBound()
   /** Returns an effect that must succeed before a row with this head is replaced, or `undefined` if none is needed. */
-  readonly beforeCommit: Port<(sworm: string, head: RowHead) => Effect.Effect<void, StoreRequestFailure> | undefined> =
-    new Port()
+  readonly beforeCommit: LateBound<
+    (sworm: string, head: RowHead) => Effect.Effect<void, StoreRequestFailure> | undefined
+  > = new LateBound()
   /** Tells whether this node hosts the sworm without the index that has this prefix. */
-  readonly lacksIndex: Port<(sworm: string, prefix: string) => boolean> = new Port()
+  readonly lacksIndex: LateBound<(sworm: string, prefix: string) => boolean> = new LateBound()
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
@@ -357,11 +358,13 @@ export class RowStore {
   }
 
   #commitWithCollections(process: NamedProcess, base: RowBase, change: RowChange): RowCommitted {
-    const { directory, trash } = collectionItems(process, base, change)
-    const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...trash] })
-    return trash.length === 0 ? committed : Effect.onExit(committed, (exit) => {
+    const { directory, sweepTasks } = collectionItems(process, base, change)
+    const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...sweepTasks] })
+    return sweepTasks.length === 0 ? committed : Effect.onExit(committed, (exit) => {
       const isStored = Exit.isSuccess(exit) && exit.value !== undefined
-      return isStored && Queue.offerAllUnsafe(this.trash, trash).length === 0 ? Effect.void : this.sweepTasksLatch.open
+      return isStored && Queue.offerAllUnsafe(this.sweepTasks, sweepTasks).length === 0
+        ? Effect.void
+        : this.sweepTasksLatch.open
     })
   }
 
@@ -376,7 +379,7 @@ export class RowStore {
     const written = this.requests.send(write)
     const guardedWrite = this.beforeCommit.connected?.(process.sworm, base.head)?.pipe(Effect.andThen(written)) ??
       written
-    return Plain.andThen(this.requests.unlessLockedOut(guardedWrite), undefined, toCommitResult, write)
+    return Fiberless.andThen(this.requests.unlessLockedOut(guardedWrite), undefined, toCommitResult, write)
   }
 
   readonly #commitInSteps = Effect.fnUntraced({ self: this }, function* (

@@ -4,6 +4,8 @@
  * loads the row instead.
  */
 import { Effect } from "effect"
+import type { NameSlot } from "../../node/directory/nameSlot.ts"
+import { applyDedup, decodeDedup } from "../../process/image/dedupTable.ts"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import {
@@ -14,31 +16,29 @@ import {
   withMergedStates
 } from "../../protocol/rules/snapshots.ts"
 import { winsByDefault } from "../../process/image/merge.ts"
-import { currentMoment } from "../../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
-import { applyHandled, decodeHandled } from "../../process/image/handled.ts"
+import { currentMoment } from "../../protocol/rules/responseCache.ts"
 import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
-import {
-  decodeInstanceImage,
-  type Gathering,
-  includedStatesOf,
-  isUndecodableImage,
-  type UndecodableSnapshot
-} from "./gathering.ts"
-import { mergeInto } from "./mergeInto.ts"
 import { Method } from "../../messaging/requests/table.ts"
-import type { Slot } from "../../node/directory/nameEntries.ts"
 import { hasHolderStopped } from "./formerHolders.ts"
 import type { FinalStates } from "./finalStates.ts"
 import {
-  claimAfter,
+  claimWithRowDetails,
   isCommitInRanges,
   isEmptyRow,
   type ProcessRow,
   sharesRegistration
 } from "../../protocol/rules/rows.ts"
+import { mergeInstance } from "./mergeInstance.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
+import {
+  decodeInstanceImage,
+  includedStatesOf,
+  isUndecodableImage,
+  type SnapshotCollector,
+  type UndecodableSnapshot
+} from "./snapshotCollector.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 
 const NO_CLAIMS: ReadonlyArray<never> = []
@@ -55,14 +55,14 @@ const isBehindRow = ({ snapshots, type }: LocalProcess, claim: Claim, row: Proce
 export class SnapshotMerger {
   readonly #core: Core
   readonly #finalStates: FinalStates
-  readonly #gathering: Gathering
+  readonly #collector: SnapshotCollector
   readonly #sharing: StoreSharing
   readonly #rows: RowStore | undefined
 
   constructor(
     core: Core,
     finalStates: FinalStates,
-    gathering: Gathering,
+    collector: SnapshotCollector,
     sharing: StoreSharing,
     rows: RowStore | undefined
   ) {
@@ -70,7 +70,7 @@ export class SnapshotMerger {
     this.#rows = rows
     this.#core = core
     this.#finalStates = finalStates
-    this.#gathering = gathering
+    this.#collector = collector
     core.parts.requests.answer(
       Method.owed,
       ({ name, sworm, ...unmerged }) => this.mergeDeadDuplicate(sworm, name, unmerged)
@@ -81,7 +81,7 @@ export class SnapshotMerger {
    * Returns the claims of duplicate instances on dead nodes whose states have not been merged into the instance on this
    * node.
    */
-  unmergedStates(slot: Slot): ReadonlyArray<Held> {
+  unmergedStates(slot: NameSlot): ReadonlyArray<Held> {
     if (slot.only !== undefined) return NO_CLAIMS
     const { name, sworm, view } = slot
     const { members, node, processes } = this.#core.parts
@@ -113,7 +113,7 @@ export class SnapshotMerger {
     if (includesState([...process.snapshots.ancestry.after, ...claim.merged], unmergedStates)) {
       return Effect.succeed(true)
     }
-    const merged = this.#core.operations.run(sworm, name, () => this.merge(slot, []))
+    const merged = this.#core.nameLocks.run(sworm, name, () => this.merge(slot, []))
     return merged === undefined ? Effect.succeed(false) : Effect.as(merged, true)
   }
 
@@ -121,21 +121,21 @@ export class SnapshotMerger {
    * Merges the snapshots of duplicate instances on dead nodes into the process. `unableSender` is a live node whose
    * instance can't send its state, so that its snapshots are merged, too.
    */
-  merge(slot: Slot, unmergedStates: ReadonlyArray<Held>, unableSender?: SectionId): Effect.Effect<void> {
+  merge(slot: NameSlot, unmergedStates: ReadonlyArray<Held>, unableSender?: SectionId): Effect.Effect<void> {
     const { name, sworm } = slot
     const { names, parts: { members, node, processes } } = this.#core
     const process = processes.get(sworm, name)
     if (process?.snapshots === undefined) return Effect.void
     const { snapshots } = process
     const gathered = Effect.suspend(() =>
-      this.#gathering.gather(slot, names.nextEpoch(sworm, name), this.#gathering.others())
+      this.#collector.gather(slot, names.nextEpoch(sworm, name), this.#collector.others())
     )
     return this.#whileFrozen(process, gathered, ({ found, stored }, claim) => {
       const after = [...snapshots.ancestry.after, ...claim.merged]
       // Duplicates on live nodes are skipped, because conflict resolution merges them.
       const others = lineages(found).filter((snapshot) =>
         snapshot.holder !== node.section && snapshot.type === process.type.name &&
-        snapshot.epoch > slot.view.endedEpoch &&
+        snapshot.epoch > slot.view.deletedEpoch &&
         hasHolderStopped(
           slot.view,
           snapshot.holder,
@@ -146,10 +146,10 @@ export class SnapshotMerger {
       const ahead = others.filter((other) =>
         snapshots.isIncludedInOtherState(withMergedStates(other.after, [other]), node.section)
       )
-      const isCached = this.#sharing.isCached(process)
-      const undecodable = isCached && stored !== undefined && isBehindRow(process, claim, stored)
+      const isStoreBacked = this.#sharing.isStoreBacked(process)
+      const undecodable = isStoreBacked && stored !== undefined && isBehindRow(process, claim, stored)
         ? this.#loadFromRow(process, claim, stored)
-        : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
+        : this.#mergeInto(process, claim, isStoreBacked ? [] : others, ahead)
       if (undecodable !== undefined) return undecodable
       snapshots.ancestry.recordMerge(withMergedStates([], includedStatesOf(others, unmergedStates)), false)
       if (!snapshots.isAtomic) {
@@ -180,7 +180,7 @@ export class SnapshotMerger {
         if (undecodable === undefined) snapshots.ancestry.recordMerge(after, false)
         return undecodable
       })
-    return this.#core.operations.run(sworm, name, merge) ?? Effect.void
+    return this.#core.nameLocks.run(sworm, name, merge) ?? Effect.void
   }
 
   /**
@@ -204,17 +204,17 @@ export class SnapshotMerger {
     const { ancestry, row: cursor } = process.snapshots!
     const side = decodeInstanceImage(type, row, currentMoment(parts))
     if (isUndecodableImage(side)) return side
-    const handled = decodeHandled(row.handled, parts.nowMs())
+    const handled = decodeDedup(row.handled, parts.nowMs())
     // If the row has no timers, only those in the published claim are used. Timers that this node hasn't published come
     // from commits, which the store must have lost in that case.
     const claimed = parts.directory.entryAt(parts.node.section, sworm, name)?.claim?.extras?.timers ?? []
-    mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
-    applyHandled(parts, sworm, name, process, handled, { isComplete: false, isUnstored: true })
+    mergeInstance(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
+    applyDedup(parts, sworm, name, process, handled, { isComplete: false, isUnstored: true })
     ancestry.recordMerge(withMergedStates(row.after, [row]), true)
     cursor.advance(this.#rows!.baseOf(process, row))
     cursor.otherChangedMs = parts.nowMs()
-    process.existing.ending?.invalidate()
-    const { extras, groups, merged, metadata, registrations } = claimAfter(row, claim, cursor.orders)
+    process.existing.selfDeletion?.invalidate()
+    const { extras, groups, merged, metadata, registrations } = claimWithRowDetails(row, claim, cursor.pendingChanges)
     const epoch = Math.max(names.nextEpoch(sworm, name), row.epoch + 1)
     const other = { registrations, groups, extras, metadata, merged }
     names.apply(sworm, name, { _tag: "Merge", epoch, continuity: row.continuity, other })
@@ -273,14 +273,14 @@ export class SnapshotMerger {
       isUndecodableImage(side) && isNeeded(others[at]!)
     )
     if (decodingFailure !== undefined) return decodingFailure
-    const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
+    const handled = others.map(({ handled: table }) => decodeDedup(table, core.parts.nowMs()))
     let { continuity } = claim
     let includedSnapshots: ReadonlyArray<Snapshot> = []
     for (const [at, other] of others.entries()) {
       const theirs = decodedInstances[at]!
       const isBehind = includedSnapshots.length === 0 && ahead.includes(other)
       if (!isUndecodableImage(theirs)) {
-        const survivor = mergeInto(core, process, { ...claim, continuity }, theirs, { isBehind })
+        const survivor = mergeInstance(core, process, { ...claim, continuity }, theirs, { isBehind })
         includedSnapshots = survivor === "mine"
           ? includedSnapshots
           : survivor === "theirs"
@@ -290,7 +290,7 @@ export class SnapshotMerger {
       } else reportUndecoded(core, process, claim, { section: other.holder, continuity: other.continuity })
     }
     for (const [at, table] of handled.entries()) {
-      applyHandled(core.parts, sworm, name, process, table, {
+      applyDedup(core.parts, sworm, name, process, table, {
         isComplete: false,
         includesResponses: includedSnapshots.includes(others[at]!),
         isUnstored: core.parts.hasSnapshotStore

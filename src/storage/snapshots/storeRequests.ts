@@ -1,14 +1,14 @@
 /** Requests to the snapshot store, with a time limit. Their failures are logged here. */
 import { Cause, Effect, Exit } from "effect"
+import { AdaptiveTimeout, type TimedOperation } from "../../node/adaptiveTimeout.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import type { Core } from "../../node/core.ts"
-import { Patience, type TimedOperation } from "../../node/patience.ts"
 import { describe } from "../../util/describe.ts"
-import { StoreUse } from "./storeUse.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
-import * as Plain from "../../util/plain.ts"
+import * as Fiberless from "../../util/fiberless.ts"
 import type { LogSubject } from "../../util/log.ts"
+import { StoreGuard } from "./storeGuard.ts"
 
 const TIMEOUT_MS = 2000
 
@@ -41,16 +41,16 @@ export interface DescribedOperation<A, E> extends TimedOperation<A, E> {
 
 /** Runs requests to the snapshot store with a time limit, and logs their failures. */
 export class StoreRequests {
-  readonly use: StoreUse
+  readonly use: StoreGuard
   readonly #core: Core
   readonly #store: SnapshotStore
-  readonly patience: Patience
+  readonly adaptiveTimeout: AdaptiveTimeout
 
   constructor(core: Core, store: SnapshotStore) {
     this.#core = core
     this.#store = store
-    this.patience = new Patience(core.parts, "snapshots", TIMEOUT_MS)
-    this.use = new StoreUse(core, store)
+    this.adaptiveTimeout = new AdaptiveTimeout(core.parts, "snapshots", TIMEOUT_MS)
+    this.use = new StoreGuard(core, store)
   }
 
   /** Runs a request that needn't wait for any other request, and fails when the time limit has passed. */
@@ -62,7 +62,7 @@ export class StoreRequests {
   }
 
   send<A, E>(request: DescribedOperation<A, E>): Effect.Effect<A, StoreRequestFailure> {
-    return Plain.orElse(this.patience.run(request), this, this.#reportFailure, request)
+    return Fiberless.orElse(this.adaptiveTimeout.run(request), this, this.#reportFailure, request)
   }
 
   #reportFailure(
@@ -85,7 +85,7 @@ export class StoreRequests {
 
   /** Fails instead of running `use` while another cluster uses the store. */
   unlessLockedOut<A>(use: Effect.Effect<A, StoreRequestFailure>): Effect.Effect<A, StoreRequestFailure> {
-    return Plain.andThen(
+    return Fiberless.andThen(
       this.use.lockoutReason as Effect.Effect<string | undefined, StoreRequestFailure>,
       undefined,
       failIfLockedOut<A>,

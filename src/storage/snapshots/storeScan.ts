@@ -3,9 +3,9 @@
  * running node, and change nothing.
  */
 import { Effect, Option, Result, Stream } from "effect"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
-import type { HostedType } from "../../model/hosted/hosted.ts"
 import { unpackState } from "../../process/image/packedState.ts"
 import { endOfPrefix, entryPrefix, isExpiring, keyAfter } from "../../protocol/rules/collections.ts"
 import { isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"

@@ -1,14 +1,14 @@
 /**
  * Finds out whether all hosts of a sworm commit to the same snapshot store. Each node writes a random _ticket_ to a log
- * in its store and announces it (`storeLog.ts`), and the other nodes look for that ticket in their own stores. If the
- * store loses a node's ticket, for example in a database failover, the node draws a new one.
+ * in its store and announces it (`storeIdentity.ts`), and the other nodes look for that ticket in their own stores. If
+ * the store loses a node's ticket, for example in a database failover, the node draws a new one.
  *
  * Only with a shared store is an `"eachCall"` process _store-backed_, which means that its stored row is the source of
  * truth. The row has every change that the process has acknowledged, so the process loads the row instead of merging
  * states, and needs no replicas.
  */
 import { Deferred, Effect, Schedule, Semaphore } from "effect"
-import type { HostedType } from "../../model/hosted/hosted.ts"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
@@ -16,9 +16,9 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { ROW_STORE_KEY } from "../../protocol/wire/entries.ts"
 import type { RowStore } from "./rowStore.ts"
 import { collectionsOf } from "../../model/hosted/collections.ts"
-import * as Tickets from "./storeLog.ts"
 import { isPending } from "../../protocol/rules/collections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
+import * as Tickets from "./storeIdentity.ts"
 import type { StoreRequestFailure } from "./storeRequests.ts"
 
 const RETRY_MS = 1000
@@ -35,7 +35,7 @@ const PENDING_TICKET = ""
 export class StoreSharing {
   readonly #core: Core
   readonly #rows: RowStore | undefined
-  #log: Tickets.StoreLog | undefined
+  #log: Tickets.StoreIdentity | undefined
   /**
    * The number of the newest ticket that another node had announced before this node last read the store's list of
    * tickets.
@@ -179,7 +179,7 @@ export class StoreSharing {
   readLog(expectedCount = 0): void {
     if (this.#log === undefined) return
     this.#pendingReadCount++
-    const attempt = Effect.flatMap(Tickets.readStoreLog(this.#rows!), (log) => {
+    const attempt = Effect.flatMap(Tickets.readStoreIdentity(this.#rows!), (log) => {
       if (log?.id !== this.#log!.id) return Effect.void
       // If the store has lost tickets, no particular number is expected any more, because their numbers will be used
       // again.
@@ -199,7 +199,7 @@ export class StoreSharing {
   }
 
   /** Whether processes of this type are store-backed, provided that all hosts share the store. */
-  canCache({ implementation, options }: HostedType): boolean {
+  canBeStoreBacked({ implementation, options }: HostedType): boolean {
     return this.#rows !== undefined && options.snapshot?.everyMs === 0 && implementation?.resolveConflict === undefined
   }
 
@@ -207,25 +207,25 @@ export class StoreSharing {
    * Whether processes of this type are store-backed. That always holds for a type with collections, whatever is known
    * about the other hosts, because replicas don't have the entries of collections.
    */
-  caches(sworm: string, type: HostedType, held: ReadonlyArray<Held> = []): boolean {
-    return this.canCache(type) && (this.isShared(sworm, held) || collectionsOf(type.declared).size > 0)
+  isTypeStoreBacked(sworm: string, type: HostedType, held: ReadonlyArray<Held> = []): boolean {
+    return this.canBeStoreBacked(type) && (this.isShared(sworm, held) || collectionsOf(type.declared).size > 0)
   }
 
   /**
    * Whether this process is store-backed, so that its state in memory is only a cache. Apart from the cases of
-   * `caches`, that holds if the process has collection entries, which include responses that overflow its state. It
-   * also holds if the process is transactional, which requires a store that all hosts share.
+   * `isTypeStoreBacked`, that holds if the process has collection entries, which include responses that overflow its
+   * state. It also holds if the process is transactional, which requires a store that all hosts share.
    */
-  isCached(process: LocalProcess): boolean {
+  isStoreBacked(process: LocalProcess): boolean {
     const { snapshots, sworm, type } = process
-    if (snapshots === undefined || !this.canCache(type)) return false
-    return this.caches(sworm, type) || (snapshots.row.collections?.size ?? 0) > 0 ||
+    if (snapshots === undefined || !this.canBeStoreBacked(type)) return false
+    return this.isTypeStoreBacked(sworm, type) || (snapshots.row.collections?.size ?? 0) > 0 ||
       isPending(process.image.parts.lastWrite) ||
-      snapshots.storage.hasLife(process)
+      snapshots.storage.isTransactional(process)
   }
 
   /** Whether all present hosts could read the collection entries that this process writes. */
   canStoreEntries(process: LocalProcess): boolean {
-    return this.isCached(process) && this.#isSharedNow(process.sworm, [])
+    return this.isStoreBacked(process) && this.#isSharedNow(process.sworm, [])
   }
 }

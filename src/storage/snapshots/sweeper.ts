@@ -7,17 +7,17 @@
  * transaction is open.
  */
 import { Effect, Queue, Semaphore } from "effect"
+import type { Hosted } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
 import { endOfPrefix, entryPrefix } from "../../protocol/rules/collections.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { asTexts } from "../../protocol/wire/reading.ts"
 import { ITEMS, type RangeEntry, type RowRange, type Transactions } from "../../model/rows/transactions.ts"
-import type { Hosted } from "../../model/hosted/hosted.ts"
-import { dropExpiredAnswers } from "./expiredAnswers.ts"
+import { asTexts } from "../../protocol/wire/decoders.ts"
+import { dropExpiredResponses } from "./expiredResponses.ts"
 import { answerQueue, SWEEP_QUEUE, sweepKey, sweepRow } from "./housekeeping.ts"
 import type { RowStore } from "./rowStore.ts"
+import type { NamedProcess } from "./storedResponses.ts"
 import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
-import type { NamedProcess } from "./storedAnswers.ts"
 
 const SWEEP_INTERVAL_MS = 60 * 60_000
 const RETRY_MS = 10_000
@@ -49,7 +49,7 @@ export class Sweeper {
   }
 
   begin({ id, types }: Hosted): void {
-    const { sweepTasksLatch, transactions, trash } = this.#rows
+    const { sweepTasksLatch, transactions, sweepTasks } = this.#rows
     if (transactions === undefined) return
     const startSweeping = (queue: string, beforeSweep: Effect.Effect<unknown>, hasWork: Effect.Effect<void>): void => {
       this.#startedQueues.add(queue)
@@ -68,7 +68,7 @@ export class Sweeper {
     if (this.#startedQueues.has(SWEEP_QUEUE)) return
     startSweeping(SWEEP_QUEUE, sweepTasksLatch.close, sweepTasksLatch.await)
     const runLocalTasks = Effect.flatMap(
-      Queue.takeBetween(trash, 1, TASKS_PER_PAGE),
+      Queue.takeBetween(sweepTasks, 1, TASKS_PER_PAGE),
       (tasks) => this.#runTasks(transactions, tasks)
     )
     this.#core.parts.fork(Effect.forever(Effect.catch(runLocalTasks, () => sweepTasksLatch.open)))
@@ -128,7 +128,7 @@ export class Sweeper {
       const [kind, id = "", sworm = "", name = ""] = fields ?? []
       if (kind === "row") yield* this.#removeRow(transactions, { sworm, name }, id)
       if (kind === "answers") {
-        const isDone = yield* this.#rowPermits.withPermit(dropExpiredAnswers(this.#core, this.#rows, { sworm, name }))
+        const isDone = yield* this.#rowPermits.withPermit(dropExpiredResponses(this.#core, this.#rows, { sworm, name }))
         if (!isDone) return
       }
       if (kind === "entries") {

@@ -1,12 +1,12 @@
 /** Cases about messages to groups whose members are registered, but not running. */
 import { Exit, Fiber } from "effect"
 import * as Placement from "../../Placement.ts"
-import { callFails, check, equal, eventuallyEqual, fails, forkNow, show } from "./check.ts"
+import { callFails, check, equal, eventuallyEqual, fails, forkNow, show } from "./assertions.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, makeJournalSworm } from "./journals.ts"
 import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalFixture.ts"
-import { countOf, group, makeProbeSworm, Probe } from "./probes.ts"
+import { countOf, group, makeProbeSworm, Probe } from "./probeFixture.ts"
 
 const GROUP = "absent members"
 const define = group(GROUP)

@@ -1,6 +1,6 @@
 /** Cases about calls and casts: delivery, responses, order and errors. */
 import { Clock, Effect, Fiber } from "effect"
-import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
+import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./assertions.ts"
 import { awaitResolvedOnAllNodes, group, numbered, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Echo, Journal, Narrow } from "./sworms.ts"

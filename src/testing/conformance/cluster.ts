@@ -8,7 +8,7 @@ import { type Member, Membership } from "../../Membership.ts"
 import { Registry } from "../../Registry.ts"
 import { type Child, Supervisor } from "../../Supervisor.ts"
 import type { ProcessRef } from "../../SwormError.ts"
-import { equal, eventuallyThat, fails, failure, show } from "./check.ts"
+import { equal, eventuallyThat, fails, failure, show } from "./assertions.ts"
 import type { BackendNode, Capability, ConformanceCase, Harness } from "./Harness.ts"
 import {
   Counter,

@@ -1,10 +1,10 @@
 /** Cases about singletons and daemons, which are effects that run for as long as the cluster does. */
 import { Effect, Option, Schedule } from "effect"
 import * as Sworm from "../../Sworm.ts"
-import { check, equal, eventually, eventuallyEqual, eventuallyThat } from "./check.ts"
+import { check, equal, eventually, eventuallyEqual, eventuallyThat } from "./assertions.ts"
 import type { TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { group } from "./probes.ts"
+import { group } from "./probeFixture.ts"
 
 const define = group("daemons")
 

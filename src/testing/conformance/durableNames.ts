@@ -1,6 +1,6 @@
 /** Cases about durable names after the loss of all nodes. */
 import { Effect, Exit, Option } from "effect"
-import { check, equal, eventuallyEqual, fails } from "./check.ts"
+import { check, equal, eventuallyEqual, fails } from "./assertions.ts"
 import type { CaseBody } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, makeJournalSworm } from "./journals.ts"

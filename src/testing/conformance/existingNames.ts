@@ -4,7 +4,7 @@
  */
 import { Effect, Stream } from "effect"
 import type { ListingQuery } from "../../SwormClient.ts"
-import { equal, eventuallyEqual, fails } from "./check.ts"
+import { equal, eventuallyEqual, fails } from "./assertions.ts"
 import { group, numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, makeJournalSworm } from "./journals.ts"

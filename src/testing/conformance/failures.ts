@@ -1,6 +1,6 @@
 /** Cases about nodes that die, and whose processes continue on other nodes. */
 import { Effect, Fiber } from "effect"
-import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
+import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./assertions.ts"
 import {
   awaitResolvedOnAllNodes,
   childrenOf,

@@ -10,7 +10,7 @@ import {
   fails,
   forkNow,
   show
-} from "./check.ts"
+} from "./assertions.ts"
 import { assertOneWinner, awaitResolvedOnAllNodes, group, memberNames, numbered, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Echo, Journal } from "./sworms.ts"

@@ -1,6 +1,6 @@
 /** Cases about idle durable processes, which must behave the same whether they are passive or asleep. */
 import { Effect, Exit, Option, Stream } from "effect"
-import { equal, eventually, eventuallyEqual, fails } from "./check.ts"
+import { equal, eventually, eventuallyEqual, fails } from "./assertions.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, makeJournalSworm, Text } from "./journals.ts"
 import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalFixture.ts"

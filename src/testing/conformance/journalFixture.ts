@@ -3,11 +3,11 @@
  * nodes share the same in-memory stores.
  */
 import { Context, Deferred, Effect, Layer, Option, type Scope } from "effect"
-import { eventually, eventuallyEqual, eventuallySucceeds } from "./check.ts"
+import { eventually, eventuallyEqual, eventuallySucceeds } from "./assertions.ts"
 import { type Define, describeCase, runCase, type TestCluster, type TestNode } from "./cluster.ts"
 import { type ConformanceCase, type Harness, skipReason } from "./Harness.ts"
 import { Journal, type JournalHooks, type JournalsClient, journalsLayer, type JournalSworm } from "./journals.ts"
-import { ProbeEventLog } from "./probes.ts"
+import { ProbeEventLog } from "./probeFixture.ts"
 import { SharedStores } from "./sharedStores.ts"
 
 export type JournalClient = ReturnType<typeof journalClient>

@@ -9,7 +9,7 @@ import * as Sworm from "../../Sworm.ts"
 import type { SwormClient } from "../../SwormClient.ts"
 import * as View from "../../View.ts"
 import type { BackendServices } from "./Harness.ts"
-import { preferredNodesPlacement } from "./probes.ts"
+import { preferredNodesPlacement } from "./probeFixture.ts"
 
 const LinePayload = { line: Schema.String }
 const Lines = Schema.Array(Schema.String)

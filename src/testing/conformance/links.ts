@@ -1,6 +1,6 @@
 /** Cases about linked processes, which restart together and fail permanently together, on whichever nodes they run. */
 import { Effect } from "effect"
-import { check, equal, eventuallyEqual, eventuallyThat, fails } from "./check.ts"
+import { check, equal, eventuallyEqual, eventuallyThat, fails } from "./assertions.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
@@ -14,7 +14,7 @@ import {
   Probe,
   type ProbeFixture,
   type ProbesClient
-} from "./probes.ts"
+} from "./probeFixture.ts"
 
 const define = group("links")
 

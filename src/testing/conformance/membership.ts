@@ -1,6 +1,6 @@
 /** Cases about membership. */
 import { Effect } from "effect"
-import { check, collect, equal, eventuallyEqual, eventuallyThat } from "./check.ts"
+import { check, collect, equal, eventuallyEqual, eventuallyThat } from "./assertions.ts"
 import { aliveIds, group, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter } from "./sworms.ts"

@@ -14,11 +14,11 @@ import {
   fails,
   forkNow,
   show
-} from "./check.ts"
+} from "./assertions.ts"
 import { awaitResolvedOnAllNodes, memberNames, namesIn, numbered, type TestNode, whereis } from "./cluster.ts"
+import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { groupHosting } from "./hosting.ts"
-import { Loop, Member, Sources, sourcesLayer, Straight } from "./sources.ts"
+import { Loop, Member, Sources, sourcesLayer, Straight } from "./streamFixture.ts"
 import { Counter, Journal, type WorkersClient } from "./sworms.ts"
 
 const { define, on } = groupHosting("messaging", () => sourcesLayer)

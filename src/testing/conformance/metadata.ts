@@ -3,11 +3,11 @@
  * schemas for their keys and metadata.
  */
 import { Clock, Effect, Exit, Option, Ref, Scope, Stream } from "effect"
-import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./check.ts"
+import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./assertions.ts"
 import { awaitResolvedOnAllNodes, group, metadataOf, type TestNode, whereis } from "./cluster.ts"
+import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { groupHosting } from "./hosting.ts"
-import { Room, Rooms, roomsLayer } from "./rooms.ts"
+import { Room, Rooms, roomsLayer } from "./roomFixture.ts"
 import { Counter } from "./sworms.ts"
 
 const define = group("metadata")

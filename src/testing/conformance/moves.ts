@@ -1,6 +1,16 @@
 /** Cases about moves when nodes join and leave, or on request, also under load. */
 import { Effect, Fiber, Option, Random, Stream } from "effect"
-import { check, collect, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
+import {
+  check,
+  collect,
+  equal,
+  eventually,
+  eventuallyEqual,
+  eventuallyThat,
+  fails,
+  forkNow,
+  show
+} from "./assertions.ts"
 import {
   assertRunsOnNode,
   awaitResolvedOnAllNodes,

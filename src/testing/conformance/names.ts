@@ -1,7 +1,17 @@
 /** Cases about aliases and metadata in the registry, and about the queries `select`, `count` and `whereis`. */
 import { Effect, Exit, Option } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
-import { callFails, check, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
+import {
+  callFails,
+  check,
+  equal,
+  eventually,
+  eventuallyEqual,
+  eventuallyThat,
+  fails,
+  forkNow,
+  show
+} from "./assertions.ts"
 import {
   assertRunsOnNode,
   awaitResolvedOnAllNodes,

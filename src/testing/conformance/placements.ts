@@ -1,7 +1,7 @@
 /** Cases about placements. */
 import { Effect, Option } from "effect"
 import * as Placement from "../../Placement.ts"
-import { check, equal, eventuallyEqual, eventuallySucceeds, eventuallyThat, fails } from "./check.ts"
+import { check, equal, eventuallyEqual, eventuallySucceeds, eventuallyThat, fails } from "./assertions.ts"
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
@@ -16,7 +16,7 @@ import {
   probe,
   type ProbesClient,
   withRetries
-} from "./probes.ts"
+} from "./probeFixture.ts"
 
 const define = group("placements")
 

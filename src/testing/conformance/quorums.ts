@@ -3,7 +3,7 @@
  */
 import { Effect, Option } from "effect"
 import * as Placement from "../../Placement.ts"
-import { callFails, check, equal, eventually, eventuallyEqual, eventuallySucceeds, fails } from "./check.ts"
+import { callFails, check, equal, eventually, eventuallyEqual, eventuallySucceeds, fails } from "./assertions.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
@@ -15,7 +15,7 @@ import {
   preferredNodesPlacement,
   Probe,
   type ProbesClient
-} from "./probes.ts"
+} from "./probeFixture.ts"
 
 const define = group("quorums")
 

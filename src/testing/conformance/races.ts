@@ -1,7 +1,7 @@
 /** Cases about concurrent registrations of the same names. */
 import { Array as Arr, Effect, Exit } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
-import { equal, eventuallyEqual } from "./check.ts"
+import { equal, eventuallyEqual } from "./assertions.ts"
 import { assertOneWinner, type CaseBody, childrenOf, group, names, numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter } from "./sworms.ts"

@@ -3,11 +3,11 @@
  * other nodes.
  */
 import { Context, Effect, Exit, Option, Scope } from "effect"
-import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./check.ts"
+import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./assertions.ts"
 import type { TestNode } from "./cluster.ts"
+import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { groupHosting } from "./hosting.ts"
-import { Closet, olderRoomsLayer, Room, Rooms, roomsLayer } from "./rooms.ts"
+import { Closet, olderRoomsLayer, Room, Rooms, roomsLayer } from "./roomFixture.ts"
 
 /**
  * In these cases, node a hosts all types of the sworm `Rooms`. Node b runs an older program that lacks the type `Room`,

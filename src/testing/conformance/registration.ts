@@ -2,7 +2,7 @@
 import { Effect, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
-import { callFails, check, equal, eventuallyEqual, fails } from "./check.ts"
+import { callFails, check, equal, eventuallyEqual, fails } from "./assertions.ts"
 import { assertRunsOnNode, awaitResolvedOnAllNodes, childrenOf, group, names, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter } from "./sworms.ts"

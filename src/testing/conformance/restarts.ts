@@ -10,7 +10,7 @@ import {
   eventuallyThat,
   forkNow,
   show
-} from "./check.ts"
+} from "./assertions.ts"
 import { awaitResolvedOnAllNodes, childrenOf, group, memberNames, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Limited, Permanent, Temporary, type WorkersClient } from "./sworms.ts"

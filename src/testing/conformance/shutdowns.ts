@@ -1,9 +1,9 @@
 /** Cases about closing processes: stop hooks and finalizers, with their limits and order. */
 import { Deferred, Effect, Fiber, Option } from "effect"
-import { check, equal, eventuallyThat, forkNow } from "./check.ts"
+import { check, equal, eventuallyThat, forkNow } from "./assertions.ts"
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOnNode, group, makeProbeSworm, Probe, probe } from "./probes.ts"
+import { awaitFoundOnNode, group, makeProbeSworm, Probe, probe } from "./probeFixture.ts"
 
 const define = group("shutdowns")
 

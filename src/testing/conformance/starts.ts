@@ -3,10 +3,10 @@
  * is slow.
  */
 import { Deferred, Effect, Fiber } from "effect"
-import { check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
+import { check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./assertions.ts"
 import { childrenOf, group, names, numbered, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOnNode, group as groupWithProbes, holderOf, makeProbeSworm, Probe } from "./probes.ts"
+import { awaitFoundOnNode, group as groupWithProbes, holderOf, makeProbeSworm, Probe } from "./probeFixture.ts"
 import { Counter, Hasty, Starter } from "./sworms.ts"
 
 const define = group("starts")

@@ -1,7 +1,7 @@
 /** Cases about `stored`, which lists durable names. */
 import { Effect, Stream } from "effect"
 import type { StoredQuery } from "../../Registry.ts"
-import { equal, eventuallyEqual } from "./check.ts"
+import { equal, eventuallyEqual } from "./assertions.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, type JournalsClient, makeJournalSworm } from "./journals.ts"
 import { groupWithJournals } from "./journalFixture.ts"

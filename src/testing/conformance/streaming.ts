@@ -3,11 +3,11 @@
  * must end when either the reader or the process stops.
  */
 import { Deferred, Effect, Fiber, Option, Stream } from "effect"
-import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow } from "./check.ts"
+import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow } from "./assertions.ts"
 import type { CaseBody, TestNode } from "./cluster.ts"
+import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { groupHosting } from "./hosting.ts"
-import { Produced, Source, Sources, sourcesLayer } from "./sources.ts"
+import { Produced, Source, Sources, sourcesLayer } from "./streamFixture.ts"
 
 const { define, on } = groupHosting("streaming", () => sourcesLayer)
 

@@ -3,10 +3,10 @@
  * have failed permanently.
  */
 import { Deferred, Effect, Fiber, Option, Schedule } from "effect"
-import { callFails, check, collect, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
+import { callFails, check, collect, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./assertions.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOnNode, countOf, crash, group, makeProbeSworm, namesOf, Probe, probe } from "./probes.ts"
+import { awaitFoundOnNode, countOf, crash, group, makeProbeSworm, namesOf, Probe, probe } from "./probeFixture.ts"
 
 const define = group("supervision")
 

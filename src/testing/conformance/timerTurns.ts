@@ -3,7 +3,7 @@
  * its turns commits.
  */
 import { Effect } from "effect"
-import { equal, eventually, eventuallyThat } from "./check.ts"
+import { equal, eventually, eventuallyThat } from "./assertions.ts"
 import type { TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { makeJournalSworm } from "./journals.ts"

@@ -1,6 +1,6 @@
 /** Cases about timers. */
 import { Clock, Effect } from "effect"
-import { check, equal, eventually, eventuallyEqual, eventuallyThat, failure } from "./check.ts"
+import { check, equal, eventually, eventuallyEqual, eventuallyThat, failure } from "./assertions.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
   awaitFoundOnNode,
@@ -11,7 +11,7 @@ import {
   Probe,
   type ProbeFixture,
   type ProbesClient
-} from "./probes.ts"
+} from "./probeFixture.ts"
 
 const define = group("timers")
 

@@ -1,6 +1,6 @@
 /** Cases about clients that follow a view of a process with `snapshot: "eachCall"`. */
 import { Effect, Fiber, type Scope, Stream } from "effect"
-import { check, eventuallyEqual, fails, show } from "./check.ts"
+import { check, eventuallyEqual, fails, show } from "./assertions.ts"
 import type { TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { makeJournalSworm, Text } from "./journals.ts"

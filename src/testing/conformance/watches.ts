@@ -1,7 +1,7 @@
 /** Cases about watches, monitors and change events: who receives the events, and whether any event is missed. */
 import { Deferred, Effect, Option, Scope, Stream } from "effect"
 import type { MonitorEvent, WatchEvent } from "../../Registry.ts"
-import { equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
+import { equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./assertions.ts"
 import { awaitResolvedOnAllNodes, group, names, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Limited, Temporary } from "./sworms.ts"

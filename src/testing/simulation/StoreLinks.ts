@@ -5,7 +5,7 @@
  */
 import { Effect, Exit } from "effect"
 import { seededRandom } from "../../protocol/rules/random.ts"
-import { weigh } from "../../protocol/wire/weigh.ts"
+import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
 import type { Machine } from "./Machine.ts"
 import type { Timeline } from "./Timeline.ts"
 
@@ -127,14 +127,14 @@ export class StoreLinks {
       const queue = this.#queues.get(capacity) ?? []
       this.#queues.set(capacity, queue)
       const transfer = (response: Exit.Exit<unknown, unknown>): number => {
-        const transferMs = Exit.isSuccess(response) ? 1000 * weigh(response.value) / bytes : 0
+        const transferMs = Exit.isSuccess(response) ? 1000 * estimateBytes(response.value) / bytes : 0
         this.#after(transferMs, () => {
           queue.shift()
           queue[0]?.()
         })
         return transferMs
       }
-      const servingMs = 1000 * Math.max(1 / requests, weigh(request.args) / bytes)
+      const servingMs = 1000 * Math.max(1 / requests, estimateBytes(request.args) / bytes)
       if (queue.push(() => this.#after(servingMs, () => serve(transfer))) === 1) queue[0]!()
     })
   }

@@ -9,8 +9,8 @@ import { type StoreArrival, type StoreCondition, type StoreKind, StoreLinks, typ
 import { StrictStore } from "./StrictStore.ts"
 import type { Timeline } from "./Timeline.ts"
 import {
-  type LookUp,
   type RowCommit,
+  type StartLookup,
   type Transactions,
   transactionsOf,
   withTransactions
@@ -41,7 +41,7 @@ const makeDatabase = () => {
   const { fenced, get, put, remove } = snapshots
   const { commit, firstSworm, items, range, removeRange, removeRow } = transactionsOf(snapshots)!
   const { due, forget, list, read, withAlias, write } = names
-  const lookUp: LookUp = (sworm, name, withRow) =>
+  const lookUp: StartLookup = (sworm, name, withRow) =>
     Effect.all({
       own: Effect.map(read(sworm, [name]), ([own]) => own),
       aliased: withAlias(sworm, name),

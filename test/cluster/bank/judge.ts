@@ -107,8 +107,8 @@ function* judgeAccount(
   const closedMs = earliest(closes.filter(({ outcome }) => outcome.is !== "unknown").map(({ endedMs }) => endedMs))
   for (const attempt of attempts) {
     const { endedMs, order, outcome, sentMs } = attempt
-    const mayHaveEnded = closes.some((close) => close !== attempt && close.sentMs <= endedMs)
-    if (outcome.is === "NotRegistered" && sentMs >= openedMs && !mayHaveEnded) {
+    const mayBeDeleted = closes.some((close) => close !== attempt && close.sentMs <= endedMs)
+    if (outcome.is === "NotRegistered" && sentMs >= openedMs && !mayBeDeleted) {
       yield ["vanished", `${keyOf(order)} has found no account at ${endedMs}`]
     }
     if (outcome.is === "acknowledged" && order.what !== "close" && sentMs >= closedMs) {

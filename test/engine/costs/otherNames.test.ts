@@ -3,7 +3,7 @@ import { assert, describe, it, vi } from "@effect/vitest"
 import { PendingCalls } from "../../../src/messaging/calls/pendingCalls.ts"
 import { PageCache } from "../../../src/model/rows/pageCache.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
-import { Residency } from "../../../src/process/passivation.ts"
+import { Passivation } from "../../../src/process/passivation.ts"
 import { TimerQueue } from "../../../src/process/timers/queue.ts"
 import { CastNumbers } from "../../../src/protocol/rules/casts.ts"
 import { NO_EXTRAS } from "../../../src/protocol/rules/claimExtras.ts"
@@ -44,13 +44,13 @@ const processOf = (maxResident = Infinity, isIdle = true): LocalProcess =>
     isServing: true,
     options: { idleTimeoutMs: isIdle ? 1000 : 0 },
     hosted: { maxResident },
-    timetable: { isBusy: false },
+    timerScheduler: { isBusy: false },
     code: { hasReadStreams: false },
     lifecycle: { sleep: () => {} }
   }) as unknown as LocalProcess
 
-const residencyOf = (processes: ReadonlyArray<LocalProcess>): Residency => {
-  const residency = new Residency(() => 0, () => {})
+const residencyOf = (processes: ReadonlyArray<LocalProcess>): Passivation => {
+  const residency = new Passivation(() => 0, () => {})
   for (const process of processes) residency.markUsed(process)
   residency.sweep()
   return residency
@@ -96,11 +96,11 @@ const cases: Record<string, (names: ReadonlyArray<string>) => () => void> = {
   "a call beside slow calls": (names) => {
     const calls = new PendingCalls(() => 0)
     for (const name of names) calls.reserve(calls.next(), name)
-    while (calls.openCallsTo("busy", calls.floor()) === undefined) calls.next()
+    while (calls.openCallsTo("busy", calls.watermark()) === undefined) calls.next()
     return () => {
       const seq = calls.next()
       calls.reserve(seq, "busy")
-      calls.openCallsTo("busy", calls.floor())
+      calls.openCallsTo("busy", calls.watermark())
       calls.delete(seq)
     }
   },

@@ -1,6 +1,6 @@
 // Which processes share a request when many move.
 import { assert, it } from "@effect/vitest"
-import { inBatches } from "../../../src/handoff/pacing.ts"
+import { inBatches } from "../../../src/handoff/moveConcurrency.ts"
 
 /** Named after their target: `b1` goes to `b`. */
 const split = (items: string): ReadonlyArray<string> =>

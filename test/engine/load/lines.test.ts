@@ -1,7 +1,7 @@
 // The lines in which suspects, calls and registrations wait.
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
-import { type Suspect, SuspectQueue } from "../../../src/supervisor/suspectLine.ts"
+import { type Suspect, SuspectQueue } from "../../../src/supervisor/suspectQueue.ts"
 import { Backlog } from "../../../src/util/backlog.ts"
 import { StallSemaphore } from "../../../src/util/stallSemaphore.ts"
 import { itVirtual } from "../../support/virtualTime.ts"

@@ -6,7 +6,7 @@ import { Membership, Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { conditionsOf, obstaclesInReports } from "../../../adapters/observe/conditions.ts"
-import { lookInside } from "../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 
 export const backends = ["gossip", "strict"] as const
 export type Backend = typeof backends[number]
@@ -35,7 +35,7 @@ type Code = (machine: Simulation.Machine, name: string) => Effect.Effect<unknown
 export const namesOf = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `name-${i}`)
 export const atOnce = { concurrency: "unbounded" } as const
 export const computes = (ms: number) => (machine: Simulation.Machine) => Effect.sync(() => machine.work(ms))
-export const inside = Effect.map(Membership.Membership, (membership) => lookInside(membership)!)
+export const inside = Effect.map(Membership.Membership, (membership) => nodeInternalsOf(membership)!)
 export const stored = (name: string, timeout = 5000) =>
   Effect.map(Durables, (all) => all.ensure(Stored, name, {}, { timeout }))
 export const addStored = (name: string) => Effect.flatMap(stored(name), (one) => one.Add())

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch } from "effect"
-import { Patience } from "../../../src/node/patience.ts"
+import { AdaptiveTimeout } from "../../../src/node/adaptiveTimeout.ts"
 import { Timings } from "../../../src/process/callLatency.ts"
 import { StoreQueue, type StoreRequestKind } from "../../../src/util/storeQueue.ts"
-import { idleWorkload } from "../idleWorkload.ts"
+import { idleLoadMonitor } from "../idleLoadMonitor.ts"
 import { BatchingStore } from "./batchingStore.ts"
 
 const start = () => {
@@ -91,15 +91,19 @@ describe("the queue of a store", () => {
     let nowMs = 0
     // the probe of a blocked event loop doesn't fire
     const timings = new Timings(() => nowMs, isBlocked ? () => {} : undefined)
-    const [workload, answer] = [idleWorkload(), Latch.makeUnsafe()]
-    const patience = new Patience({ fork: () => {}, nowMs: () => nowMs, timings, workload }, "snapshots", 2000)
+    const [loadMonitor, answer] = [idleLoadMonitor(), Latch.makeUnsafe()]
+    const patience = new AdaptiveTimeout(
+      { fork: () => {}, nowMs: () => nowMs, timings, loadMonitor },
+      "snapshots",
+      2000
+    )
     const request = Effect.runPromise(patience.run({ begin: () => answer.await }))
     // another request waits behind it
-    workload.store.openRequests++
+    loadMonitor.store.openRequests++
     nowMs = 1000
     answer.openUnsafe()
     await request
-    assert.strictEqual(workload.store.isSlow, !isBlocked)
+    assert.strictEqual(loadMonitor.store.isSlow, !isBlocked)
   })
 
   it("treats a store that doesn't respond as an outage, not as overload", () => {

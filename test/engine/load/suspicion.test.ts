@@ -6,7 +6,7 @@ import {
   needsMarks,
   type Suspicion,
   suspicionAfterPassedTrial
-} from "../../../src/protocol/rules/suspicion.ts"
+} from "../../../src/protocol/rules/quarantine.ts"
 import * as Entries from "../../../src/protocol/wire/entries.ts"
 import { importReleased } from "../../released/version.ts"
 

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, Logger, Option } from "effect"
 import { Membership, Memory, Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
-import { noticeRebuilding } from "../../../src/util/rebuilding.ts"
+import { makeRebuildWarning } from "../../../src/util/rebuildWarning.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 const Cup = Process.make("Cup", { protocol: [] })
@@ -37,7 +37,7 @@ describe("a missing service", () => {
 it.effect("a layer that is built for each request is reported once", () => {
   const lines: Array<string> = []
   const log = Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))])
-  const built = noticeRebuilding("Memory.layer")
+  const built = makeRebuildWarning("Memory.layer")
   return Effect.gen(function* () {
     yield* built
     yield* built

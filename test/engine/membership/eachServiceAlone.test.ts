@@ -4,9 +4,9 @@ import { Context, Effect, Layer, Option, Ref, Schema, Scope, Stream } from "effe
 import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Memory, Placement, Process, Registry, Supervisor } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import type { Hosted } from "../../../src/model/hosted/hosted.ts"
-import { compileType } from "../../../src/process/compile.ts"
-import { lookInside } from "../../../src/services/inspection/inside.ts"
+import type { Hosted } from "../../../src/model/hosted/hostedSworm.ts"
+import { compileType } from "../../../src/process/compileType.ts"
+import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 /** Nodes a, b, … of one cluster, each synced and seen by all. */
@@ -132,8 +132,12 @@ describe("the Membership service alone", () => {
         ["a", "alive"],
         ["b", "alive"]
       ])
-      assert.isDefined(lookInside(membership))
-      assert.strictEqual(lookInside({ ...membership }), lookInside(membership), "a wrapper keeps the internals")
+      assert.isDefined(nodeInternalsOf(membership))
+      assert.strictEqual(
+        nodeInternalsOf({ ...membership }),
+        nodeInternalsOf(membership),
+        "a wrapper keeps the internals"
+      )
       yield* Context.get(b!, Membership.Membership).leave
       yield* until(Effect.map(membership.members, (members) => members[1]?.status === "left"))
     })))

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest"
 import { Membership } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { diagnose } from "../../../adapters/observe/doctor.ts"
-import { lookInside } from "../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { Stage, thingsOf } from "../support.ts"
 import { TestCluster } from "../testCluster.ts"
 
@@ -14,7 +14,7 @@ const ADDRESS = VirtualNetwork.addressOf("b")
 const doctor = Effect.gen(function* () {
   const membership = yield* Membership.Membership
   const members = yield* membership.members
-  const conditions = yield* lookInside(membership)!.conditionsWithProblems
+  const conditions = yield* nodeInternalsOf(membership)!.conditionsWithProblems
   const self = members.find(({ id }) => id === "a")!
   return diagnose({ self, members, conditions, differences: [], warnings: [], nowMs: 0 })
     .filter(({ isWell, of }) => !isWell && (of === "network" || of === "cluster"))

@@ -1,9 +1,9 @@
 // Keys with a schema: equal keys have one name, different keys have different ones, and a name decodes to its key.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
+import { decodeEntry, makeKeys, makeMetadata, type SwormKeys } from "../../../src/messaging/calls/typedKeys.ts"
 import type { Entry } from "../../../src/Registry.ts"
 import { InvalidInput } from "../../../src/SwormError.ts"
-import { decodeEntry, makeKeys, makeMetadata, type SwormKeys } from "../../../src/messaging/calls/keys.ts"
 import { int, list, text } from "../../protocol/support.ts"
 
 /** The error that is thrown, which must be `InvalidInput`. */

@@ -1,12 +1,12 @@
 // What a node finds out about the releases of others.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { type Exchange, NoAnswer } from "../../../src/messaging/requests/exchange.ts"
+import { type Exchange, NoResponse } from "../../../src/messaging/requests/exchange.ts"
 import { makeRequests } from "../../../src/messaging/requests/requests.ts"
-import { ABILITIES, Method } from "../../../src/messaging/requests/table.ts"
+import { Method, PEER_CAPABILITIES } from "../../../src/messaging/requests/table.ts"
 import { Peers } from "../../../src/messaging/requests/peers.ts"
 
-type Respond = (method: number, body: ReadonlyArray<unknown>) => Exit.Exit<unknown, NoAnswer>
+type Respond = (method: number, body: ReadonlyArray<unknown>) => Exit.Exit<unknown, NoResponse>
 
 /** Requests to the member "b", which responds like this. `sent`: the number and the length of each. */
 const askingB = (respond: Respond, letsSleep?: boolean) => {
@@ -20,17 +20,17 @@ const askingB = (respond: Respond, letsSleep?: boolean) => {
       }),
     answer: () => {},
     announce: () => {},
-    underWay: () => 0
+    countInFlight: () => 0
   }
   return { b, sent, requests: makeRequests(exchange, { member: () => b, letsSleep }) }
 }
 
 const named = { sworm: "S", name: "name" }
 
-it.effect.each<readonly [response: Exit.Exit<unknown, NoAnswer>, lets: boolean | undefined]>([
+it.effect.each<readonly [response: Exit.Exit<unknown, NoResponse>, lets: boolean | undefined]>([
   [Exit.succeed(true), true],
   [Exit.succeed(false), false],
-  [Exit.fail(new NoAnswer("b", "it can't be reached")), undefined]
+  [Exit.fail(new NoResponse("b", "it can't be reached")), undefined]
 ])(
   "on a strict backend, a node with unknown abilities is asked whether processes may sleep: %#",
   ([response, lets]) =>
@@ -64,7 +64,7 @@ describe("a node that has announced its abilities", () => {
 })
 
 it("the names of abilities never change, since nodes announce them", () => {
-  assert.includeMembers([...ABILITIES], ["sleepingNames", "version5"])
+  assert.includeMembers([...PEER_CAPABILITIES], ["sleepingNames", "version5"])
 })
 
 it.effect.each([{ reply: [3] }, { reply: [3, {}] }])(

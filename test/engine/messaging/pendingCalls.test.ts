@@ -116,6 +116,6 @@ describe("pending calls", () => {
     calls.onNodeLost("b", { _tag: "Lost" })
     assert.deepStrictEqual(replies, [{ _tag: "Lost" }])
     calls.delete(seq)
-    assert.strictEqual(calls.floor(), seq + 1)
+    assert.strictEqual(calls.watermark(), seq + 1)
   })
 })

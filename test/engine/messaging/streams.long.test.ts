@@ -1,9 +1,9 @@
 // Streams between nodes: every element once and in order on any network, and no more in flight than the reader can take.
 import { assert, describe, it } from "@effect/vitest"
 import { type Cause, Effect, Exit, Fiber, Queue, Schema, Semaphore, Stream } from "effect"
+import type { Message } from "../../../src/model/hosted/hostedSworm.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { CALL_ERROR, CANCEL, CHUNK, END, FAILURE, MORE, SUCCESS } from "../../../src/protocol/wire/callFrames.ts"
-import type { Message } from "../../../src/model/hosted/hosted.ts"
 import { plainCodec } from "../../../src/model/schemas/plainCodec.ts"
 import { InboundStreams, OutboundStreams } from "../../../src/messaging/calls/streams.ts"
 import { CallError } from "../../../src/SwormError.ts"

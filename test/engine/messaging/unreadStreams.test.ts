@@ -3,14 +3,14 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Schema, Stream } from "effect"
 import { Caller } from "../../../src/messaging/calls/caller.ts"
 import { OutboundStreams } from "../../../src/messaging/calls/streams.ts"
+import type { Message } from "../../../src/model/hosted/hostedSworm.ts"
 import { CALL_ERROR } from "../../../src/protocol/wire/callFrames.ts"
-import type { Message } from "../../../src/model/hosted/hosted.ts"
 import { plainCodec } from "../../../src/model/schemas/plainCodec.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
 import type { LocalProcesses } from "../../../src/process/localProcesses.ts"
 import type { Envelope } from "../../../src/process/envelope.ts"
 import type { Transport } from "../../../src/Transport.ts"
-import { idleWorkload } from "../idleWorkload.ts"
+import { idleLoadMonitor } from "../idleLoadMonitor.ts"
 
 const section = "1/a"
 const codec = plainCodec(Schema.Unknown)
@@ -38,7 +38,7 @@ const calling = (isHere: boolean, take: (envelope: Envelope) => void) => {
     transport: { maxFrameBytes: 1 << 20, send: () => true } as unknown as Transport,
     processes: processes as unknown as LocalProcesses,
     directory: { find: () => at, locate: () => Effect.succeed(at), changed: () => Effect.never },
-    workload: idleWorkload(),
+    loadMonitor: idleLoadMonitor(),
     nowMs: () => 0,
     after: () => {}
   }, () => assert.fail("nothing is sent to itself"))

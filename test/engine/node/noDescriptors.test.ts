@@ -1,7 +1,7 @@
 // On Linux, the runtime needs a file descriptor to measure the program's memory.
 import { assert, it } from "@effect/vitest"
 import process from "node:process"
-import { makeReadMemory } from "../../../adapters/websocket/memory.ts"
+import { makeReadMemory } from "../../../adapters/websocket/memoryUsage.ts"
 import { usage } from "../../../src/util/environment.ts"
 
 it("a program that has run out of file descriptors keeps its last memory reading", () => {

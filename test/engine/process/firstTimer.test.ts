@@ -16,12 +16,12 @@ const Order = Process.make("Order", {
 type Storage = Pick<Sworm.SwormOptions<[]>, "durable" | "snapshot">
 
 const shopOn = async (storage: Storage, options: TestClusterOptions) => {
-  const facts = { firstStarts: 0, crashesLeft: 0 }
+  const facts = { badDeployDetector: 0, crashesLeft: 0 }
   class Shop extends Sworm.Service<Shop>()("Shop", { processes: [Order], placement: steer, ...storage }) {}
   const implementation = Shop.toLayer(Order, {
     init: Effect.fnUntraced(function* ({ handoff, timers }) {
       if (handoff !== undefined) return handoff
-      facts.firstStarts++
+      facts.badDeployDetector++
       yield* timers.after("Charge", DELAY_MS)
       return 0
     }),
@@ -59,14 +59,14 @@ describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
     await cluster.pass(DELAY_MS - 100)
     cluster.world.network.partition(["c"], ["a", "b"])
     cluster.world.crash("c")
-    assert.deepStrictEqual([await finalCharges(), facts.firstStarts], [1, 1])
+    assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
   })
 
   it.each(EACH_CALL)("commits once if its first attempt crashes the process (%s)", async (_, storage, options) => {
     const { facts, finalCharges, register } = await shopOn(storage, options)
     facts.crashesLeft = 1
     await register()
-    assert.deepStrictEqual([await finalCharges(), facts.firstStarts], [1, 1])
+    assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
   })
 
   it.each(DURABLE)("has its state in the transaction of the registration (%s)", async (_, storage, options) => {
@@ -75,7 +75,7 @@ describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
     cluster.begin("c", (shop) => shop.register(NAME, Order, {}))
     await cluster.until("the transaction has been committed", () => cluster.whereis("c", NAME) === "c")
     cluster.world.crash("c")
-    assert.deepStrictEqual([await finalCharges(), facts.firstStarts], [1, 1])
+    assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
   })
 
   it.each(DURABLE)(
@@ -109,6 +109,6 @@ describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
     await cluster.pass(DELAY_MS - 100)
     cluster.world.crash("c")
     isHanging = false
-    assert.deepStrictEqual([await finalCharges(), facts.firstStarts], [1, 2])
+    assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 2])
   })
 })

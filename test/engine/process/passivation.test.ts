@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
-import { Residency } from "../../../src/process/passivation.ts"
+import { Passivation } from "../../../src/process/passivation.ts"
 
 /** As much of a process as counts here. */
 interface Fake {
@@ -23,7 +23,7 @@ const setup = () => {
   /** Names that became passive, in order, and processes that reported it. */
   const passive: Array<string> = []
   const told: Array<LocalProcess> = []
-  const residency = new Residency(() => clock.nowMs, (process) => void told.push(process))
+  const passivation = new Passivation(() => clock.nowMs, (process) => void told.push(process))
   const fake = (name: string, { idleMs, max = Infinity, sworm = "s" }: Options = {}): Fake => {
     const one: Fake = {
       name,
@@ -33,7 +33,7 @@ const setup = () => {
         sworm,
         options: { idleTimeoutMs: idleMs },
         hosted: { maxResident: max },
-        timetable: { isBusy: false },
+        timerScheduler: { isBusy: false },
         code: { hasReadStreams: false },
         get isIdle() {
           return one.isIdle
@@ -44,76 +44,76 @@ const setup = () => {
     return one
   }
   const use = (...fakes: ReadonlyArray<Fake>): void => {
-    for (const { process } of fakes) residency.markUsed(process)
+    for (const { process } of fakes) passivation.markUsed(process)
   }
   /** The passive ones of a sweep at a time. */
   const sweepAt = (ms: number): Array<string> => {
     clock.nowMs = ms
-    residency.sweep()
+    passivation.sweep()
     assert.deepStrictEqual(told.map(({ name }) => name), passive)
     told.length = 0
     return passive.splice(0)
   }
-  return { clock, fake, residency, sweepAt, use }
+  return { clock, fake, passivation, sweepAt, use }
 }
 
 describe("the tracker of idle processes", () => {
   it("has nothing due at first", () => {
-    const { residency, sweepAt } = setup()
-    assert.deepStrictEqual([sweepAt(1e9), residency.count("s")], [[], 0])
+    const { passivation, sweepAt } = setup()
+    assert.deepStrictEqual([sweepAt(1e9), passivation.count("s")], [[], 0])
   })
 
   it("makes a process passive once when its idle time is over, to the millisecond", () => {
-    const { fake, residency, sweepAt, use } = setup()
+    const { fake, passivation, sweepAt, use } = setup()
     use(fake("a", { idleMs: 100 }))
-    assert.deepStrictEqual([sweepAt(99), residency.count("s")], [[], 1])
-    assert.deepStrictEqual([sweepAt(100), residency.count("s")], [["a"], 0])
+    assert.deepStrictEqual([sweepAt(99), passivation.count("s")], [[], 1])
+    assert.deepStrictEqual([sweepAt(100), passivation.count("s")], [["a"], 0])
     assert.deepStrictEqual(sweepAt(1000), [])
   })
 
   it("counts the idle time from the last use, even after the process was passive", () => {
-    const { clock, fake, residency, sweepAt, use } = setup()
+    const { clock, fake, passivation, sweepAt, use } = setup()
     const [a, b] = [fake("a", { idleMs: 100 }), fake("b", { idleMs: 100 })]
     use(a, b)
     clock.nowMs = 60
     use(a)
     assert.deepStrictEqual([sweepAt(120), sweepAt(159), sweepAt(160)], [["b"], [], ["a"]])
     use(b)
-    assert.deepStrictEqual([residency.count("s"), sweepAt(259), sweepAt(260)], [1, [], ["b"]])
+    assert.deepStrictEqual([passivation.count("s"), sweepAt(259), sweepAt(260)], [1, [], ["b"]])
   })
 
   it("uses each process's own timeout: 0 means immediately, and none means never", () => {
-    const { fake, residency, sweepAt, use } = setup()
+    const { fake, passivation, sweepAt, use } = setup()
     use(fake("never"), fake("late", { idleMs: 500 }), fake("soon", { idleMs: 10 }), fake("now", { idleMs: 0 }))
     assert.deepStrictEqual(sweepAt(0), ["now"])
     assert.deepStrictEqual(sweepAt(499), ["soon"])
     assert.deepStrictEqual(sweepAt(500), ["late"])
-    assert.deepStrictEqual([sweepAt(1e15), residency.count("s")], [[], 1])
+    assert.deepStrictEqual([sweepAt(1e15), passivation.count("s")], [[], 1])
   })
 
   it("skips a busy process until it is idle, without delaying others", () => {
-    const { fake, residency, sweepAt, use } = setup()
+    const { fake, passivation, sweepAt, use } = setup()
     const [busy, idle] = [fake("busy", { idleMs: 100 }), fake("idle", { idleMs: 100 })]
     busy.isIdle = false
     use(busy, idle)
-    assert.deepStrictEqual([sweepAt(100), residency.count("s")], [["idle"], 1])
+    assert.deepStrictEqual([sweepAt(100), passivation.count("s")], [["idle"], 1])
     assert.deepStrictEqual(sweepAt(200), [])
     busy.isIdle = true
     assert.deepStrictEqual(sweepAt(201), ["busy"])
   })
 
   it("ignores removed and unknown processes", () => {
-    const { fake, residency, sweepAt, use } = setup()
+    const { fake, passivation, sweepAt, use } = setup()
     const [a, b] = [fake("a", { idleMs: 100 }), fake("b", { idleMs: 100 })]
     use(a, b)
     for (const one of [a, a, fake("stranger", { idleMs: 100 }), fake("other", { sworm: "t" })]) {
-      residency.forget(one.process)
+      passivation.forget(one.process)
     }
-    assert.deepStrictEqual([residency.count("s"), sweepAt(1000), residency.count("s")], [1, ["b"], 0])
+    assert.deepStrictEqual([passivation.count("s"), sweepAt(1000), passivation.count("s")], [1, ["b"], 0])
   })
 
   it("picks the least recently used processes if there are too many, whatever their timeouts", () => {
-    const { clock, fake, residency, sweepAt, use } = setup()
+    const { clock, fake, passivation, sweepAt, use } = setup()
     const [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map((name, i) =>
       fake(name, { max: 2, ...(i % 2 === 0 ? {} : { idleMs: 1e9 }) })
     ) as [Fake, Fake, Fake, Fake, Fake]
@@ -123,22 +123,22 @@ describe("the tracker of idle processes", () => {
     }
     clock.nowMs++
     use(a)
-    assert.deepStrictEqual([sweepAt(100), residency.count("s")], [["b", "c", "d"], 2])
+    assert.deepStrictEqual([sweepAt(100), passivation.count("s")], [["b", "c", "d"], 2])
     assert.deepStrictEqual(sweepAt(101), [])
   })
 
   it("skips busy processes if there are too many, and picks the next idle ones instead", () => {
-    const { clock, fake, residency, sweepAt, use } = setup()
+    const { clock, fake, passivation, sweepAt, use } = setup()
     const all = ["a", "b", "c", "d"].map((name) => fake(name, { max: 2 }))
     for (const one of all) {
       clock.nowMs++
       use(one)
     }
     all[0]!.isIdle = false
-    assert.deepStrictEqual([sweepAt(10), residency.count("s")], [["b", "c"], 2])
+    assert.deepStrictEqual([sweepAt(10), passivation.count("s")], [["b", "c"], 2])
     for (const one of all) one.isIdle = false
     use(all[1]!, all[2]!)
-    assert.deepStrictEqual([sweepAt(11), residency.count("s")], [[], 4])
+    assert.deepStrictEqual([sweepAt(11), passivation.count("s")], [[], 4])
     for (const one of all) one.isIdle = true
     assert.deepStrictEqual(sweepAt(12), ["a", "d"])
   })
@@ -162,10 +162,10 @@ describe("the tracker of idle processes", () => {
   })
 
   it("treats each sworm separately", () => {
-    const { fake, residency, sweepAt, use } = setup()
+    const { fake, passivation, sweepAt, use } = setup()
     use(fake("a", { sworm: "s", max: 1 }), fake("b", { sworm: "s", max: 1 }), fake("c", { sworm: "t", max: 1 }))
     assert.deepStrictEqual(sweepAt(1), ["a"])
-    assert.deepStrictEqual([residency.count("s"), residency.count("t"), residency.count("u")], [1, 1, 0])
+    assert.deepStrictEqual([passivation.count("s"), passivation.count("t"), passivation.count("u")], [1, 1, 0])
   })
 
   it("makes every idle process passive with a maximum of 0", () => {
@@ -180,7 +180,7 @@ describe("the tracker of idle processes", () => {
   })
 
   it.prop("matches a simple list model for any sequence of operations", [Schema.Array(step)], ([steps]) => {
-    const { clock, fake, residency, sweepAt, use } = setup()
+    const { clock, fake, passivation, sweepAt, use } = setup()
     const timeouts = [undefined, 0, 5, 5, 20]
     const fakes = Array.from({ length: 8 }, (_, i) => {
       const idleMs = timeouts[i % timeouts.length]
@@ -210,14 +210,14 @@ describe("the tracker of idle processes", () => {
         remove(one.name)
         model.push({ one, usedAtMs: clock.nowMs })
       } else if (what === "forget") {
-        residency.forget(one.process)
+        passivation.forget(one.process)
         remove(one.name)
       } else if (what === "toggle") one.isIdle = !one.isIdle
       else if (what === "sweep") {
         const expected = expectedAt(clock.nowMs)
         assert.deepStrictEqual(new Set(sweepAt(clock.nowMs)), expected)
       }
-      assert.strictEqual(residency.count("s"), model.length)
+      assert.strictEqual(passivation.count("s"), model.length)
     }
   })
 
@@ -226,10 +226,10 @@ describe("the tracker of idle processes", () => {
       const { fake } = setup()
       const passive: Array<LocalProcess> = []
       let nowMs = 0
-      const residency = new Residency(() => nowMs, (process) => void passive.push(process))
-      yield* residency.drive(() => false)
+      const passivation = new Passivation(() => nowMs, (process) => void passive.push(process))
+      yield* passivation.drive(() => false)
       const { process } = fake("a", { idleMs: 1000 })
-      residency.markUsed(process)
+      passivation.markUsed(process)
       for (const at of [500, 999]) {
         nowMs = at
         yield* TestClock.adjust("1 second")

@@ -4,15 +4,15 @@ import { Placement, Process } from "@sworm/sworm"
 import { Effect, Exit, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { TestClock } from "effect/testing"
-import type { Hosted, HostedType } from "../../../src/model/hosted/hosted.ts"
+import type { Hosted, HostedType } from "../../../src/model/hosted/hostedSworm.ts"
 import { Timings } from "../../../src/process/callLatency.ts"
-import { compileType } from "../../../src/process/compile.ts"
+import { compileType } from "../../../src/process/compileType.ts"
 import { NO_CHAIN } from "../../../src/process/envelope.ts"
 import { LocalProcess, type ProcessOwner } from "../../../src/process/localProcess.ts"
 import { receiveBatch } from "../../../src/process/mailbox.ts"
 import { mayBecome, type ProcessStatus } from "../../../src/process/status.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { idleWorkload } from "../idleWorkload.ts"
+import { idleLoadMonitor } from "../idleLoadMonitor.ts"
 
 const Life = Process.make("Life", {
   state: Schema.Int,
@@ -84,7 +84,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       nowMs: () => 0,
       wallMs: () => 0,
       timings: new Timings(() => 0),
-      workload: idleWorkload(),
+      loadMonitor: idleLoadMonitor(),
       renew: () => ++epoch,
       maxAnswerBytes: 0,
       crashed: nothing,
@@ -95,7 +95,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       warn: nothing,
       onServingChanged: (process) => void process.status,
       // the move to the next node fails, and the process resumes here
-      moveOn: (process) => {
+      moveAfterFailedStart: (process) => {
         if (isLikely(0.5)) return false
         fork(
           Effect.map(Effect.andThen(later, () => process.lifecycle.freeze("move")), () => process.lifecycle.resume())
@@ -108,7 +108,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
     const process = new Watched(owner, hosted, type, "one", { type: type.name, args: {}, restart }, epoch)
     const isMoved = isLikely(0.6)
     const started = isMoved && isLikely(0.7)
-      ? process.arrival.deferStart({ from: "1/b", state: { state: 1 }, tried: [] })
+      ? process.incomingMove.deferStart({ from: "1/b", state: { state: 1 }, tried: [] })
       : process.code.start(undefined)
     const starting = yield* Effect.forkChild(started)
     yield* TestClock.adjust(5)

@@ -7,7 +7,7 @@ import * as TimerQueues from "../../../src/process/timers/queue.ts"
 import { makeSetClock } from "../setClock.ts"
 
 const processOf = (fire: (id: string) => unknown, mayFireTimer = (): boolean => true): LocalProcess =>
-  ({ timetable: { fire, mayFireTimer } }) as unknown as LocalProcess
+  ({ timerScheduler: { fire, mayFireTimer } }) as unknown as LocalProcess
 
 const times = (byId: Readonly<Record<string, number>>): Map<string, number> => new Map(Object.entries(byId))
 

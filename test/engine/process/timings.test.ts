@@ -3,11 +3,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
-import type { Message } from "../../../src/model/hosted/hosted.ts"
+import type { Message } from "../../../src/model/hosted/hostedSworm.ts"
 import { Timings } from "../../../src/process/callLatency.ts"
 import { nodeTimesOf, receivedTimes } from "../../../src/services/inspection/callTimes.ts"
 import * as Reports from "../../../src/messaging/requests/messages/reports.ts"
-import { lookInside } from "../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { TestCluster } from "../testCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
@@ -202,7 +202,7 @@ it("call timings include the messages of timers", async () => {
   await cluster.form("a")
   await cluster.get("a", (auctions) => auctions.register("one", Auction, {}))
   await cluster.pass(10_900)
-  const inside = cluster.look("a", Effect.map(Membership.Membership, lookInside), undefined)!
+  const inside = cluster.look("a", Effect.map(Membership.Membership, nodeInternalsOf), undefined)!
   const listed = inside.times().messages.map((
     { calls, message, mostly, ms }
   ) => [message, calls, Math.round(ms), mostly])
@@ -241,11 +241,15 @@ it("call timings are divided into waiting, handler, replicas and store", async (
   const post = () => cluster.begin("a", (rooms) => rooms.client(Room, "one@b").Post({ takesMs: 100 }))
   const calls = [post(), post()]
   await cluster.until("both are answered", () => calls.every(({ exit }) => exit?._tag === "Success"))
-  const times = cluster.look("b", Effect.map(Membership.Membership, (membership) => lookInside(membership)!.times()), {
-    forMs: 0,
-    messages: [],
-    processes: []
-  })
+  const times = cluster.look(
+    "b",
+    Effect.map(Membership.Membership, (membership) => nodeInternalsOf(membership)!.times()),
+    {
+      forMs: 0,
+      messages: [],
+      processes: []
+    }
+  )
   const [found] = times.messages
   assert.deepStrictEqual([found?.sworm, found?.message, found?.calls], ["Rooms", "Post", 2])
   // the second waits for the whole of the first: 100 ms, 30 ms there and back, 70 ms

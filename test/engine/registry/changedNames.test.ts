@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { ChangedNames } from "../../../src/node/directory/changedNames.ts"
-import { Slot } from "../../../src/node/directory/nameEntries.ts"
+import { NameSlot } from "../../../src/node/directory/nameSlot.ts"
 
 describe("the queue of changed names", () => {
   it("returns names in the order of their last changes, across many blocks", () => {
     const queue = new ChangedNames()
-    const slots = Array.from({ length: 5000 }, (_, i) => new Slot("Things", `thing-${i}`))
+    const slots = Array.from({ length: 5000 }, (_, i) => new NameSlot("Things", `thing-${i}`))
     slots.forEach((slot, at) => queue.push(slot, at))
     // each third one changes again
     const later = slots.filter((_, at) => at % 3 === 0)
@@ -13,7 +13,7 @@ describe("the queue of changed names", () => {
       slot.set("1/a", undefined)
       queue.push(slot, 5000)
     }
-    const taken: Array<Slot> = []
+    const taken: Array<NameSlot> = []
     let lastMs = 0
     for (let left = queue.size; left > 0; left--) {
       assert.strictEqual(queue.size, left)

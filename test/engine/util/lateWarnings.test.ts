@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Clock, Effect, Logger } from "effect"
 import { StoreFailures } from "../../../src/node/storeFailures.ts"
-import { forkLogInScope, rareWarnings } from "../../../src/util/log.ts"
+import { forkLogInScope, throttledWarnings } from "../../../src/util/log.ts"
 import { StoreQueue } from "../../../src/util/storeQueue.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
@@ -12,7 +12,7 @@ const afterClose = Effect.gen(function* () {
   const logger = Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))])
   const clock = yield* Clock.Clock
   const fork = yield* Effect.provide(Effect.scoped(forkLogInScope), logger)
-  return { lines, warn: rareWarnings(() => clock.currentTimeMillisUnsafe(), fork) }
+  return { lines, warn: throttledWarnings(() => clock.currentTimeMillisUnsafe(), fork) }
 })
 
 itVirtual("a burst of warnings after the close is counted without a delay", () =>

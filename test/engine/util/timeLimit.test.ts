@@ -3,14 +3,14 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import { afterInScope, Alarms } from "../../../src/util/alarms.ts"
-import { steadyMs } from "../../../src/util/clocks.ts"
+import { monotonicMs } from "../../../src/util/clocks.ts"
 import { keepAlarmsRunning, within } from "../../../src/util/timeLimit.ts"
 
 const LATE = Effect.succeed("late")
 
 const start = Effect.gen(function* () {
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const alarms = new Alarms(steadyMs(yield* Clock.Clock), yield* Scope.provide(afterInScope, scope))
+  const alarms = new Alarms(monotonicMs(yield* Clock.Clock), yield* Scope.provide(afterInScope, scope))
   const interrupted: Array<number> = []
   const begin = (ms: number) => {
     const work = Effect.onInterrupt(Effect.as(Effect.sleep(ms), "done"), () => Effect.sync(() => interrupted.push(ms)))

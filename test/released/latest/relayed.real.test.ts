@@ -2,8 +2,8 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { type Ask, Peers } from "../../../src/messaging/requests/peers.ts"
-import { NoAnswer } from "../../../src/messaging/requests/requests.ts"
+import { Peers, type RequestSender } from "../../../src/messaging/requests/peers.ts"
+import { NoResponse } from "../../../src/messaging/requests/requests.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { OlderNodes, type OlderNodesParts } from "../../../src/node/olderNodes.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
@@ -21,7 +21,7 @@ const member: MemberRecord = {
   hash: 0,
   labels: {}
 }
-const ask: Ask = () => Effect.never
+const ask: RequestSender = () => Effect.never
 const options = { member: () => member, letsSleep: undefined }
 
 const abilitiesOf = Effect.fnUntraced(function* (version: Version) {
@@ -37,8 +37,8 @@ const watchRelayed = Effect.fnUntraced(function* (version: Version) {
   peers.onAnnounced(member, yield* abilitiesOf(version))
   const connection: { version?: number } = {}
   const requests: Array<number> = []
-  const reject: Ask = (node, { number }) =>
-    Effect.andThen(Effect.sync(() => requests.push(number)), Effect.fail(new NoAnswer(node, "invalid", "Died")))
+  const reject: RequestSender = (node, { number }) =>
+    Effect.andThen(Effect.sync(() => requests.push(number)), Effect.fail(new NoResponse(node, "invalid", "Died")))
   const olderNodes = new OlderNodes({
     transport: { versionWith: () => connection.version, peers: () => [member] },
     requests: { connected: { peers }, part: { ask: reject } },

@@ -3,11 +3,11 @@ import { Layer } from "effect"
 import { Memory, Node } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
 import type { Answer, Call, History, Injected } from "./history.ts"
 import type { Plan, Request, Setup } from "./plan.ts"
 import { programOf, type Services, type Witness } from "./program.ts"
 import { type Perform, performerOf } from "./requests.ts"
-import { TIMINGS } from "../../../adapters/setup/timings.ts"
 import { IndexMirror } from "./indexes.ts"
 
 const backendOf = (

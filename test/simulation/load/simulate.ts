@@ -1,7 +1,7 @@
 /** Simulates a seed with load: a light load throughout, one trouble, a time to recover, and an audit. */
 import { Effect, Schedule } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
-import { weigh } from "../../../src/protocol/wire/weigh.ts"
+import { estimateBytes } from "../../../src/protocol/wire/estimateBytes.ts"
 import type { Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"
 import { checkers, mostDeaths } from "./checkers.ts"
@@ -269,7 +269,7 @@ class History implements Hooks {
     const stop = stores.observe(({ args, method }) => {
       if (journal.overload === undefined || (method !== "commit" && method !== "fenced.put")) return
       rows.requests++
-      rows.bytes += weigh(args)
+      rows.bytes += estimateBytes(args)
     })
     // writes that were queued before the first refusal can't be recalled, so the onset lasts longer
     await this.#overload(this.#plan.names, 1000 / STORE_CAPACITY.requests, () => this.#pass(ONSET_MS / 2))

@@ -4,7 +4,7 @@ import { Handoff, Membership, Memory, Node, Supervisor, Transport } from "@sworm
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { STOP_PLANS, type StopCause } from "../../../src/process/status.ts"
-import { lookInside } from "../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { ProgramMemory } from "../../../src/util/memory.ts"
 import { layerProgram } from "./actor.ts"
 import { countWaiting, hasCrowd, layerCrowd } from "./crowd.ts"
@@ -413,7 +413,7 @@ const whileCordoned = (command: Effect.Effect<unknown, unknown, Services>): Effe
 
 /** Does what `sworm state get` and `sworm state set` do. */
 const correct = Effect.fnUntraced(function* (name: string) {
-  const node = lookInside(yield* Membership.Membership)!
+  const node = nodeInternalsOf(yield* Membership.Membership)!
   const { revision, state } = yield* node.states.get("Actors", name)
   yield* node.correct({ sworm: "Actors", name, revision, state })
 })

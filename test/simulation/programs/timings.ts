@@ -3,11 +3,11 @@
  * reason to change one.
  */
 import { engineOptions, resolveGossip } from "../../../adapters/gossip/Options.ts"
-import { TIMINGS } from "../../../adapters/setup/timings.ts"
+import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
 import { OVERTIME_MS } from "../../../src/handoff/leaveBudget.ts"
 import { resolveOptions as resolveEngineOptions } from "../../../src/membership/options.ts"
 import { LEAVE_MS } from "../../../src/membership/strict/session.ts"
-import { CHANGE_TIMEOUT_MS, QUICK_REQUEST_TIMEOUT_MS } from "../../../src/node/attempts.ts"
+import { CHANGE_TIMEOUT_MS, QUICK_REQUEST_TIMEOUT_MS } from "../../../src/node/retries.ts"
 import { resolveOptions as resolveProcessOptions } from "../../../src/process/options.ts"
 import { CHANGE_OUTSIDE_TURN_DELAY_MS } from "../../../src/process/processSnapshots.ts"
 import { MAX_PAUSE_MS, MIN_PAUSE_MS } from "../../../src/process/restartBudget.ts"
@@ -17,11 +17,11 @@ import { RETRY_MAX_MS as FAILOVER_RETRY_MS } from "../../../src/supervisor/takeo
 import { FAIR } from "../../../src/testing/simulation/World.ts"
 import type { Program } from "./program.ts"
 
-export { LOCAL_WAIT_MS as HOOK_CAST_MS } from "../../../src/messaging/calls/caster.ts"
+export { LOCAL_WAIT_MS as HOOK_CAST_MS } from "../../../src/messaging/calls/castSender.ts"
 export { TEND_MS as DEADLINE_CHECK_MS } from "../../../src/messaging/calls/dispatch.ts"
-export { PAUSE_MAX_MS as ENSURE_PAUSE_MS } from "../../../src/messaging/calls/ensured.ts"
-export { MEASUREMENT_TTL_MS as MEMORY_READING_MS } from "../../../src/node/memory.ts"
-export { WARN_EVERY_MS } from "../../../src/node/reports.ts"
+export { PAUSE_MAX_MS as ENSURE_PAUSE_MS } from "../../../src/messaging/calls/callWithEnsure.ts"
+export { MEASUREMENT_TTL_MS as MEMORY_READING_MS } from "../../../src/node/memoryLimit.ts"
+export { WARN_EVERY_MS } from "../../../src/node/eventReporter.ts"
 export { COMMIT_MS as LAST_COMMIT_MS } from "../../../src/process/lifecycle.ts"
 export { CLAIM_CHANGE_TIMEOUT_MS as NAME_WRITE_MS } from "../../../src/process/processSnapshots.ts"
 export { MIN_WAIT_MS as RUN_WAIT_MS } from "../../../src/process/runSequence.ts"
@@ -31,9 +31,9 @@ export { END_CHECK_MS as VIEW_MS } from "../../../src/process/views/latestValue.
 export { CLOSE_MS as END_CLOSE_MS } from "../../../src/registry/deletionSequence.ts"
 export { INDEX_CHECK_MS } from "../../../src/storage/indexes/hostedIndex.ts"
 export { AUDIT_MS } from "../../../src/storage/names/audit.ts"
-export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/post.ts"
+export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/sendRouter.ts"
 export { AVOID_MS as FULL_REPLICA_MS } from "../../../src/storage/snapshots/replication.ts"
-export { REPLICA_TIMEOUT_MS } from "../../../src/storage/snapshots/sending.ts"
+export { REPLICA_TIMEOUT_MS } from "../../../src/storage/snapshots/snapshotSender.ts"
 export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreLinks.ts"
 export { CHANGE_OUTSIDE_TURN_DELAY_MS, CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS, MAX_PAUSE_MS }
 

@@ -1,5 +1,5 @@
 /** Compares a history with the four guarantees of rooms, and with the rules for logins. Each violation begins with its kind. */
-import { TIMINGS } from "../../../adapters/setup/timings.ts"
+import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
 import { type Change, type History, type PageRecord, type Period, visitOf } from "./history.ts"
 import type { Setup } from "./plan.ts"
 import { RECHECK_MS } from "./program.ts"

@@ -8,8 +8,8 @@ import * as Remote from "@sworm/sworm/remote"
 import * as Room from "@sworm/sworm/room"
 import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as Web from "@sworm/sworm/web"
-import { TIMINGS } from "../../../adapters/setup/timings.ts"
-import { CurrentLeaving, Leaving } from "../../../adapters/web/leaving.ts"
+import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
+import { CurrentShutdown, ServerShutdown } from "../../../adapters/web/serverShutdown.ts"
 import type { Deed, History } from "./history.ts"
 import type { LoginCheck, Setup } from "./plan.ts"
 import { WebApp } from "./wire.ts"
@@ -75,14 +75,14 @@ export type Services = InstanceType<Declared["Halls"]> | Handoff.Handoff | WebAp
 /** Serves the routes until the scope closes, and then leaves as `Web.layerServer` does. */
 const layerWeb = ({ HallApi, Halls }: Declared, allow: Web.Allow) =>
   Layer.effect(WebApp)(Effect.gen(function* () {
-    const leaving = new Leaving()
+    const leaving = new ServerShutdown()
     const routes = Web.layer(Halls, HallApi, {
       path: "/",
       allow,
       headers: ["authorization", "page", "request"],
       recheckEvery: RECHECK_MS
     })
-    const app = yield* Effect.provideService(HttpRouter.toHttpEffect(routes), CurrentLeaving, leaving)
+    const app = yield* Effect.provideService(HttpRouter.toHttpEffect(routes), CurrentShutdown, leaving)
     const requests = yield* Effect.flatMap(Effect.scope, (scope) => Scope.fork(scope))
     yield* Effect.addFinalizer(() => Effect.interruptible(Effect.timeoutOption(leaving.finish, LEAVE_MS)))
     return { app, requests } as WebApp["Service"]

@@ -6,7 +6,7 @@ import { vi } from "vitest"
 import type * as Remote from "@sworm/sworm/remote"
 import { RESTARTING } from "../../../adapters/remote/frames.ts"
 import type { WebSocketLike } from "../../../adapters/remote/webSocket.ts"
-import { CurrentLeaving, Leaving } from "../../../adapters/web/leaving.ts"
+import { CurrentShutdown, ServerShutdown } from "../../../adapters/web/serverShutdown.ts"
 import { upgradable } from "./upgradable.ts"
 
 export type Protocol = "websocket" | "http"
@@ -26,8 +26,8 @@ export interface Server {
 
 export const serverOf = <R>(routes: Layer.Layer<never, never, R>) =>
   Effect.gen(function* () {
-    const leaving = new Leaving()
-    const app = yield* Effect.provideService(HttpRouter.toHttpEffect(routes), CurrentLeaving, leaving)
+    const leaving = new ServerShutdown()
+    const app = yield* Effect.provideService(HttpRouter.toHttpEffect(routes), CurrentShutdown, leaving)
     return { app, leave: leaving.finish } as Server
   })
 

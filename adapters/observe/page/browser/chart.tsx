@@ -1,8 +1,8 @@
 /** Charts of values over time. Hovering over one chart shows the values of that moment in all charts. */
 import { useEffect, useId, useMemo, useRef, useState } from "preact/hooks"
 import uPlot from "uplot"
+import { colorOf, drawMarks, type Marks } from "./chartMarks.tsx"
 import { type Format, formatBytes, formatMinute, formatTime } from "./format.ts"
-import { colorOf, drawMarks, type Marks } from "./marks.tsx"
 import { startOf, type Values } from "./series.ts"
 
 export interface Line {

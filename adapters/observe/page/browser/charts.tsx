@@ -2,8 +2,8 @@
 import type { OverviewResponse, Series } from "../../responses.ts"
 import { useMemo } from "preact/hooks"
 import { Chart } from "./chart.tsx"
+import { MarksLegend, useMarks } from "./chartMarks.tsx"
 import { formatBytes, formatMs, formatNumber } from "./format.ts"
-import { MarksLegend, useMarks } from "./marks.tsx"
 import { mapSeries, startOf } from "./series.ts"
 
 interface ChartsProps {

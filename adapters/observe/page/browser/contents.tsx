@@ -1,7 +1,7 @@
 /** Components that show the stored state of a process, and the entries of its collections. */
 import type { ContentsResponse } from "../../responses.ts"
-import { useLive } from "./live.ts"
-import { Loaded } from "./parts.tsx"
+import { Loaded } from "./components.tsx"
+import { useLive } from "./liveData.ts"
 import { hrefOf, useRoute } from "./routing.ts"
 import { Code, formatJson } from "./values.tsx"
 

@@ -1,8 +1,8 @@
 /** The list of the cluster's events, in which similar events share one line. */
-import type { HappenedEvent, HappenedResponse } from "../../responses.ts"
+import type { EventHistoryResponse, HistoryEventGroup } from "../../responses.ts"
+import { Loaded, NodeLink, ProcessLink, Status, Time } from "./components.tsx"
 import { countOf, formatTime } from "./format.ts"
-import { useLive } from "./live.ts"
-import { Loaded, NodeLink, ProcessLink, Status, Time } from "./parts.tsx"
+import { useLive } from "./liveData.ts"
 import { hrefOf, nodeHref, processHref, useRoute } from "./routing.ts"
 
 const REFRESH_MS = 2000
@@ -51,7 +51,7 @@ const EVENT_FILTERS: Readonly<Record<string, { readonly label: string; readonly 
 const LEVELS = { warning: "warning", error: "critical" } as const
 
 /** Renders one event. Its text links to the process or the node that the event concerns. */
-const Event = ({ atMs, count, level, names, node, sworm, text, untilMs }: HappenedEvent) => {
+const Event = ({ atMs, count, level, names, node, sworm, text, untilMs }: HistoryEventGroup) => {
   const isNodeEvent = sworm === undefined
   const [name] = names
   const href = isNodeEvent ? nodeHref(node) : names.length === 1 ? processHref(sworm, name!) : undefined
@@ -77,13 +77,13 @@ const Event = ({ atMs, count, level, names, node, sworm, text, untilMs }: Happen
   )
 }
 
-const keyOf = ({ atMs, kind, node, sworm = "", text }: HappenedEvent): string =>
+const keyOf = ({ atMs, kind, node, sworm = "", text }: HistoryEventGroup): string =>
   [atMs, node, kind, sworm, text].join(" ")
 
 export const Events = () => {
   const { query: { before, group = "" } } = useRoute()
   const kinds = EVENT_FILTERS[group]?.kinds.join() ?? ""
-  const live = useLive<HappenedResponse>("happened", { kinds, before, limit: PAGE_SIZE }, REFRESH_MS)
+  const live = useLive<EventHistoryResponse>("happened", { kinds, before, limit: PAGE_SIZE }, REFRESH_MS)
   return (
     <section aria-labelledby="events">
       <header>

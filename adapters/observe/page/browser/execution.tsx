@@ -4,10 +4,10 @@
  */
 import { useState } from "preact/hooks"
 import type { TimelineResponse } from "../../responses.ts"
+import { Loaded, Time } from "./components.tsx"
 import { Action } from "./confirm.tsx"
 import { countOf, formatDuration } from "./format.ts"
-import { useLive } from "./live.ts"
-import { Loaded, Time } from "./parts.tsx"
+import { useLive } from "./liveData.ts"
 import { request } from "./requests.ts"
 import { hrefOf, useRoute } from "./routing.ts"
 import { labelOf, Steps, Value } from "./steps.tsx"

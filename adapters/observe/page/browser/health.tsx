@@ -3,10 +3,10 @@
  * each.
  */
 import type { ClusterHealth, OverviewResponse } from "../../responses.ts"
+import { NodeLink } from "./components.tsx"
 import { countOf } from "./format.ts"
-import type { Live } from "./live.ts"
+import type { Live } from "./liveData.ts"
 import { type NodeSummary, summarise } from "./nodes.ts"
-import { NodeLink } from "./parts.tsx"
 
 const SYMBOLS: Readonly<Record<ClusterHealth["level"], string>> = { ok: "✓", warning: "!", critical: "✕" }
 

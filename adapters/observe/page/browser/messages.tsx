@@ -3,9 +3,9 @@
  * time.
  */
 import type { MessagesResponse } from "../../responses.ts"
+import { Loaded, NodeLink } from "./components.tsx"
 import { countOf, formatMs, formatNumber } from "./format.ts"
-import { useLive } from "./live.ts"
-import { Loaded, NodeLink } from "./parts.tsx"
+import { useLive } from "./liveData.ts"
 import { Period } from "./period.tsx"
 import { type Column, Table } from "./table.tsx"
 

@@ -1,21 +1,21 @@
 /** The dashboard page for one process: where the process runs and why, its history, and its current work. */
-import type { Details } from "../../../../src/services/inspection/details.ts"
+import type { ProcessDetails } from "../../../../src/services/inspection/processDetails.ts"
 import type { Explanation } from "../../../../src/Supervisor.ts"
 import { compareNames } from "../../../../src/util/compareNames.ts"
 import type { ComponentChildren } from "preact"
 import { useState } from "preact/hooks"
+import { Loaded, NodeLink, Status, Time } from "./components.tsx"
 import { Action } from "./confirm.tsx"
 import { Contents } from "./contents.tsx"
 import { countOf, formatMs } from "./format.ts"
-import { useLive, useView } from "./live.ts"
+import { useLive, useView } from "./liveData.ts"
 import type { Level } from "./nodes.ts"
-import { Loaded, NodeLink, Status, Time } from "./parts.tsx"
 import { request } from "./requests.ts"
 import { Sends } from "./sends.tsx"
 
 const REFRESH_MS = 2000
 
-type ProcessReport = Explanation & Partial<Details>
+type ProcessReport = Explanation & Partial<ProcessDetails>
 
 interface ProcessAddress {
   readonly sworm: string
@@ -36,7 +36,7 @@ const Fact = ({ children, label }: { readonly label: string; readonly children: 
 )
 
 /** Summarizes the waiting messages, as in "3 messages: 2 × Get, Add". */
-const mailboxText = (waiting: number, mailbox: Details["mailbox"] = []): string => {
+const mailboxText = (waiting: number, mailbox: ProcessDetails["mailbox"] = []): string => {
   const counts = new Map<string, number>()
   for (const { message } of mailbox) counts.set(message, (counts.get(message) ?? 0) + 1)
   const messages = [...counts].map(([message, count]) => count === 1 ? message : `${count} × ${message}`)

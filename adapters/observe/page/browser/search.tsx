@@ -2,9 +2,9 @@
 import type { TargetedKeyboardEvent } from "preact"
 import { useEffect, useRef } from "preact/hooks"
 import type { FindResponse, StoredResponse, SwormsResponse } from "../../responses.ts"
+import { Loaded, NodeLink, ProcessLink } from "./components.tsx"
 import { countOf } from "./format.ts"
-import { useLive } from "./live.ts"
-import { Loaded, NodeLink, ProcessLink } from "./parts.tsx"
+import { useLive } from "./liveData.ts"
 import { hrefOf, navigate, processHref, useRoute } from "./routing.ts"
 
 const REFRESH_MS = 5000

@@ -3,8 +3,8 @@
  * sends.
  */
 import type { SendsSummary, SendSummary } from "../../../../src/services/inspection/pendingSends.ts"
+import { ProcessLink } from "./components.tsx"
 import { countOf, formatMs } from "./format.ts"
-import { ProcessLink } from "./parts.tsx"
 
 const PendingSend = ({ ageMs, message, name, sworm, why }: SendSummary) => (
   <li>

@@ -1,7 +1,7 @@
 /** Shows the steps of a workflow's execution on a time axis, with a bar for each attempt of a step. */
 import type { ShownValue, TimelineStep } from "../../../workflow/timelineSchema.ts"
+import { Time } from "./components.tsx"
 import { countOf, formatDuration, formatPrecise } from "./format.ts"
-import { Time } from "./parts.tsx"
 import { hrefOf, useRoute } from "./routing.ts"
 import { Code, formatJson } from "./values.tsx"
 

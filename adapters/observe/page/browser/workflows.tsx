@@ -1,9 +1,9 @@
 /** The dashboard page for workflows, with the number of executions by status and a list of the newest executions. */
 import type { ExecutionsResponse, NewestResponse } from "../../responses.ts"
+import { Loaded, Time } from "./components.tsx"
 import { formatNumber } from "./format.ts"
-import { useLive } from "./live.ts"
+import { useLive } from "./liveData.ts"
 import type { Level } from "./nodes.ts"
-import { Loaded, Time } from "./parts.tsx"
 import { hrefOf, navigate, useRoute } from "./routing.ts"
 import { type Column, Table } from "./table.tsx"
 import { Pages } from "./values.tsx"

@@ -2,9 +2,9 @@
  * The formats of the requests that the dashboard and the `sworm` command use. Each field is explained here, or at the
  * type that presents the field.
  */
+import type { PhaseTimes } from "../../../process/callStatistics.ts"
 import { type HistoryReport, MAX_HISTORY_ENTRIES } from "../../../protocol/rules/history.ts"
-import { asArray, asMillis } from "../../../protocol/wire/reading.ts"
-import type { Parts } from "../../../process/recordedCalls.ts"
+import { asArray, asMillis } from "../../../protocol/wire/decoders.ts"
 import type { Child } from "../../../Supervisor.ts"
 import {
   count,
@@ -24,14 +24,14 @@ import {
   type ValueOf,
   type WireFormat
 } from "../../../protocol/wire/formats.ts"
-import { named } from "./registration.ts"
+import { nameFields } from "./registration.ts"
 
 export const drainProgress = fields({
   node: text,
   moved: count,
   left: count,
   failed: count,
-  stays: list(fields({ ...named, detail: text })),
+  stays: list(fields({ ...nameFields, detail: text })),
   isFinal: flag
 })
 
@@ -41,7 +41,7 @@ export const drainProgress = fields({
  * The wire format of the phases of a call's duration. On the wire, `busy` is included in `waiting`, so that the sum is
  * right on nodes of releases that know only the first four phases.
  */
-export const parts: WireFormat<Parts> = format<Parts>("parts", (value) => {
+export const parts: WireFormat<PhaseTimes> = format<PhaseTimes>("parts", (value) => {
   const [waiting = 0, handler = 0, replicas = 0, store = 0, busy = 0] = asArray(value).slice(0, 5).map(asMillis)
   return { waiting: Math.max(0, waiting - busy), handler, replicas, store, busy }
 }, ({ busy, handler, replicas, store, waiting }) => [waiting + busy, handler, replicas, store, busy])
@@ -69,7 +69,7 @@ export const condition = fields({
   processes: count,
   /** The number of messages in the mailboxes of the node's processes. */
   waiting: count,
-  busiest: list(fields({ ...named, waiting: count })),
+  busiest: list(fields({ ...nameFields, waiting: count })),
   /** The status of each member, as this node sees it. */
   sees: mapped(
     list(pair(text, text)),
@@ -101,7 +101,7 @@ const account = fields({ epoch: count, section: text, isEnd: flag, rank: count, 
 const latestHistoryReports = (accounts: ReadonlyArray<HistoryReport>): ReadonlyArray<HistoryReport> =>
   accounts.slice(-MAX_HISTORY_ENTRIES)
 
-export const testimony = fields({
+export const processReport = fields({
   waiting: count,
   status,
   accounts: mapped(list(account), latestHistoryReports, latestHistoryReports),
@@ -120,13 +120,13 @@ export const inspection = fields({
   sends: omissible(fields({
     /** The number of pending sends. `oldest` lists the oldest of them. */
     pending: count,
-    oldest: list(fields({ ...named, message: text, ageMs: count, why: text })),
+    oldest: list(fields({ ...nameFields, message: text, ageMs: count, why: text })),
     /**
      * The number of processes whose sends this process has received and still tracks. `firstSenders` lists the first of
      * those processes.
      */
     senders: count,
-    firstSenders: list(fields(named)),
+    firstSenders: list(fields(nameFields)),
     /**
      * Whether the process has stopped, and remains only until its own sends are delivered and its senders have
      * confirmed that they are done.

@@ -3,9 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Result, Stream } from "effect"
 import { Buffer } from "node:buffer"
 import { Commits, type StoreChange } from "../../../../src/membership/strict/commits.ts"
-import { encodeVersion, Layout } from "../../../../src/membership/strict/layout.ts"
-import { Mirror } from "../../../../src/membership/strict/mirror.ts"
+import { encodeVersion, KeyLayout } from "../../../../src/membership/strict/keyLayout.ts"
 import type { SharedStore, Transaction } from "../../../../src/membership/strict/sharedStore.ts"
+import { StoreMirror } from "../../../../src/membership/strict/storeMirror.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { StrictStore } from "../../../../src/testing/simulation/StrictStore.ts"
@@ -13,7 +13,7 @@ import { Timeline } from "../../../../src/testing/simulation/Timeline.ts"
 
 const SELF = sectionId("a", 1)
 const KIB = 1024
-const layout = new Layout("p/")
+const layout = new KeyLayout("p/")
 
 const indexes = (count: number): Array<number> => [...Array(count).keys()]
 
@@ -44,7 +44,7 @@ const write = Effect.fnUntraced(function* (changes: ReadonlyArray<StoreChange>, 
   }
   const ignore = () => {}
   const hooks = { onMember: ignore, onName: ignore, onRevisionApplied: ignore }
-  const mirror = new Mirror(layout, new Replica(SELF, ignore), hooks)
+  const mirror = new StoreMirror(layout, new Replica(SELF, ignore), hooks)
   const memberKey = () => ({ revision })
   const commits = new Commits({ store, layout, mirror, self: SELF, memberKey, onLost: ignore, onError: ignore })
   const accepted: Array<number> = []

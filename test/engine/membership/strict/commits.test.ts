@@ -5,20 +5,20 @@ import { TestClock } from "effect/testing"
 import type { EtcdClient } from "../../../../adapters/etcd/EtcdClient.ts"
 import { EtcdError } from "../../../../adapters/etcd/EtcdError.ts"
 import { Commits, type MemberKey, type StoreChange } from "../../../../src/membership/strict/commits.ts"
+import type { NameRequest } from "../../../../src/membership/strict/nameRules.ts"
+import * as Memory from "../../../../adapters/etcd/memory.ts"
+import { storeOf } from "../../../../adapters/etcd/store.ts"
 import {
   decodeName,
   decodeVersion,
   encodeMember,
   encodeName,
   encodeVersion,
-  Layout,
+  KeyLayout,
   type NameRecord
-} from "../../../../src/membership/strict/layout.ts"
-import { Mirror } from "../../../../src/membership/strict/mirror.ts"
-import type { NameRequest } from "../../../../src/membership/strict/nameRules.ts"
-import * as Memory from "../../../../adapters/etcd/memory.ts"
-import { storeOf } from "../../../../adapters/etcd/store.ts"
+} from "../../../../src/membership/strict/keyLayout.ts"
 import type { Step, StoreError } from "../../../../src/membership/strict/sharedStore.ts"
+import { StoreMirror } from "../../../../src/membership/strict/storeMirror.ts"
 import { hash32 } from "../../../../src/protocol/rules/hash.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
@@ -28,7 +28,7 @@ import { firstEpochOf } from "../../../../src/membership/strict/epochs.ts"
 const SELF = sectionId("a", 1)
 const OTHER = sectionId("b", 1)
 
-const layout = new Layout("p/")
+const layout = new KeyLayout("p/")
 const keyOf = (name: string): string => `nThings\n${name}`
 
 const member = (id: string): Uint8Array =>
@@ -55,7 +55,7 @@ interface Bed {
   /** A second client, without faults. */
   readonly other: EtcdClient
   readonly commits: Commits
-  readonly mirror: Mirror
+  readonly mirror: StoreMirror
   readonly told: Told
   readonly troubles: Array<StoreError>
   readonly counts: { transactions: number; lost: number }
@@ -85,7 +85,7 @@ const open = ({ drives = true, watches = true } = {}): Effect.Effect<Bed, EtcdEr
           return own.txn(transaction)
         })
     }
-    const mirror = new Mirror(layout, new Replica(SELF, nothing), {
+    const mirror = new StoreMirror(layout, new Replica(SELF, nothing), {
       onMember: nothing,
       onName: nothing,
       onRevisionApplied: nothing

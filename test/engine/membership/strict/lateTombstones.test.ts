@@ -5,6 +5,15 @@ import { TestClock } from "effect/testing"
 import type { EtcdError } from "../../../../adapters/etcd/EtcdError.ts"
 import * as Memory from "../../../../adapters/etcd/memory.ts"
 import { storeOf } from "../../../../adapters/etcd/store.ts"
+import {
+  encodeEntry,
+  encodeMember,
+  encodeName,
+  encodeVersion,
+  KeyLayout
+} from "../../../../src/membership/strict/keyLayout.ts"
+import { KeyLookups } from "../../../../src/membership/strict/keyLookups.ts"
+import { StoreMirror } from "../../../../src/membership/strict/storeMirror.ts"
 import type { NameEntry } from "../../../../src/protocol/rules/claims.ts"
 import { hash32 } from "../../../../src/protocol/rules/hash.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
@@ -12,21 +21,12 @@ import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { nameKey } from "../../../../src/protocol/wire/wire.ts"
 import { StoreAuthority } from "../../../../src/membership/strict/authority.ts"
 import { Commits } from "../../../../src/membership/strict/commits.ts"
-import {
-  encodeEntry,
-  encodeMember,
-  encodeName,
-  encodeVersion,
-  Layout
-} from "../../../../src/membership/strict/layout.ts"
 import { LeaseClock } from "../../../../src/membership/strict/leaseClock.ts"
-import { KeyLookups } from "../../../../src/membership/strict/lookups.ts"
-import { Mirror } from "../../../../src/membership/strict/mirror.ts"
 import { StoreSections } from "../../../../src/membership/strict/sections.ts"
 import { claim, entry, tombstone } from "../../../protocol/support.ts"
 import { makeDeadlines } from "./deadlines.ts"
 
-const layout = new Layout("test/")
+const layout = new KeyLayout("test/")
 const SELF = sectionId("a", 1)
 const GONE = sectionId("b", 1)
 const KEY = nameKey("Bells", "bell")
@@ -62,7 +62,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
     yield* other.put(layout.version(holder), encodeVersion(1))
     const replica = new Replica(SELF, () => {})
     const nothing = () => {}
-    const mirror = new Mirror(layout, replica, { onMember: nothing, onName: nothing, onRevisionApplied: nothing })
+    const mirror = new StoreMirror(layout, replica, { onMember: nothing, onName: nothing, onRevisionApplied: nothing })
     const commits = new Commits({
       store,
       layout,

@@ -12,11 +12,11 @@ const HELD_MS = 4000
 const WALL_MS = 1_700_000_000_000
 
 const start = ({ hasBegun = true } = {}) => {
-  const clock = { steadyMs: 1000, wallMs: WALL_MS }
-  const leaseClock = new LeaseClock(() => clock.steadyMs, () => clock.wallMs)
+  const clock = { monotonicMs: 1000, wallMs: WALL_MS }
+  const leaseClock = new LeaseClock(() => clock.monotonicMs, () => clock.wallMs)
   if (hasBegun) leaseClock.begin()
   const pass = (ms: number): void => {
-    clock.steadyMs += ms
+    clock.monotonicMs += ms
     clock.wallMs += ms
   }
   return { clock, pass, leaseClock }
@@ -130,7 +130,7 @@ describe("the clock of a lease", () => {
           leaseClock.end()
           granted = undefined
         } else pass(Math.floor(random() * 2500))
-        const mayHold = granted !== undefined && clock.steadyMs < granted.steadyMs + HELD_MS &&
+        const mayHold = granted !== undefined && clock.monotonicMs < granted.monotonicMs + HELD_MS &&
           clock.wallMs < granted.wallMs + HELD_MS
         assert.strictEqual(leaseClock.holds(), mayHold, `seed ${seed}, step ${step}`)
         if (mayHold) held++

@@ -2,7 +2,7 @@
  * A model of a store with revisions and atomic transactions, and of nodes that get its updates late: for tests of the
  * rules.
  */
-import { decodeName, Layout, type NameRecord } from "../../../../src/membership/strict/layout.ts"
+import { decodeName, KeyLayout, type NameRecord } from "../../../../src/membership/strict/keyLayout.ts"
 import {
   effectiveRecord,
   type KnownName,
@@ -35,7 +35,7 @@ export interface Started {
 const EMPTY = new Uint8Array()
 
 export class Etcd {
-  readonly layout = new Layout("p/")
+  readonly layout = new KeyLayout("p/")
   readonly names: ReadonlyArray<string>
   readonly nodes: ReadonlyArray<ModelNode>
   readonly starts: Array<Started> = []

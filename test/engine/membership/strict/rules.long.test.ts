@@ -1,6 +1,6 @@
 // The rules for acquiring names in etcd: every change with every record, and random histories of nodes with late updates.
 import { assert, describe, it } from "@effect/vitest"
-import { Layout, type NameRecord } from "../../../../src/membership/strict/layout.ts"
+import { KeyLayout, type NameRecord } from "../../../../src/membership/strict/keyLayout.ts"
 import {
   type KnownName,
   type NamePlan,
@@ -17,7 +17,7 @@ const GONE = "1/gone"
 const NAME = "Things\nx"
 const AT = 70
 
-const layout = new Layout("p/")
+const layout = new KeyLayout("p/")
 
 const held = (holder: string, isNew = false, epoch = 10): NameRecord => ({ _tag: "Held", holder, epoch, isNew })
 const aliasOf = (of: string): NameRecord => ({ _tag: "Alias", of })

@@ -1,6 +1,6 @@
 // The rules of names in etcd, one by one.
 import { assert, describe, it } from "@effect/vitest"
-import { Layout } from "../../../../src/membership/strict/layout.ts"
+import { KeyLayout } from "../../../../src/membership/strict/keyLayout.ts"
 import {
   type KnownName,
   type NamePlan,
@@ -8,7 +8,7 @@ import {
   planFor
 } from "../../../../src/membership/strict/nameRules.ts"
 
-const layout = new Layout("test/")
+const layout = new KeyLayout("test/")
 const EPOCH = 7_000_000
 
 const held = (holder: string, isNew = false): KnownName => ({

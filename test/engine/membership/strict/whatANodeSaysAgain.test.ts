@@ -3,33 +3,33 @@ import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { Commits } from "../../../../src/membership/strict/commits.ts"
+import { StoreAuthority } from "../../../../src/membership/strict/authority.ts"
 import {
   encodeEntry,
   encodeMember,
   encodeName,
   encodeVersion,
-  Layout,
+  KeyLayout,
   type NameRecord
-} from "../../../../src/membership/strict/layout.ts"
-import { KeyLookups } from "../../../../src/membership/strict/lookups.ts"
-import { Mirror } from "../../../../src/membership/strict/mirror.ts"
-import { StoreAuthority } from "../../../../src/membership/strict/authority.ts"
+} from "../../../../src/membership/strict/keyLayout.ts"
+import { KeyLookups } from "../../../../src/membership/strict/keyLookups.ts"
 import { StoreSections } from "../../../../src/membership/strict/sections.ts"
 import { LeaseClock } from "../../../../src/membership/strict/leaseClock.ts"
 import type { SharedStore } from "../../../../src/membership/strict/sharedStore.ts"
 import type { KeyValue, WatchEvent } from "../../../../adapters/etcd/types.ts"
+import { StoreMirror } from "../../../../src/membership/strict/storeMirror.ts"
 import { type NameEntry, viewOf } from "../../../../src/protocol/rules/claims.ts"
+import { transition } from "../../../../src/protocol/rules/claimTransitions.ts"
 import { decide } from "../../../../src/protocol/rules/decide.ts"
 import { nameKey, swormKey } from "../../../../src/protocol/wire/entries.ts"
 import { hash32 } from "../../../../src/protocol/rules/hash.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
-import { transition } from "../../../../src/protocol/rules/transitions.ts"
 import { claim, entry, prepared, released, tombstone } from "../../../protocol/support.ts"
 import { makeDeadlines } from "./deadlines.ts"
 import { Alarms } from "../../../../src/util/alarms.ts"
 
-const layout = new Layout("test/")
+const layout = new KeyLayout("test/")
 const SELF = sectionId("a", 1)
 const OTHER = sectionId("b", 1)
 const KEY = nameKey("Bells", "bell")
@@ -58,7 +58,7 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
   const replica = new Replica(SELF, (_, key) => names.entryChanged(key))
   const nothing = () => {}
   const busy = new Set<string>()
-  const mirror = new Mirror(layout, replica, {
+  const mirror = new StoreMirror(layout, replica, {
     onMember: nothing,
     onName: (key) => names.ownerChanged(key),
     onRevisionApplied: nothing
@@ -373,9 +373,9 @@ describe("the periodic sweep", () => {
 })
 
 describe("data that was read before this node acquired the name", () => {
-  const freed = (key: string) => (mirror: Mirror) =>
+  const freed = (key: string) => (mirror: StoreMirror) =>
     mirror.apply({ revision: 11, events: [{ type: "delete", key: layout.name(key), revision: 11 }] })
-  const cases: ReadonlyArray<[string, boolean, (mirror: Mirror) => void, NameRecord?]> = [
+  const cases: ReadonlyArray<[string, boolean, (mirror: StoreMirror) => void, NameRecord?]> = [
     ["holds if only other names have had owners", true, freed(nameKey("S", "other"))],
     ["is outdated if another node has freed the name", false, freed(nameKey("S", "lamp"))],
     ["is outdated if changes were missed", false, (mirror) => mirror.reset({ kvs: [], count: 0, revision: 11 })],

@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { Supervisor } from "@sworm/sworm"
-import { heapInUse, oldSpaceLimit } from "../../../../adapters/websocket/memory.ts"
-import { Memory } from "../../../../src/node/memory.ts"
+import { heapInUse, oldSpaceLimit } from "../../../../adapters/websocket/memoryUsage.ts"
+import { MemoryLimit } from "../../../../src/node/memoryLimit.ts"
 import type { MemoryUse } from "../../../../src/util/memory.ts"
 import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../../support.ts"
@@ -136,7 +136,11 @@ describe("the free memory of a node", () => {
   ]
   it("depends on the heap and on the whole program", () => {
     for (const [isFull, uses, max, more] of cases) {
-      assert.strictEqual(new Memory(() => uses, max, () => 0).isFull(more), isFull, JSON.stringify([uses, max, more]))
+      assert.strictEqual(
+        new MemoryLimit(() => uses, max, () => 0).isFull(more),
+        isFull,
+        JSON.stringify([uses, max, more])
+      )
     }
   })
 

@@ -1,12 +1,12 @@
 // Many processes on a side that has lost its quorum are stopped with breaks, in which the quorum may return.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { minorityOf } from "../../../../src/handoff/stopProcesses.ts"
+import type { Hosted } from "../../../../src/model/hosted/hostedSworm.ts"
 import type { Core } from "../../../../src/node/core.ts"
-import type { Hosted } from "../../../../src/model/hosted/hosted.ts"
-import { minorityOf } from "../../../../src/handoff/stopping.ts"
 import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.ts"
 import type { FinalStates } from "../../../../src/storage/snapshots/finalStates.ts"
-import { SLICE_SIZE } from "../../../../src/util/slices.ts"
+import { SLICE_SIZE } from "../../../../src/util/timeSlicing.ts"
 
 describe("a minority side with many processes", () => {
   it.effect("doesn't regain its quorum until each of its processes has begun to close", () =>

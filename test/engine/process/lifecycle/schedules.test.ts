@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Clock, Cron, Effect } from "effect"
 import { Membership, Process } from "@sworm/sworm"
 import { conditionsOf, obstaclesInReports } from "../../../../adapters/observe/conditions.ts"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { type Code, type Init, inOrder, MINUTE_MS, NAME, note, onlyAt, openDiaries, sleep } from "./diaries.ts"
 
 const DAY_MS = 24 * 60 * MINUTE_MS
@@ -80,7 +80,7 @@ it.each([true, false])(
     const doctor = async () => {
       const conditions = await cluster.get(
         "a",
-        () => Membership.Membership.use((one) => lookInside(one)!.conditionsWithProblems)
+        () => Membership.Membership.use((one) => nodeInternalsOf(one)!.conditionsWithProblems)
       )
       return conditionsOf(obstaclesInReports(conditions)).map(({ text }) => text).filter((text) =>
         text.startsWith("The timer")

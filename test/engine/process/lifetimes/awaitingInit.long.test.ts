@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Latch, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Index, Membership, Process, Supervisor, Sworm, View } from "@sworm/sworm"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
@@ -83,7 +83,7 @@ describe("a process that has moved without a state, and whose init is deferred,"
     const { cluster, Where } = await moveRoom({ durable: true })
     const answer = await cluster.get("b", () =>
       Effect.gen(function* () {
-        const node = lookInside(yield* Membership.Membership)!
+        const node = nodeInternalsOf(yield* Membership.Membership)!
         const { revision } = yield* node.states.get("Rooms", NAME)
         const correction = { sworm: "Rooms", name: NAME, revision, state: { node: "corrected" } }
         return yield* Effect.match(node.correct(correction), { onFailure: String, onSuccess: () => "accepted" })

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Layer, Ref, Schedule, Schema, Stream } from "effect"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import { slowCalls } from "../../../../adapters/observe/slowCalls.ts"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { TestCluster } from "../../testCluster.ts"
 import {
   add,
@@ -353,7 +353,7 @@ it.each([false, true])(
     )
     const conditions = await cluster.get(
       "a",
-      () => Effect.flatMap(Membership.Membership, (one) => lookInside(one)!.conditionsWithProblems)
+      () => Effect.flatMap(Membership.Membership, (one) => nodeInternalsOf(one)!.conditionsWithProblems)
     )
     const advice =
       'the turns before them wait for the store: let them share writes, by snapshot: { every: "call", groupCommit: true }'

@@ -5,11 +5,11 @@ import { Membership, type SnapshotStore, SwormError } from "@sworm/sworm"
 import { diagnose, type Finding } from "../../../../adapters/observe/doctor.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
-import { type Inside, lookInside } from "../../../../src/services/inspection/inside.ts"
+import { type NodeInternals, nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { Account, AccountCluster, NAME, Sleeper, textOf } from "./accounts.ts"
 
-const inside = <A, E>(use: (inside: Inside) => Effect.Effect<A, E>) => () =>
-  Effect.flatMap(Membership.Membership, (membership) => use(lookInside(membership)!))
+const inside = <A, E>(use: (inside: NodeInternals) => Effect.Effect<A, E>) => () =>
+  Effect.flatMap(Membership.Membership, (membership) => use(nodeInternalsOf(membership)!))
 
 /** The findings of a node that need attention. Its own log is left out: all nodes of a test share one. */
 const doctor = async ({ cluster }: AccountCluster, id: string): Promise<ReadonlyArray<Finding>> => {

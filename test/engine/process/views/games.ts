@@ -128,7 +128,7 @@ export const follow = (
 
 /** How many streams a node sends and reads. */
 export const streamsOn = (cluster: GameCluster, id: string): number =>
-  cluster.look(id, Effect.map(Dispatch, (dispatch) => (dispatch as LocalDispatch).underWay().streams), -1)
+  cluster.look(id, Effect.map(Dispatch, (dispatch) => (dispatch as LocalDispatch).countInFlight().streams), -1)
 
 export const turn = (cluster: GameCluster, id: string, name: string, to: number, type: keyof typeof views = "Game") =>
   cluster.get(

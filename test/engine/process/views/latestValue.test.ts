@@ -5,7 +5,7 @@ import { TestClock } from "effect/testing"
 import { Process, SwormError, View } from "@sworm/sworm"
 import { LatestValue } from "../../../../src/process/views/latestValue.ts"
 import { PublishedViews } from "../../../../src/process/views/publishedViews.ts"
-import { steadyMs } from "../../../../src/util/clocks.ts"
+import { monotonicMs } from "../../../../src/util/clocks.ts"
 import { openStream } from "../../../../src/util/openStream.ts"
 import { applyFrame, type ViewFrame } from "../../../../src/model/schemas/viewFrame.ts"
 
@@ -19,7 +19,7 @@ const read = Effect.fnUntraced(function* (latest: LatestValue, everyMs: number) 
 })
 
 const latestValue = (isJson = true) =>
-  Effect.map(Clock.Clock, (clock) => new LatestValue({ nowMs: steadyMs(clock), isJson }))
+  Effect.map(Clock.Clock, (clock) => new LatestValue({ nowMs: monotonicMs(clock), isJson }))
 
 const players = (x: number) => Array.from({ length: 100 }, (_, n) => ({ name: `player ${n}`, x: n === 7 ? x : 0 }))
 

@@ -2,12 +2,12 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Membership, SnapshotStore, SwormError } from "@sworm/sworm"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { eitherWay, NAME, type Opened } from "./wallets.ts"
 
 const keptBy = async ({ holder, on }: Opened) => (await on(holder, (all) => all.explain(NAME))).keptBy
 const warnings = ({ world }: Opened) => world.running.flatMap(({ machine }) => machine.warnings).join("\n")
-const inside = Effect.map(Membership.Membership, (membership) => lookInside(membership)!)
+const inside = Effect.map(Membership.Membership, (membership) => nodeInternalsOf(membership)!)
 
 eitherWay((start, transactions) => {
   it.each([["put", false], ["restore", false], ["put", true], ["restore", true]])(

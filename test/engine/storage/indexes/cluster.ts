@@ -3,7 +3,7 @@ import { Effect, Layer } from "effect"
 import { Membership, Memory, Node, type SnapshotStore, type SwormError } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { makeWorld } from "../../../support/world.ts"
 import { indexed, listed, withoutIndex } from "./twins.ts"
 
@@ -45,7 +45,7 @@ export const refusal = Effect.map(Effect.flip(listed), (error) => error as Sworm
 
 /** Does what `sworm state set` does. */
 export const correct = Effect.fnUntraced(function* (name: string, site: string) {
-  const node = lookInside(yield* Membership.Membership)!
+  const node = nodeInternalsOf(yield* Membership.Membership)!
   const { revision } = yield* node.states.get("Fleet", name)
   yield* node.correct({ sworm: "Fleet", name, revision, state: { site, firmware: 1, readings: 0 } })
 })

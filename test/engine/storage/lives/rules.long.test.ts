@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import { backends, type Carts, NAME, openCarts } from "./carts.ts"
-import { withEndedCopy } from "./endedCopy.ts"
+import { withEndedCopy } from "./deletedInstance.ts"
 
 /** Loses the answer to the next transaction of a row and a record. */
 const loseAnswer = ({ stores }: Carts): void => {

@@ -1,12 +1,12 @@
 // The five rules of lives (docs/internals/storage.md), and how a registration without a number gets one.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { END_RETENTION_MS } from "../../../../src/protocol/rules/durableNames.ts"
+import { DELETION_RETENTION_MS } from "../../../../src/protocol/rules/durableNames.ts"
 import { highestLifeNumber } from "../../../../src/protocol/rules/lives.ts"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
 import { backends, type Carts, LEASE_MS, NAME, openCarts } from "./carts.ts"
-import { withEndedCopy } from "./endedCopy.ts"
+import { withEndedCopy } from "./deletedInstance.ts"
 
 /** The number of the life in the record and in the row. */
 const livesOf = async ({ stored }: Carts): Promise<readonly [record: number, row: number]> => {
@@ -161,7 +161,7 @@ describe("in a partition", () => {
   })
 
   it.each([
-    ["a long-deleted process stays deleted", END_RETENTION_MS, "NotRegistered"],
+    ["a long-deleted process stays deleted", DELETION_RETENTION_MS, "NotRegistered"],
     ["a store that has lost a name gets it again", 0, "ok"]
   ])("if the store has neither record nor row, %s", async (_, awayMs, expected) => {
     const { carts, holder, other } = await withEndedCopy()

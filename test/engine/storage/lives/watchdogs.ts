@@ -2,7 +2,7 @@
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 import type { backends } from "./carts.ts"
@@ -58,7 +58,7 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
       cluster.get(last(), (dogs) => dogs.ensure(Dog, DOG, {}).Set({ id, inMs })),
     /** The ids of the timers that inspection shows. */
     shown: async (): Promise<ReadonlyArray<string>> => {
-      const details = Effect.flatMap(Membership.Membership, (node) => lookInside(node)!.details("Dogs", DOG))
+      const details = Effect.flatMap(Membership.Membership, (node) => nodeInternalsOf(node)!.details("Dogs", DOG))
       return (await cluster.get(last(), () => details))!.timers.map(({ id }) => id).sort()
     },
     record: async () => {

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
@@ -19,7 +19,7 @@ const NAME = "box"
 
 /** Does what `sworm state set` does. */
 const correct = Effect.fnUntraced(function* (state: number) {
-  const node = lookInside(yield* Membership.Membership)!
+  const node = nodeInternalsOf(yield* Membership.Membership)!
   const { revision } = yield* node.states.get("Boxes", NAME)
   yield* node.correct({ sworm: "Boxes", name: NAME, revision, state })
 })

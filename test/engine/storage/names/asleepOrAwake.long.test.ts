@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { Handoff, Membership, type Memory } from "@sworm/sworm"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { failureOf } from "../../testCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { Count, Desk, type Desks, openDesksOn, prepare } from "./desks.ts"
@@ -18,7 +18,7 @@ const added = (desks: Client, name: string) =>
   Stream.runHead(Stream.filter(desks.follow(Count, name), (count) => count > 1))
 const longGroup = (index: number): string => `${index}`.padEnd(500, ".")
 const detailsOf = (name: string) =>
-  Effect.flatMap(Membership.Membership, (node) => lookInside(node)!.details("Desks", name))
+  Effect.flatMap(Membership.Membership, (node) => nodeInternalsOf(node)!.details("Desks", name))
 
 const uses: Record<string, Use> = {
   register: (desks, name) => desks.register(name, Desk, {}),

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Membership } from "@sworm/sworm"
-import { lookInside } from "../../../../src/services/inspection/inside.ts"
+import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { clusterOn, Sleeper, Stores } from "./rooms.ts"
 
 describe("inspecting a message of a sleeping process", () => {
@@ -16,7 +16,7 @@ describe("inspecting a message of a sleeping process", () => {
         "a",
         () =>
           Effect.flatMap(Membership.Membership, (membership) =>
-            Effect.match(lookInside(membership)!.message("Rooms", name, tag), {
+            Effect.match(nodeInternalsOf(membership)!.message("Rooms", name, tag), {
               onFailure: (why) =>
                 why,
               onSuccess: (message) => message.type

@@ -8,7 +8,7 @@ import { StoreAccess } from "../../../../src/storage/names/storeAccess.ts"
 import type { Claim } from "../../../../src/protocol/rules/claims.ts"
 import type { NameWrite } from "../../../../src/protocol/rules/durableNames.ts"
 import { Timings } from "../../../../src/process/callLatency.ts"
-import { idleWorkload } from "../../idleWorkload.ts"
+import { idleLoadMonitor } from "../../idleLoadMonitor.ts"
 
 const claimAt = (epoch: number, holder: string): Claim => ({
   ...{ epoch, start: 1, continuity: 1, mode: "live", registrations: [`1/${holder}`] },
@@ -29,7 +29,7 @@ const writerOn = (store: NameStore.NameStore, holder: string) => {
       nowMs: () => 0,
       fork: () => {},
       timings: new Timings(() => 0),
-      workload: idleWorkload()
+      loadMonitor: idleLoadMonitor()
     }),
     recent: new RecentRecords(() => clock.nowMs),
     fork: (effect) => void Effect.runFork(effect),
@@ -37,13 +37,13 @@ const writerOn = (store: NameStore.NameStore, holder: string) => {
   })
   const write = (change: Partial<NameWrite>): Effect.Effect<string> =>
     Effect.suspend(() => {
-      writer.put("S", "n", { holder, atMs: 0, claim: undefined, ended: [], endedEpoch: 0, ...change })
+      writer.put("S", "n", { holder, atMs: 0, claim: undefined, ended: [], deletedEpoch: 0, ...change })
       return Effect.map(writer.settled("S", "n")!, (outcome) => `${outcome}: ${operations.splice(0).join(" ")}`)
     })
   return {
     clock,
     claim: (epoch: number) => write({ claim: claimAt(epoch, holder) }),
-    end: (epoch: number) => write({ ended: [`1/${holder}`], endedEpoch: epoch })
+    end: (epoch: number) => write({ ended: [`1/${holder}`], deletedEpoch: epoch })
   }
 }
 

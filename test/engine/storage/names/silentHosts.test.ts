@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
-import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/attempts.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/retries.ts"
 import { MAX_ASKED_HOSTS } from "../../../../src/storage/names/storeHosts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { failureOf, TestCluster } from "../../testCluster.ts"

@@ -1,7 +1,7 @@
 // The deletion of a receiver doesn't wait for the turns of its senders, and no send is delivered again because of that.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { IsDone } from "../../../../src/messaging/calls/sendMessages.ts"
+import { IsDone } from "../../../../src/messaging/calls/storedSendMessages.ts"
 import { Account, ADA, type Backend, backends, Bank, BO, openAlone, openBank, type Tellers } from "./tellers.ts"
 
 /** A deletion takes a few round trips. One that waits for a turn takes at least the 2 seconds of an attempt. */

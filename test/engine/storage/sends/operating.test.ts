@@ -3,15 +3,19 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Membership } from "@sworm/sworm"
 import { conditionsOf, obstaclesInReports } from "../../../../adapters/observe/conditions.ts"
-import { type Inside, lookInside } from "../../../../src/services/inspection/inside.ts"
+import { type NodeInternals, nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { backends, Tellers } from "./tellers.ts"
 
 const [ADA, BO] = ["ada@a", "bo@b"]
 
-const inside = async <A>({ cluster }: Tellers, id: string, use: (inside: Inside) => Effect.Effect<A>): Promise<A> => {
+const inside = async <A>(
+  { cluster }: Tellers,
+  id: string,
+  use: (inside: NodeInternals) => Effect.Effect<A>
+): Promise<A> => {
   // answers are cached for a moment
   await cluster.pass(1000)
-  return cluster.get(id, () => Effect.flatMap(Membership.Membership, (membership) => use(lookInside(membership)!)))
+  return cluster.get(id, () => Effect.flatMap(Membership.Membership, (membership) => use(nodeInternalsOf(membership)!)))
 }
 
 const waiting = async (bank: Tellers, id: string): Promise<string> => {

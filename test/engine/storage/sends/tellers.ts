@@ -2,11 +2,11 @@
 import { Effect, Layer, Ref, Schema, Stream, Tracer } from "effect"
 import { Rpc } from "effect/rpc"
 import { type NameStore, Process, Sends, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import type { LedgerMessage } from "../../../../src/messaging/calls/sendMessages.ts"
 import { Dispatch } from "../../../../src/Dispatch.ts"
+import type { LedgerMessage } from "../../../../src/messaging/calls/storedSendMessages.ts"
 import { decodeAttachments } from "../../../../src/process/image/formats.ts"
 import { unpack } from "../../../../src/process/image/packedState.ts"
-import { EMPTY_LEDGER, isInUse, type Ledger } from "../../../../src/protocol/rules/sends.ts"
+import { EMPTY_LEDGER, isInUse, type SendLedger } from "../../../../src/protocol/rules/sends.ts"
 import { decodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { clusterOptions, Stores } from "../names/rooms.ts"
@@ -250,7 +250,7 @@ export class Tellers {
   }
 
   /** The ledger in the snapshot store. */
-  ledger(name: string): Ledger {
+  ledger(name: string): SendLedger {
     const bytes = this.snapshot(name)
     const state = bytes === undefined ? undefined : decodeSnapshot(msgpack.decode(bytes)).state as Uint8Array
     if (state === undefined || state.byteLength === 0) return EMPTY_LEDGER

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { SnapshotStore } from "@sworm/sworm"
 import { ITEMS } from "../../../../src/model/rows/transactions.ts"
-import { formatStoreLog, parseStoreLog } from "../../../../src/storage/snapshots/storeLog.ts"
+import { formatStoreLog, parseStoreLog } from "../../../../src/storage/snapshots/storeIdentity.ts"
 import { open } from "../indexes/cluster.ts"
 import { indexed, listed } from "../indexes/twins.ts"
 

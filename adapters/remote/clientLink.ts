@@ -1,0 +1,126 @@
+/** The connection of a client, which all its process types share. */
+import { Clock, type Context, type Duration, Effect, type Scope } from "effect"
+import type { Headers } from "effect/http"
+import { monotonicMs } from "../../src/util/clocks.ts"
+import { type ClientChannel, makeChannels } from "./channels.ts"
+import { makeHttpTransport } from "./http.ts"
+import { ClientLogins } from "./logins.ts"
+import { warnAboutOptions } from "./optionWarnings.ts"
+import { CurrentPlatform } from "./platform.ts"
+import { shareStreams } from "./sharedStream.ts"
+import { noResponseError, type RemoteTransport } from "./requests.ts"
+import { CallTurns } from "./callOrder.ts"
+import { makeWebSocketChannel, type WebSocketLike } from "./webSocket.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { millisOfOption } from "../../src/util/durations.ts"
+
+/** The options of `Remote.connect`. */
+export interface ConnectOptions {
+  /**
+   * The URL at which `Web.layer` is served, either absolute (`https://chat.example/rooms`) or relative to the page
+   * (`/rooms`).
+   */
+  readonly url: string
+  /**
+   * The transport, `"websocket"` or `"http"`. A runtime without `WebSocket`, such as Node 20, uses HTTP. Default: a
+   * WebSocket, or HTTP if the server does not accept WebSockets.
+   */
+  readonly protocol?: "websocket" | "http" | undefined
+  /**
+   * Headers to send with each message, such as `{ authorization: "Bearer …" }`. The message's middleware and the
+   * server's `allow` receive them.
+   */
+  readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
+  /** How long a call may wait for its headers or for a server before it fails with `Unreachable`. Default 20 seconds. */
+  readonly connectTimeout?: Duration.Input | undefined
+  /** Opens a WebSocket. Default: the runtime's own. */
+  readonly webSocket?: ((url: string) => WebSocketLike) | undefined
+}
+
+interface LinkSettings extends Omit<ConnectOptions, "headers"> {
+  readonly headers?: Headers.Input | ClientLink["headers"] | undefined
+}
+
+/** The transport of a client, and the state that all its calls share. */
+export interface ClientLink {
+  /** Requests on this transport are interrupted when the scope closes. */
+  readonly transport: RemoteTransport
+  readonly connectMs: number
+  readonly nowMs: () => number
+  readonly logins: ClientLogins
+  /**
+   * Yields the headers for the next message. Fails with an explanation if the user's function for headers fails or hangs.
+   */
+  readonly headers: Effect.Effect<Headers.Input, string>
+  /** The services that were provided to `connect`, which include the client sides of middleware. */
+  readonly services: Context.Context<never>
+  readonly turns: CallTurns
+  /** Waits until the client's scope closes, and is then interrupted. */
+  readonly closed: Effect.Effect<never>
+}
+
+/** Headers get at least this long, even if `connectTimeout` says not to wait for a server. */
+const MIN_HEADERS_TIMEOUT_MS = 1000
+
+/** Resolves a URL against the page's location, with the scheme of HTTP. Returns `undefined` if the URL is invalid. */
+const resolveUrl = (url: string): string | undefined => {
+  try {
+    const { href } = new URL(url, (globalThis as { readonly location?: { readonly href: string } }).location?.href)
+    const [, rest] = /^(?:http|ws)(s?:[^#]*)/.exec(href) ?? []
+    return rest && `http${rest}`
+  } catch {
+    return undefined
+  }
+}
+
+/** Creates a client's connection to the server, which stays open until the scope closes. */
+export const makeLink = (
+  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...otherOptions }: LinkSettings
+): Effect.Effect<ClientLink, never, Scope.Scope> =>
+  Effect.gen(function* () {
+    warnAboutOptions("the client", Known.connect, { protocol, ...otherOptions })
+    const openSocket = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
+    const connectMs = millisOfOption("connectTimeout", connectTimeout)
+    const [platform, services, nowMs] = [
+      yield* CurrentPlatform,
+      yield* Effect.context<never>(),
+      monotonicMs(yield* Clock.Clock)
+    ]
+    const httpUrl = resolveUrl(url)
+    const makeHttpChannel = (): ClientChannel => {
+      // An invalid URL fails the calls rather than `connect`, because server-side rendering also loads a page's modules,
+      // and can't resolve a relative URL.
+      const send: RemoteTransport = httpUrl === undefined
+        ? (request) =>
+          noResponseError(request, `the url "${url}" must begin with http:// or https://, or in a page with /`)
+        : makeHttpTransport(httpUrl, connectMs, platform)
+      return platform.isPage() ? shareStreams(send) : { send, run: Effect.never }
+    }
+    const socketSettings = httpUrl !== undefined && openSocket !== undefined && protocol !== "http" && {
+      url: httpUrl.replace("http", "ws"),
+      connectMs,
+      nowMs,
+      platform,
+      openSocket,
+      makeHttpChannel,
+      fallbackUrl: protocol === undefined ? httpUrl : undefined
+    }
+    const makeChannel = socketSettings ? () => makeWebSocketChannel(socketSettings) : makeHttpChannel
+    const channels = makeChannels(makeChannel, services, nowMs, connectMs)
+    yield* Effect.addFinalizer(() => channels.close)
+    return {
+      transport: channels.send,
+      connectMs,
+      nowMs,
+      logins: new ClientLogins(channels, nowMs, platform.isPage()),
+      headers: Effect.isEffect(headers)
+        ? Effect.timeoutOrElse(headers, {
+          duration: Math.max(connectMs, MIN_HEADERS_TIMEOUT_MS),
+          orElse: () => Effect.fail("its headers did not come within connectTimeout")
+        })
+        : Effect.succeed(headers),
+      services,
+      turns: new CallTurns(),
+      closed: channels.closed
+    }
+  })

@@ -1,0 +1,187 @@
+import { concatBytes } from "../../src/protocol/wire/concatBytes.ts"
+import type { Statement } from "./database.ts"
+import { SQLITE_BUSY } from "./errors.ts"
+
+/** How long a SQLite transaction waits while another program has locked the file. */
+const LOCKED_MS_MAX = 5_000
+/** A lock on the lock file counts as a running node after this time. A starting node's check holds its lock briefly. */
+const CHECK_MS_MAX = 250
+
+/**
+ * Statements in the form that is sent to the thread. All byte parameters share one buffer, because cloning a separate
+ * array for each would take longer than storing it.
+ */
+export interface PackedStatements {
+  /** A parameter `true` is a placeholder for the next slice of `bytes`, whose size is the next entry of `lengths`. */
+  readonly statements: ReadonlyArray<
+    Omit<Statement, "params"> & { readonly params: ReadonlyArray<string | number | null | true> }
+  >
+  /**
+   * The length of each byte parameter, as 32-bit integers. `lengths` and `bytes` are `ArrayBuffer`s rather than typed
+   * arrays, because Deno searches each element of a typed array for message ports when a thread receives it, which
+   * takes longer than storing the element.
+   */
+  readonly lengths: ArrayBufferLike
+  readonly bytes: ArrayBufferLike
+}
+
+export const packStatements = (input: ReadonlyArray<Statement>): PackedStatements => {
+  const parts: Array<Uint8Array> = []
+  const statements = input.map(({ params, sql, times }) => ({
+    sql,
+    times,
+    params: params.map((param) => param instanceof Uint8Array ? parts.push(param) > 0 as true : param)
+  }))
+  const lengths = new Uint32Array(parts.map(({ length }) => length))
+  return { statements, lengths: lengths.buffer, bytes: concatBytes(parts).buffer }
+}
+
+/**
+ * The source of the worker thread that accesses a SQLite file. It is a string, because bundlers would leave out a
+ * separate file. The runtimes' SQLite modules are synchronous, so in the main thread each disk flush would block
+ * everything, including heartbeats.
+ *
+ * A request is `{ id, open | read | write | announceNode | close }`, and a response is `{ id, value }` or
+ * `{ id, error: { code, message } }`.
+ */
+export const program = `
+import("node:worker_threads").then(({ parentPort }) => {
+  // Node 22 and 24 would warn in every program that their SQLite module is experimental.
+  process.removeAllListeners("warning")
+  const isBun = "Bun" in globalThis
+  const prepared = new Map()
+  let Connection
+  let database
+  let lockConnection
+  let wasFlushed
+  let isOpen = false
+  // Deno 2.2 truncates integers to 32 bits, unless it reads them as BigInt.
+  let truncatesIntegers = false
+
+  // Deno 2.2 has no error codes, and reports the cause only for statements that are not prepared. Its later
+  // patch releases append details to the message.
+  const codeOf = (error) => error.errcode ?? error.errno ??
+    (/^database is locked/.test(error.message) ? ${SQLITE_BUSY} : undefined)
+  const mayBeBusy = (error) => (codeOf(error) & 0xff) === ${SQLITE_BUSY} ||
+    /^Failed to (step|prepare) statement/.test(error.message) && !isOpen
+
+  // SQLite's own busy handler sleeps longer after each attempt, so a busy program would starve the others.
+  const sleepCell = new Int32Array(new SharedArrayBuffer(4))
+  const retryWhileBusy = (work, limitMs = ${LOCKED_MS_MAX}) => {
+    const until = Date.now() + limitMs
+    while (true) {
+      try {
+        return work()
+      } catch (error) {
+        if (!mayBeBusy(error) || Date.now() > until) throw error
+        Atomics.wait(sleepCell, 0, 0, 1 + 3 * Math.random())
+      }
+    }
+  }
+
+  const unpacked = ({ statements, ...buffers }) => {
+    const [lengths, bytes] = [new Uint32Array(buffers.lengths), new Uint8Array(buffers.bytes)]
+    let [part, at] = [0, 0]
+    // Node 22 binds empty bytes as NULL. An empty string is cast to empty bytes, and sorts before all bytes.
+    const next = (length) => length === 0 ? "" : bytes.subarray(at, at += length)
+    const valueOf = (param) => param === true ? next(lengths[part++]) : param
+    return statements.map(({ sql, times, params }) => ({ sql, times, params: params.map(valueOf) }))
+  }
+
+  const repeat = (statement, params, times) => {
+    const width = params.length / times
+    const unchanged = []
+    for (let at = 0; at < times; at++) {
+      if (Number(statement.run(...params.slice(at * width, (at + 1) * width)).changes) === 0) unchanged.push({ at })
+    }
+    return unchanged
+  }
+
+  // Deno's errors have a code only for prepared statements.
+  const run = ({ sql, params, times }) => {
+    if (!prepared.has(sql)) prepared.set(sql, database.prepare(sql))
+    const statement = prepared.get(sql)
+    if (times !== undefined) return repeat(statement, params, times)
+    if (!truncatesIntegers) return statement.all(...params)
+    statement.setReadBigInts(true)
+    const exact = ([column, value]) => [column, typeof value === "bigint" ? Number(value) : value]
+    return statement.all(...params).map((row) => Object.fromEntries(Object.entries(row).map(exact)))
+  }
+
+  const begin = () => {
+    try {
+      run({ sql: "BEGIN IMMEDIATE", params: [] })
+    } catch (error) {
+      if (codeOf(error) !== undefined) throw error
+      database.exec("BEGIN IMMEDIATE")
+    }
+  }
+
+  const tryLock = (sql) => {
+    try {
+      retryWhileBusy(() => lockConnection.exec(sql), ${CHECK_MS_MAX})
+      return true
+    } catch (error) {
+      if (!mayBeBusy(error)) throw error
+      return false
+    }
+  }
+
+  const operations = {
+    open: async ({ file, setup }) => {
+      // The specifier is computed, since Bun 1.2 resolves each literal import, even one that never runs.
+      const module = await import([isBun ? "bun" : "node", "sqlite"].join(":")).catch((error) => {
+        throw Object.assign(new Error(error.message), { errcode: "NoModule" })
+      })
+      Connection = isBun ? module.Database : module.DatabaseSync
+      database = new Connection(file)
+      for (const sql of setup) retryWhileBusy(() => run({ sql, params: [] }))
+      truncatesIntegers = run({ sql: "SELECT 4294967296 AS n", params: [] })[0].n === 0
+      isOpen = true
+    },
+    read: (packed) => retryWhileBusy(() => run(unpacked(packed)[0])),
+    write: ({ isFlushed, ...packed }) => {
+      // FULL flushes each transaction, and NORMAL defers the flush. A prepared PRAGMA would work only once.
+      if (isFlushed !== wasFlushed) database.exec("PRAGMA synchronous = " + (isFlushed ? "FULL" : "NORMAL"))
+      wasFlushed = isFlushed
+      retryWhileBusy(begin)
+      try {
+        const rows = unpacked(packed).map(run)
+        run({ sql: "COMMIT", params: [] })
+        return rows
+      } catch (error) {
+        // Some errors have ended the transaction already.
+        try { database.exec("ROLLBACK") } catch {}
+        throw error
+      }
+    },
+    // A standalone node holds the write lock, or a read lock if the write lock is taken. The nodes of a cluster hold
+    // read locks. EXCLUSIVE conflicts with both kinds, and IMMEDIATE only with the write lock.
+    announceNode: ({ lockFile, isStandalone }) => {
+      lockConnection = new Connection(lockFile)
+      lockConnection.exec("PRAGMA busy_timeout = 0")
+      // Without this setting, the write lock would create a journal file.
+      tryLock("PRAGMA journal_mode = MEMORY")
+      const wasFree = tryLock(isStandalone ? "BEGIN EXCLUSIVE" : "BEGIN IMMEDIATE")
+      if (wasFree) lockConnection.exec("ROLLBACK")
+      if (isStandalone && tryLock("BEGIN IMMEDIATE")) return !wasFree
+      lockConnection.exec("BEGIN")
+      tryLock("SELECT 1 FROM sqlite_master")
+      return isStandalone || !wasFree
+    },
+    close: () => {
+      lockConnection?.close()
+      for (const statement of prepared.values()) statement.finalize?.()
+      database?.close()
+    }
+  }
+
+  parentPort.on("message", async ({ id, ...request }) => {
+    const [[name, input]] = Object.entries(request)
+    try {
+      parentPort.postMessage({ id, value: await operations[name](input) })
+    } catch (error) {
+      parentPort.postMessage({ id, error: { code: codeOf(error), message: error.message } })
+    }
+  })
+})`

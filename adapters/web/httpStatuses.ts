@@ -1,0 +1,90 @@
+/** The HTTP status of each error of a call. */
+import { Schema } from "effect"
+import { HttpServerResponse } from "effect/http"
+import type { Rpc } from "effect/rpc"
+import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
+import { SHORT_OF_MEMORY } from "../../src/process/loadMonitor.ts"
+import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
+import { declaredErrorsOf } from "../remote/exposed.ts"
+import { encodedCallError, type FromServer, isKeyReused, LOGIN_CHECK_FAILED } from "../remote/frames.ts"
+import { type HttpResponse, NOT_BEGUN_HEADERS } from "./httpHelpers.ts"
+
+/** The HTTP status for each reason of a `CallError`. */
+export const statusByReason: Readonly<Record<CallFailure, number>> = {
+  Encoding: 400,
+  NotRegistered: 404,
+  UnknownMessage: 404,
+  Crashed: 500,
+  Reentrant: 500,
+  OutcomeUnknown: 502,
+  MailboxFull: 503,
+  Stopped: 503,
+  Timeout: 504
+}
+/** The status for a call that `allow` has rejected. */
+export const NOT_ALLOWED_STATUS = 403
+/** The status for an idempotency key that is reused with another payload. */
+export const CONFLICT_STATUS = 409
+/** The status for errors that the message declares. */
+export const DECLARED_ERROR_STATUS = 422
+
+const statusByErrorTag = new Map<unknown, number>([
+  ["InvalidInput", 400],
+  ["NotRegistered", 404],
+  ["NameTaken", CONFLICT_STATUS],
+  ["TooManyProcesses", 503],
+  ["Unavailable", 503]
+])
+
+/** Returns the HTTP status for a Sworm error, for use in your own routes. Returns 500 for any other error. */
+export const httpStatus = (error: unknown): number =>
+  error instanceof KeyReused
+    ? CONFLICT_STATUS
+    : error instanceof CallError
+    ? statusByReason[error.reason]
+    : statusByErrorTag.get(Object(error)._tag) ?? 500
+
+/** The fields of an encoded error that decide its HTTP status. */
+export interface EncodedError {
+  readonly _tag?: string
+  readonly reason?: CallFailure
+  readonly detail?: string
+  readonly mayHaveRun?: boolean
+}
+
+const statusOf = (error: EncodedError): number => {
+  if (error._tag === "CallError" && error.reason !== undefined) {
+    return isKeyReused(error) ? CONFLICT_STATUS : statusByReason[error.reason]
+  }
+  return error._tag === "NotAllowed" ? NOT_ALLOWED_STATUS : DECLARED_ERROR_STATUS
+}
+
+/** Returns the encoded error of a final response, or `undefined` if the request has succeeded. */
+export const errorOf = (response: FromServer): EncodedError | undefined => {
+  if (response._tag !== "Exit" || response.exit._tag === "Success") return undefined
+  const failure = response.exit.cause.find((reason) => reason._tag === "Fail")
+  const error = failure?.error ?? encodedCallError("", "Crashed")
+  if (!(LOGIN_CHECK_FAILED in Object(error))) return error
+  // Only the typed client reads this field.
+  const { [LOGIN_CHECK_FAILED]: _, ...publicFields } = error as Readonly<Record<string, unknown>>
+  return publicFields
+}
+
+/** Returns a function that converts each error of a message to an HTTP response. */
+export const makeErrorResponder = (rpc: Rpc.AnyWithProps): (error: EncodedError) => HttpResponse => {
+  // A `NotAllowed` error proves that the call has not begun only if the message doesn't declare that error. A handler
+  // that declares `NotAllowed` can fail with it after it has run.
+  const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
+  return (error) => {
+    const status = statusOf(error)
+    const isRejected = error._tag === "CallError" && error.mayHaveRun === false
+    const headers = isRejected || (status === NOT_ALLOWED_STATUS && !isDeclared(error)) ? NOT_BEGUN_HEADERS : {}
+    // The connection is closed if memory is short, because thousands of idle connections would use up the remaining
+    // memory.
+    const closeHeader = error.detail === SHORT_OF_MEMORY && { connection: "close" }
+    return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closeHeader } })
+  }
+}
+
+/** Whether an error has interrupted a stream that isn't finished, so that the client should reconnect. */
+export const isTransient = (error: EncodedError): boolean => error._tag === "Unreachable" || statusOf(error) >= 502

@@ -1,0 +1,224 @@
+/** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
+import { Effect } from "effect"
+import { sectionOf } from "../membership/memberViews.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import type { Core } from "../node/core.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
+import { awaitReplicaHandoff } from "../storage/snapshots/awaitReplicaHandoff.ts"
+import { backupOf } from "../storage/snapshots/stateLoss.ts"
+import { awaitCastsToOtherHosts } from "./awaitQueuedCasts.ts"
+import type { Mover } from "./source.ts"
+import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
+import { MIN_STEP_MS, type WithinLeaveBudget } from "./leaveBudget.ts"
+import type { FinalStates } from "../storage/snapshots/finalStates.ts"
+import { DECLINED, reportLosses, warnOfUnencodableState } from "./lossReports.ts"
+import type { MoveOptions } from "./moveConcurrency.ts"
+import { declinedDuringRun, declinedMove, forcedToLeave } from "./rejectedOffers.ts"
+import { closeInOrder, SETTLE_MS } from "./stopProcesses.ts"
+import { replicateFinalStates } from "./undecodableStates.ts"
+
+/**
+ * The number of concurrent moves while a node leaves. More moves would freeze each process for longer, and would hardly
+ * finish sooner.
+ */
+const CONCURRENT_MOVES = 64
+
+/**
+ * After this fraction of the available time, the concurrency rises to `LATE_CONCURRENT_MOVES`. On an overloaded
+ * machine, each round trip is slow, and a node with ten thousand processes would otherwise not finish in time.
+ */
+const LATE_TIME_FRACTION = 0.25
+const LATE_CONCURRENT_MOVES = 1024
+/**
+ * The fraction of the memory limit above which the concurrency doesn't rise to `LATE_CONCURRENT_MOVES`, because a
+ * moving process has its state in memory twice.
+ */
+const MAX_MEMORY_FULLNESS = 0.7
+
+/** How long the node waits for a joining member if no other member can take the processes. */
+const TARGET_WAIT_MS = 5000
+
+/**
+ * How long the moves of a leaving node may exceed `shutdownTimeout`. The other steps of a shutdown get more overtime,
+ * so that time is left to close the processes that have not moved.
+ */
+const MOVES_OVERTIME_MS = 3000
+
+/** The other members that are not leaving. */
+export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
+  members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
+
+/**
+ * True if another member is in its initial sync, or has synced within `joinGrace`. This node may not know yet which
+ * sworms such a member hosts.
+ */
+const hasNewMember = (core: Core): boolean => {
+  const before = core.parts.members.previous()
+  return stayingMembers(core).some((member) =>
+    !member.synced ||
+    before.some(({ active }) => !active.some(({ boot, id }) => id === member.id && boot === member.boot))
+  )
+}
+
+/**
+ * Returns the priority with which a process leaves this node; the highest moves first. A process without snapshots has
+ * priority 2, because its state exists only here. A process whose snapshot may be outdated has priority 1.
+ */
+const movePriority = ({ snapshots, type }: LocalProcess): number =>
+  !type.hasState || snapshots?.isAtomic === true ? 0 : snapshots === undefined ? 2 : 1
+
+/** Hands off all processes of one sworm, or of all sworms if `sworm` is omitted. `shutdownTimeout` limits the time. */
+export type HandOffAll = (sworm?: string) => Effect.Effect<void>
+
+interface HandoffDependencies {
+  readonly finalStates: FinalStates
+  /** Sworms that are being handed off. */
+  readonly swormsInHandoff: Set<string>
+  readonly moveAll: (moving: ReadonlyArray<LocalProcess>, how: MoveOptions) => Effect.Effect<number>
+  /** Returns the id of the next node to try for a process that can't stay on this node. */
+  readonly nextTarget: (process: LocalProcess) => string | undefined
+}
+
+/**
+ * Records that a process can't stay on this node. If its `beginHandoff` hook declined a move while `run` was active,
+ * the next move calls the hook again.
+ */
+const markAsForcedToLeave = (process: LocalProcess): void => {
+  if (process.type.implementation?.beginHandoff === undefined) return
+  forcedToLeave.add(process)
+  if (declinedDuringRun.delete(process)) declinedMove.delete(process)
+}
+
+export const makeHandOffAll = (
+  core: Core,
+  { rejectedOffers }: Mover,
+  withinBudget: WithinLeaveBudget,
+  dependencies: HandoffDependencies
+): HandOffAll => {
+  const { finalStates, swormsInHandoff, moveAll, nextTarget } = dependencies
+  /** Whether the state of the process would be lost unless the process moves, because the state has no backup. */
+  const wouldLoseState = (process: LocalProcess): boolean =>
+    process.options.handoff && backupOf(core, process) === "none"
+  const { memory, nowMs, options, processes } = core.parts
+  return Effect.fnUntraced(function* (sworm?: string) {
+    const unmovable = new Map<LocalProcess, string>()
+    /**
+     * The paused processes for which a move has been tried. Each gets only one attempt: if no node can start the
+     * process, it fails over from its snapshot.
+     */
+    const triedPausedProcesses = new Set<LocalProcess>()
+    const remainingProcesses = (): Array<
+      LocalProcess
+    > => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
+    const movableProcesses = (): Array<LocalProcess> =>
+      remainingProcesses().filter((process) =>
+        !declinedMove.has(process) && !unmovable.has(process) && nextTarget(process) !== undefined
+      )
+        .filter((process) => !process.isPaused || !triedPausedProcesses.has(process))
+        .sort((a, b) => movePriority(b) - movePriority(a))
+    /**
+     * Whether this node should wait for a joining node, which might take a process whose state would be lost otherwise.
+     */
+    const awaitsTarget = (): boolean =>
+      hasNewMember(core) &&
+      remainingProcesses().some((process) =>
+        !declinedMove.has(process) && !unmovable.has(process) && wouldLoseState(process)
+      )
+    const moveInRounds = Effect.fnUntraced(function* (limitMs: number) {
+      // No move begins once the shutdown's overtime is used up, because a move can't be abandoned while it waits for
+      // the `stop` hook.
+      if (limitMs === MIN_STEP_MS && limitMs < options.shutdownTimeoutMs) return
+      const lateAtMs = nowMs() + LATE_TIME_FRACTION * Math.min(limitMs, options.standstillMs)
+      const targetUntilMs = nowMs() + TARGET_WAIT_MS
+      while (true) {
+        for (const process of remainingProcesses()) markAsForcedToLeave(process)
+        const moving = movableProcesses()
+        if (moving.length === 0) {
+          // This node waits for instances that are still moving here (status "prepared"). Their source node is about to
+          // drop its copy of the state, so they must serve before they can close.
+          const awaitsSource = remainingProcesses().some(({ status }) => status === "prepared")
+          if (!awaitsSource && (nowMs() >= targetUntilMs || !awaitsTarget())) return
+          yield* Effect.sleep(SETTLE_MS)
+          continue
+        }
+        for (const process of moving) {
+          if (process.isPaused && !wouldLoseState(process)) triedPausedProcesses.add(process)
+        }
+        const concurrency = Math.max(CONCURRENT_MOVES, options.concurrentMoves)
+        const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_CONCURRENT_MOVES }
+        const pace = memory.usageRatio() < MAX_MEMORY_FULLNESS ? { concurrency, late } : { concurrency }
+        if ((yield* moveAll(moving, { pace, unmovable })) === 0) yield* Effect.sleep(SETTLE_MS)
+      }
+    })
+    /**
+     * Whether an offer to move a process is pending or has got no response, and another node might take the process
+     * instead.
+     */
+    const hasSecondTarget = (): boolean =>
+      stayingMembers(core).length > 1 &&
+      (rejectedOffers.unresponsiveMembers().length > 0 ||
+        remainingProcesses().some(({ lifecycle }) => lifecycle.isStopped))
+    /**
+     * Whether one of the members in `before` has gone, while other members remain. An offer may have been waiting for
+     * the lost member, and a remaining member may accept that offer.
+     */
+    const hasLostTarget = (before: ReadonlyArray<MemberRecord>): boolean =>
+      stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
+    /** Completes when no process has moved for `standstillMs`, unless another target node is worth waiting for. */
+    const awaitStandstill = Effect.gen(function* () {
+      let before = { left: Infinity, members: stayingMembers(core) }
+      while (remainingProcesses().length < before.left || hasSecondTarget() || hasLostTarget(before.members)) {
+        before = { left: remainingProcesses().length, members: stayingMembers(core) }
+        yield* Effect.sleep(options.standstillMs)
+      }
+    })
+    if (sworm !== undefined) swormsInHandoff.add(sworm)
+    const moves = withinBudget((limitMs) => Effect.raceFirst(moveInRounds(limitMs), awaitStandstill), MOVES_OVERTIME_MS)
+    yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && swormsInHandoff.delete(sworm)))
+    const unmovedProcesses = remainingProcesses()
+    const isLastNode = stayingMembers(core).length === 0
+    const obstacles = new Map<string, { readonly why: string }>([...unmovable].map(([{ key }, why]) => [key, { why }]))
+    for (const process of unmovedProcesses) if (declinedMove.has(process)) obstacles.set(process.key, DECLINED)
+    const willingProcesses = unmovedProcesses.filter((process) => !declinedMove.has(process))
+    const undecodableProcesses = willingProcesses.filter((process) =>
+      rejectedOffers.permanentReason(process) !== undefined
+    )
+    yield* isLastNode
+      ? warnOfUnencodableState(core, willingProcesses)
+      : withinBudget(() => replicateFinalStates(core, undecodableProcesses))
+    // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
+    const closed = Effect.andThen(
+      closeInOrder(core, finalStates, unmovedProcesses),
+      core.closingProcesses.awaitAllClosed(sworm)
+    )
+    yield* withinBudget(() => Effect.timeoutOption(closed, options.standstillMs))
+    const count = unmovedProcesses.filter((process) => isLastNode || !obstacles.has(process.key)).length
+    yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast: isLastNode, obstacles })
+  })
+}
+
+/**
+ * Returns an effect that leaves the cluster, at most once. It hands off the processes, waits until another node has
+ * this node's last writes, waits for the queued casts of `publish`, and announces the departure.
+ */
+export const makeLeave = (
+  core: Core,
+  handOffAll: HandOffAll,
+  withinBudget: WithinLeaveBudget,
+  heldSnapshots: SnapshotTable
+): Effect.Effect<void> => {
+  const { members, sections } = core.parts
+  const awaitLastWrites = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
+  let isLeaving = false
+  return Effect.gen(function* () {
+    if (isLeaving) return
+    isLeaving = true
+    members.announce({ status: "leaving" })
+    // The handoff limits its own steps. A limit around it would end with the moves, and leave no time for the last
+    // commits.
+    yield* handOffAll()
+    yield* withinBudget(() => Effect.andThen(awaitReplicaHandoff(core, heldSnapshots), awaitLastWrites))
+    yield* awaitCastsToOtherHosts(core, withinBudget)
+    members.announce({ status: "left" })
+  })
+}

@@ -1,0 +1,38 @@
+/** Builds the parts that move processes. */
+import type { Effect } from "effect"
+import type { Core } from "../node/core.ts"
+import type { SnapshotParts } from "../storage/snapshots/wiring.ts"
+import { awaitCastsAsLastHost } from "./awaitQueuedCasts.ts"
+import { Drainer } from "./drain.ts"
+import { makeLeave } from "./gracefulLeave.ts"
+import { makeLeaveBudget } from "./leaveBudget.ts"
+import { makeRebalancer, type Rebalancer } from "./rebalancer.ts"
+import { RebalancingBudget } from "./rebalancingBudget.ts"
+import { Mover } from "./source.ts"
+import { MoveTarget } from "./target.ts"
+
+export interface HandoffParts {
+  readonly mover: Mover
+  readonly budget: RebalancingBudget
+  readonly rebalancer: Rebalancer
+  readonly draining: Drainer
+  readonly awaitCastsAsLastHost: (sworm?: string) => Effect.Effect<unknown>
+  readonly leave: Effect.Effect<void>
+}
+
+export const makeHandoff = (core: Core, { finalStates, heldReplicas }: SnapshotParts): HandoffParts => {
+  const mover = new Mover(core, finalStates)
+  // The target registers its request handlers in its constructor, and nothing else refers to it.
+  new MoveTarget(core, mover.rejectedOffers)
+  const budget = new RebalancingBudget(core)
+  const withinBudget = makeLeaveBudget(core)
+  const rebalancer = makeRebalancer(core, mover, budget, withinBudget, finalStates)
+  return {
+    mover,
+    budget,
+    rebalancer,
+    draining: new Drainer(core, mover),
+    awaitCastsAsLastHost: (sworm) => awaitCastsAsLastHost(core, withinBudget, sworm),
+    leave: makeLeave(core, rebalancer.handOffAll, withinBudget, heldReplicas.table)
+  }
+}

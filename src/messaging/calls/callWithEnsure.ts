@@ -1,0 +1,81 @@
+/**
+ * Implements calls through `ensure`. Such a call registers its name if necessary, and is retried if the process stops
+ * or is deleted before a handler has begun.
+ */
+import { Context, Effect, Exit, Random } from "effect"
+import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
+import { isUndeliveredCallError, notRun } from "../../process/notRunErrors.ts"
+import type { CallError } from "../../SwormError.ts"
+import type { CallEffect } from "./localCall.ts"
+
+const PAUSE_MIN_MS = 10
+export const PAUSE_MAX_MS = 500
+
+/**
+ * `true` while a call through `ensure` is registering its name. An overloaded store may reject the lookup that precedes
+ * the registration, but it lets a call finish once the registration has begun.
+ */
+export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/IsAdmitted", {
+  defaultValue: () => false
+})
+
+/**
+ * Retries the call until a handler has begun or the timeout has passed. As with `register`, the first start doesn't
+ * count against the timeout. A process that stops itself after each message is started again for each caller.
+ * `failedAttempt` is an attempt that the caller has already made.
+ */
+export const callWithEnsure = (
+  { name, start, sworm, timeoutMs }: EnsuredCallee,
+  call: (callee: Callee) => CallEffect,
+  nowMs: () => number,
+  failedAttempt?: CallEffect,
+  firstMs: number = nowMs()
+): CallEffect => {
+  let deadlineMs = firstMs + timeoutMs
+  /**
+   * The outcome of the first attempt to start the process. The outcome is saved here instead of being passed through
+   * the call, which would mistake a start error for the error of a handler.
+   */
+  let firstStart: Exit.Exit<boolean, unknown> | undefined
+  const register = Effect.suspend(() => {
+    const sinceMs = nowMs()
+    return Effect.map(Effect.exit(Effect.provideService(start, IsAdmitted, true)), (exit) => {
+      firstStart = exit
+      deadlineMs += nowMs() - sinceMs
+      return Exit.isSuccess(exit)
+    })
+  })
+  /**
+   * Fails a call that has run out of time. If the call's only attempt did not find the name, the error is `Timeout`.
+   * Otherwise the error is `Stopped`, since the process has stopped before each attempt was handled.
+   */
+  const failOutOfTime = (attempts: number, { detail, reason }: CallError): Effect.Effect<never, CallError> => {
+    if (attempts === 1 && reason === "NotRegistered") {
+      return Effect.fail(notRun(name, "Timeout", `its process was not found within ${timeoutMs} ms`))
+    }
+    const stoppedDetail = `its process ended each time within ${timeoutMs} ms (attempts: ${attempts})`
+    return Effect.fail(
+      notRun(name, "Stopped", detail === "" ? stoppedDetail : `${stoppedDetail}. The last cause: ${detail}`)
+    )
+  }
+  const startAgain = (tries: number, rejection: CallError): CallEffect =>
+    Effect.gen(function* () {
+      const isStarted = firstStart !== undefined && (yield* firstStart)
+      if (tries > 0) {
+        const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** Math.min(tries, 8))
+        yield* Effect.sleep(yield* Random.nextIntBetween(1, pauseMs))
+      }
+      if (isStarted) {
+        yield* Effect.timeoutOrElse(start, {
+          duration: Math.max(0, deadlineMs - nowMs()),
+          orElse: () => failOutOfTime(tries + 1, rejection)
+        })
+      } else if (!(yield* register)) return yield* firstStart!
+      const remainingMs = deadlineMs - nowMs()
+      if (remainingMs <= 0) return yield* failOutOfTime(tries + 1, rejection)
+      return yield* attempt(call({ sworm, name, timeoutMs: remainingMs }), tries + 1)
+    })
+  const attempt = (pendingCall: CallEffect, tries: number) =>
+    Effect.catchIf(pendingCall, isUndeliveredCallError, (rejection) => startAgain(tries, rejection))
+  return attempt(failedAttempt ?? call({ sworm, name, timeoutMs, register }), 0)
+}

@@ -1,0 +1,315 @@
+/**
+ * Decides when `unregister` or an expired lease may delete a process of this node (rule R2 in protocol.md), and then
+ * runs the `DeletionSequence`. A transactional process is deleted in the store first.
+ */
+import { Deferred, Effect, Exit } from "effect"
+import { type Claim, union } from "../protocol/rules/claims.ts"
+import { REPLACING_MARKER } from "../protocol/rules/ids.ts"
+import { isTransactional } from "../protocol/rules/lives.ts"
+import type { Authority } from "../membership/backend.ts"
+import type { Core } from "../node/core.ts"
+import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { HolderResponse, UnregisterRequest } from "../messaging/requests/messages/registration.ts"
+import { type CommitOutcome, STORED } from "../process/storage.ts"
+import type { Waker } from "../storage/names/waker.ts"
+import type { ExpiredLease } from "./leases.ts"
+import type { DeletionSequence, TombstoneScope } from "./deletionSequence.ts"
+import type { Lives } from "../storage/names/lives.ts"
+import { keyOf } from "../util/keyOf.ts"
+
+/** Deletes this node's processes when they are unregistered, or when their leases expire. */
+export class Deletions {
+  readonly #core: Core
+  readonly #sequence: DeletionSequence
+  readonly #lives: Lives
+  readonly #waker: Waker
+
+  constructor(core: Core, sequence: DeletionSequence, lives: Lives, waker: Waker) {
+    this.#core = core
+    this.#sequence = sequence
+    this.#lives = lives
+    this.#waker = waker
+    const { requests, sections } = core.parts
+    requests.answer(Method.unregister, (request) => this.deleteIfHeld(request))
+    requests.answer(
+      Method.unregisterAll,
+      (requests) => Effect.forEach(requests, (request) => this.deleteIfHeld(request), { concurrency: "unbounded" })
+    )
+    requests.answer(
+      Method.ended,
+      ({ name, section, version }) => Effect.ignore(sections.have(section, version, `unregister "${name}"`))
+    )
+  }
+
+  /**
+   * Whether a deletion must wait until a node hosts the sworm. Only hosts can write to the name store, from which a
+   * deleted process would otherwise come back. A strict backend needs no host, since it stores the deletion itself.
+   */
+  lacksHost(sworm: string): boolean {
+    return this.#core.parts.authority === undefined && this.#waker.lacksHost(sworm)
+  }
+
+  /** Deletes a process whose lease has expired. */
+  expire(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
+    const { authority } = this.#core.parts
+    if (authority === undefined) return this.#expireAfterSends(sworm, name, lease)
+    // The process is deleted only if the strict backend is reachable. A node that is cut off may have missed renewals,
+    // so it restarts the lease, and leaves the state to the next owner.
+    return Effect.flatMap(
+      Effect.isSuccess(authority.registered(sworm, name)),
+      (isStoreReachable) => {
+        if (!lease.isExpired()) return Effect.void
+        return isStoreReachable ? this.#expireAfterSends(sworm, name, lease) : Effect.sync(lease.startOver)
+      }
+    )
+  }
+
+  #expireAfterSends(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      if (
+        this.#core.nameLocks.isLocked(sworm, name) ||
+        this.#deletableRegistrations(sworm, name).length === 0
+      ) {
+        return Effect.void
+      }
+      const process = this.#core.parts.processes.get(sworm, name)
+      // A draining process is already waiting for its sends, and the expired lease is checked again later.
+      if (process?.isDraining === true) return Effect.void
+      const sendsFinished = this.#finishSends(sworm, name)
+      if (sendsFinished === undefined) return this.#deleteExpired(sworm, name, lease)
+      // The expiry continues as soon as the sends are finished, since a call before the next periodic check could make
+      // new sends.
+      const expireIfStillDue = () =>
+        process !== undefined && lease.isExpired() ? this.#expireAfterSends(sworm, name, lease) : Effect.void
+      return Effect.flatMap(sendsFinished, expireIfStillDue)
+    })
+  }
+
+  /**
+   * Deletes a process whose lease has expired. The deletion of a store-backed process is first committed to its row.
+   * The lease starts over instead if another instance has written, or if the database is unavailable.
+   */
+  #deleteExpired(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
+    const { names, nameLocks, parts: { nowMs, processes } } = this.#core
+    const process = processes.get(sworm, name)
+    const ownClaim = names.entry(sworm, name)?.claim
+    const isStored = process?.snapshots?.storage.isTransactional(process) === true
+    const end = () =>
+      this.#sequence.deleteAndWait(sworm, name, "LeaseExpired", {
+        claim: names.entry(sworm, name)?.claim ?? ownClaim,
+        isStored
+      })
+    // The conditions are checked again at the time of the commit. The process keeps serving until then, so a turn may
+    // commit a renewal or a send first.
+    const isDue = (): boolean => lease.isExpired() && this.#finishSends(sworm, name) === undefined
+    const committed = process?.snapshots?.storage.writeDeletion(process, isDue)
+    if (committed === undefined) return Effect.asVoid(this.#closeThenDelete(sworm, name, end))
+    if (nowMs() - process!.snapshots!.row.otherChangedMs < lease.leaseMs) return Effect.void
+    const afterCommit = (outcome: CommitOutcome) =>
+      outcome === STORED && processes.get(sworm, name) === process
+        ? Effect.asVoid(Effect.flatMapEager(this.#sequence.closeFirst(process), end))
+        : Effect.sync(lease.startOver)
+    return nameLocks.run(sworm, name, () => Effect.flatMap(committed, afterCommit)) ?? Effect.void
+  }
+
+  /**
+   * Removes this node's instance of a process that was deleted elsewhere. The claims of other nodes stay, since they
+   * may belong to a new process with the same name.
+   */
+  removeLocalInstance(sworm: string, name: string): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      const ownClaim = this.#core.names.entry(sworm, name)?.claim
+      return ownClaim === undefined || this.#core.nameLocks.isLocked(sworm, name) ? Effect.void : Effect.asVoid(
+        this.#deleteAndAwaitAcceptance(sworm, name, { claim: ownClaim, isStored: isTransactional(ownClaim) })
+      )
+    })
+  }
+
+  // ---- requests of `unregister`
+
+  /**
+   * Handles an `unregister` request: deletes the process if this node holds one of the listed registrations. The
+   * response `null` asks for a retry.
+   */
+  deleteIfHeld({ name, registrations, sworm }: UnregisterRequest): Effect.Effect<HolderResponse> {
+    const { nameLocks, parts: { authority, directory, processes } } = this.#core
+    const process = processes.get(sworm, name)
+    process?.lifecycle.cancelFreeze()
+    if (nameLocks.isLocked(sworm, name) || this.lacksHost(sworm)) return Exit.succeed(null)
+    // The caller has to retry while this node has no lease in the strict backend. Another node may have started a later
+    // instance of the durable process, and deleting the process would drop that instance's pending sends.
+    if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
+    // The caller has to retry while the process is moving here, since a strict backend rejects this node's tombstone
+    // until the previous node has passed the name on.
+    if (authority !== undefined && this.#core.names.entry(sworm, name)?.claim?.mode === "prepared") {
+      return Exit.succeed(null)
+    }
+    const heldIds = this.#deletableRegistrations(sworm, name)
+    if (!heldIds.some((id) => registrations.includes(id))) return Exit.succeed(heldIds.length === 0 ? null : heldIds)
+    if (registrations.includes(REPLACING_MARKER) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {
+      const replacedAdoption = this.#core.adopted.get(keyOf(sworm, name))?.end(true)
+      if (replacedAdoption !== undefined) return Effect.as(replacedAdoption, null)
+    }
+    const sendsFinished = this.#finishSends(sworm, name)
+    if (sendsFinished !== undefined) {
+      return Effect.flatMap(
+        sendsFinished,
+        (areSendsFinished) => areSendsFinished ? this.deleteIfHeld({ sworm, name, registrations }) : Exit.succeed(null)
+      )
+    }
+    if (authority !== undefined && directory.isStored(sworm) && process === undefined) {
+      return this.#deleteAsOwner(authority, { sworm, name, registrations })
+    }
+    const transactionalClaim = this.#transactionalClaimOf(sworm, name)
+    return transactionalClaim === undefined
+      ? this.#deleteAndAwaitAcceptance(sworm, name)
+      : this.#deleteUnderLock(sworm, name, () => this.#deleteInStoreFirst(sworm, name, transactionalClaim))
+  }
+
+  /**
+   * Runs a deletion while the name is locked. The deletion continues if its caller is interrupted, since the caller may
+   * be a handler of the closing process.
+   */
+  #deleteUnderLock(
+    sworm: string,
+    name: string,
+    end: () => Effect.Effect<HolderResponse>
+  ): Effect.Effect<HolderResponse> {
+    const response = Deferred.makeUnsafe<HolderResponse>()
+    const ended = this.#core.nameLocks.run(sworm, name, () => Effect.suspend(end)) ?? Exit.succeed(null)
+    this.#core.parts.fork(
+      Effect.onExit(ended, (exit) => Deferred.succeed(response, exit._tag === "Success" ? exit.value : "perhaps"))
+    )
+    return Deferred.await(response)
+  }
+
+  #transactionalClaimOf(sworm: string, name: string): Claim | undefined {
+    const { names, parts: { directory } } = this.#core
+    if (!directory.isStored(sworm)) return undefined
+    const claim = names.entry(sworm, name)?.claim ?? directory.view(sworm, name).claims[0]?.claim
+    return this.#lives.has(sworm, claim) ? claim : undefined
+  }
+
+  /**
+   * Deletes a process in the store by a transaction, and then on this node. The process's messages wait meanwhile, and
+   * are handled if the deletion fails. If the process was deleted already, this instance is closed, and the caller
+   * retries, since the name may have been registered again.
+   */
+  readonly #deleteInStoreFirst = Effect.fnUntraced({ self: this }, function* (
+    this: Deletions,
+    sworm: string,
+    name: string,
+    claim: Claim
+  ): Effect.fn.Return<HolderResponse> {
+    const process = this.#core.parts.processes.get(sworm, name)
+    const isFrozenForDeletion = process?.isServing === true && !process.isDraining
+    if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")
+    const isForced = process === undefined && this.#mayDeleteDespiteSends(sworm, claim)
+    const outcome = yield* Effect.orElseSucceed(
+      this.#lives.end({ sworm, name }, claim, isForced),
+      () => "perhaps" as const
+    )
+    if (outcome === "perhaps" || outcome === "bound") {
+      if (isFrozenForDeletion) process.lifecycle.resume()
+      process?.snapshots?.commitAgain()
+      return outcome === "bound" ? null : outcome
+    }
+    yield* this.#sequence.closeFirst(process)
+    const version = yield* this.#sequence.deleteAndWait(sworm, name, "Unregistered", { claim, isStored: true })
+    return outcome === "over" ? null : yield* this.#awaitAcceptance(version)
+  })
+
+  /**
+   * Lets a process finish its pending sends and its exchanges with senders, and returns whether that has succeeded.
+   * Returns `undefined` if there is nothing to finish, or if no node could finish it.
+   */
+  #finishSends(sworm: string, name: string): Effect.Effect<boolean> | undefined {
+    const { directory, processes } = this.#core.parts
+    const process = processes.get(sworm, name)
+    if (process !== undefined) return process.owner.sends?.settle(process)
+    const claim = directory.view(sworm, name).claims[0]?.claim
+    return claim?.extras?.hasSends !== true || this.#mayDeleteDespiteSends(sworm, claim)
+      ? undefined
+      : Exit.succeed(false)
+  }
+
+  /**
+   * Whether a process may be deleted despite its pending sends, because no host has its process type. That requires
+   * durable names, since the name store records the forced deletion, which tells the senders that an outcome is
+   * unknown.
+   */
+  #mayDeleteDespiteSends(sworm: string, { spec }: Claim): boolean {
+    const { hosts, parts: { directory } } = this.#core
+    return directory.isStored(sworm) && whyTypeIsMissing(hosts, sworm, spec?.type) !== undefined
+  }
+
+  /**
+   * Deletes a process that no node runs, after acquiring its name in the strict backend. A sleeping process that was
+   * woken for its deletion is being started at the same time, and a tombstone that races with that start would have an
+   * unknown outcome.
+   */
+  #deleteAsOwner(
+    authority: Authority,
+    { name, registrations, sworm }: UnregisterRequest
+  ): Effect.Effect<HolderResponse> {
+    const { names } = this.#core
+    let hasBegun = false
+    const end = Effect.suspend(() => {
+      // The conditions are checked again now that this node has caught up with the store, since the process's previous
+      // node may have recorded pending sends meanwhile.
+      hasBegun = this.#deletableRegistrations(sworm, name).some((id) => registrations.includes(id)) &&
+        this.#finishSends(sworm, name) === undefined
+      if (!hasBegun) return Exit.succeed(null)
+      const transactionalClaim = this.#transactionalClaimOf(sworm, name)
+      return transactionalClaim === undefined
+        ? this.#deleteAndAwaitAcceptance(sworm, name)
+        : this.#deleteInStoreFirst(sworm, name, transactionalClaim)
+    })
+    const deleteAsOwner = () =>
+      Effect.orElseSucceed(
+        authority.owning(sworm, name, names.nextEpoch(sworm, name), end),
+        (): HolderResponse => hasBegun ? "perhaps" : null
+      )
+    return this.#deleteUnderLock(sworm, name, deleteAsOwner)
+  }
+
+  /**
+   * Returns the registrations of a name that this node may delete: its own, or else those that no living node holds. A
+   * node that tries to take such a process over finds the tombstone (rule R3 in protocol.md).
+   */
+  #deletableRegistrations(sworm: string, name: string): ReadonlyArray<string> {
+    const ownClaim = this.#core.names.entry(sworm, name)?.claim
+    if (ownClaim !== undefined) return ownClaim.registrations
+    const { directory, members } = this.#core.parts
+    const { claims } = directory.view(sworm, name)
+    const isOrphan = claims.every(({ claim, section }) => claim.mode === "released" || members.isGone(section))
+    return isOrphan ? union(...claims.map(({ claim }) => claim.registrations)) : []
+  }
+
+  /** Deletes the process, and waits until an external store has accepted the tombstone. */
+  #deleteAndAwaitAcceptance(sworm: string, name: string, endedClaim?: TombstoneScope): Effect.Effect<HolderResponse> {
+    const end = () => this.#sequence.deleteAndWait(sworm, name, "Unregistered", endedClaim)
+    return this.#closeThenDelete(
+      sworm,
+      name,
+      () => Effect.flatMapEager(end(), (version) => this.#awaitAcceptance(version))
+    )
+  }
+
+  #awaitAcceptance(version: number): Effect.Effect<HolderResponse> {
+    return Effect.mapEager(this.#core.accepted(version), (isAccepted) => isAccepted ? version : "perhaps")
+  }
+
+  /** Runs the deletion `end`. With an external store, the name is locked and the process is closed first. */
+  #closeThenDelete(
+    sworm: string,
+    name: string,
+    end: () => Effect.Effect<HolderResponse>
+  ): Effect.Effect<HolderResponse> {
+    const { authority, processes } = this.#core.parts
+    const process = processes.get(sworm, name)
+    if (authority === undefined || process === undefined) return end()
+    return this.#deleteUnderLock(sworm, name, () => Effect.flatMap(this.#sequence.closeFirst(process), end))
+  }
+}

@@ -1,0 +1,70 @@
+/** Selects the node that starts a newly registered process, or explains why there is none. */
+import { Effect, Exit } from "effect"
+import type { Core } from "../node/core.ts"
+import type { NoResponse } from "../messaging/requests/requests.ts"
+import { type BodyOf, Method } from "../messaging/requests/table.ts"
+import { QUICK_REQUEST_TIMEOUT_MS, RETRY } from "../node/retries.ts"
+import { requestWithCatchUp } from "./requestWithCatchUp.ts"
+
+const NOWHERE = "nowhere" as const
+
+export class HostPicker {
+  readonly #core: Core
+
+  constructor(core: Core) {
+    this.#core = core
+    core.parts.requests.answer(Method.home, ({ caller, name, refused, sworm, type }) => {
+      const hosted = core.parts.processes.hosted(sworm)
+      return hosted === undefined || core.quorum.isWaiting(hosted)
+        ? Exit.succeed({ isHost: false, target: undefined })
+        : Exit.succeed({ isHost: true, target: core.nodeSelector.target(hosted, name, type, caller, refused)?.id })
+    })
+  }
+
+  /**
+   * Returns the node that the placement picks, excluding the nodes that have rejected the start. A node that doesn't
+   * host the sworm asks a host.
+   */
+  of(request: BodyOf<typeof Method.home>): Effect.Effect<string | typeof RETRY | undefined> {
+    const { caller, name, refused, sworm, type } = request
+    const { members, node, processes, requests } = this.#core.parts
+    const hosted = processes.hosted(sworm)
+    if (hosted !== undefined) {
+      // The registration waits until the processes of a dead node have certainly stopped.
+      if (this.#core.quorum.isWaiting(hosted)) return Effect.succeed(RETRY)
+      return Effect.succeed(this.#core.nodeSelector.target(hosted, name, type, caller, refused)?.id)
+    }
+    const host = this.#core.hosts.of(sworm).find(({ id }) => id !== node.id)
+    if (host === undefined) {
+      // When nodes start together, the first host may be a member that is still joining.
+      const isAnyJoining = members.view().present.some(({ status, synced }) => status === "alive" && !synced)
+      return Effect.succeed(isAnyJoining ? RETRY : undefined)
+    }
+    const requestHome = (): Effect.Effect<string, NoResponse | typeof RETRY | typeof NOWHERE> =>
+      Effect.flatMap(
+        requests.ask(host.id, Method.home, request, QUICK_REQUEST_TIMEOUT_MS),
+        ({ isHost, target }) =>
+          !isHost ? Effect.fail(RETRY) : target === undefined ? Effect.fail(NOWHERE) : Exit.succeed(target)
+      )
+    return Effect.catch(
+      requestWithCatchUp(this.#core, host.id, requestHome, (error) => error === NOWHERE),
+      (error) => Effect.succeed(error === NOWHERE ? undefined : RETRY)
+    )
+  }
+
+  /** Returns why no node can start a process of this type now. */
+  whyNoHost(sworm: string, type: string | undefined): string {
+    const hostCount = this.#core.hosts.of(sworm).length
+    const hosted = this.#core.parts.processes.hosted(sworm)
+    const quorum = hosted?.placement.quorum ?? 0
+    if (hostCount === 0) return `no node hosts "${sworm}" now`
+    if (hosted !== undefined && hostCount >= quorum && !this.#core.quorum.holds(hosted)) {
+      return `this side of the cluster may not run "${sworm}": too few of its nodes have answered lately`
+    }
+    if (hostCount < quorum) return `${hostCount} nodes host "${sworm}", its quorum is ${quorum}`
+    if (type !== undefined && this.#core.hosts.of(sworm, type).length === 0) {
+      return `none of the ${hostCount} nodes that host "${sworm}" has the process type "${type}"`
+    }
+    return `placement picks none of the ${hostCount} nodes that host it`
+  }
+}

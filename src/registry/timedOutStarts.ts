@@ -1,0 +1,66 @@
+/**
+ * Start requests that have timed out. The host may still be starting the process, and would then take the name. Until
+ * the outcome is known, the registrar grants the name to no other registration, and starts this registration on no
+ * other host, since either could create a second instance (failure history H14 in protocol.md).
+ */
+import { Effect } from "effect"
+import { tryQuickRequest } from "../node/retries.ts"
+import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
+import type { Core } from "../node/core.ts"
+import { keyOf } from "../util/keyOf.ts"
+import { Method } from "../messaging/requests/table.ts"
+
+interface TimedOutStart {
+  readonly reg: RegistrationId
+  /** The host that got the request. */
+  readonly section: SectionId
+  /** The latest time at which the start can still be under way. */
+  readonly untilMs: number
+}
+
+/** Remembers the start requests that have timed out, until their outcome is known. */
+export class TimedOutStarts {
+  readonly #core: Core
+  readonly #starts = new Map<string, TimedOutStart>()
+
+  constructor(core: Core) {
+    this.#core = core
+    core.parts.requests.answer(
+      Method.starting,
+      ({ name, sworm }) =>
+        Effect.sync(() => core.nameLocks.isLocked(sworm, name) || core.names.entry(sworm, name)?.claim !== undefined)
+    )
+  }
+
+  note(sworm: string, name: string, start: TimedOutStart): void {
+    this.#starts.set(keyOf(sworm, name), start)
+  }
+
+  answered(sworm: string, name: string): void {
+    this.#starts.delete(keyOf(sworm, name))
+  }
+
+  /** Returns the timed-out start request for a name, if its outcome is still unknown. */
+  of(sworm: string, name: string): TimedOutStart | undefined {
+    if (this.#starts.size === 0) return undefined
+    const key = keyOf(sworm, name)
+    const start = this.#starts.get(key)
+    if (start === undefined) return undefined
+    const { directory, members, nowMs } = this.#core.parts
+    const { claims, deletedIds } = directory.view(sworm, name)
+    const isOutcomeKnown = deletedIds.includes(start.reg) ||
+      claims.some(({ claim }) => claim.registrations.includes(start.reg))
+    if (!isOutcomeKnown && !members.isGone(start.section) && nowMs() < start.untilMs) return start
+    this.#starts.delete(key)
+    return undefined
+  }
+
+  /**
+   * Asks the host whether the start is still in progress. If it isn't, and the host has no claim for the name, the name
+   * is free.
+   */
+  resolve(sworm: string, name: string, { section }: TimedOutStart): Effect.Effect<void> {
+    const response = tryQuickRequest(this.#core, nodeOf(section), Method.starting, { sworm, name })
+    return Effect.map(response, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)
+  }
+}

@@ -1,0 +1,57 @@
+/** Builds the parts that register, find, change and delete processes. */
+import type { Core } from "../node/core.ts"
+import type { DurableParts } from "../storage/names/wiring.ts"
+import type { SnapshotParts } from "../storage/snapshots/wiring.ts"
+import { DeletionChecks } from "./deletionChecks.ts"
+import { Deletions } from "./deletions.ts"
+import { DeletionSequence } from "./deletionSequence.ts"
+import { GarbageCollector } from "./garbageCollector.ts"
+import { Leases } from "./leases.ts"
+import { LivenessChecks } from "./livenessChecks.ts"
+import { Lookups } from "./lookups.ts"
+import { RegisterClient } from "./register.ts"
+import { Registrar } from "./registrar.ts"
+import { RegistrationChanges } from "./registrationChanges.ts"
+import { ProcessStarter } from "./start.ts"
+import { UnregisterClient } from "./unregister.ts"
+import { SharedRenewals } from "./sharedRenewals.ts"
+
+/** The parts of the registry that the rest of the engine uses. */
+export interface RegistrationParts {
+  readonly leases: Leases
+  readonly lookups: Lookups
+  readonly living: LivenessChecks
+  readonly changes: RegistrationChanges
+  readonly registerClient: RegisterClient
+  readonly deletions: Deletions
+  readonly deletionSequence: DeletionSequence
+  readonly deletionChecks: DeletionChecks
+  readonly unregisterClient: UnregisterClient
+  readonly garbageCollector: GarbageCollector
+}
+
+export const makeRegistration = (
+  core: Core,
+  { durable, lives, storedDeletions, waker }: Pick<DurableParts, "durable" | "lives" | "storedDeletions" | "waker">,
+  { restorer, rows }: Pick<SnapshotParts, "restorer" | "rows">
+): RegistrationParts => {
+  const leases = new Leases(core.parts.nowMs, new SharedRenewals(core, durable))
+  const lookups = new Lookups(core, waker)
+  const changes = new RegistrationChanges(core, lookups, leases, durable)
+  const registrar = new Registrar(core, changes, new ProcessStarter(core, restorer, { durable, lives, waker }), waker)
+  const deletionSequence = new DeletionSequence(core, { durable, storedDeletions })
+  const deletionChecks = new DeletionChecks(core, deletionSequence)
+  const deletions = new Deletions(core, deletionSequence, lives, waker)
+  return {
+    leases,
+    lookups,
+    living: new LivenessChecks(core, rows, waker),
+    changes,
+    registerClient: new RegisterClient(core, registrar, storedDeletions, deletionChecks),
+    deletions,
+    deletionSequence,
+    deletionChecks,
+    unregisterClient: new UnregisterClient(core, { deletions, lookups, changes, lives, storedDeletions, waker }),
+    garbageCollector: new GarbageCollector(core)
+  }
+}

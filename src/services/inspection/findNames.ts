@@ -1,0 +1,128 @@
+/** Searches the names of all sworms. Better matches come first, and equally good matches are in alphabetical order. */
+import { Effect } from "effect"
+import { entryOf, type NameSlot } from "../../node/directory/nameSlot.ts"
+import type { Entry } from "../../Registry.ts"
+import type { Directory } from "../../node/directory/directory.ts"
+import { compareNames } from "../../util/compareNames.ts"
+import { inSlices } from "../../util/timeSlicing.ts"
+
+export interface FoundNames {
+  readonly names: ReadonlyArray<Entry>
+  /** The number of matching names, capped at `MAX_COUNTED`. */
+  readonly matches: number
+  /** Whether the search has stopped before examining all names. An exact match is found in any case. */
+  readonly isPartial: boolean
+}
+
+/** Matches are counted only up to this number, because each counted match requires reading an entry. */
+const MAX_COUNTED = 1000
+
+/** The maximum numbers of names that a search returns and examines. */
+export interface FindLimits {
+  readonly maxResults: number
+  readonly maxExamined: number
+}
+
+interface Match {
+  readonly slot: NameSlot
+  /** 0 if the name equals the search string, 1 if the name begins with it, and 2 if the name only contains it. */
+  readonly rank: number
+}
+
+const compare = (a: Match, b: Match): number => a.rank - b.rank || compareNames(a.slot.name, b.slot.name)
+
+/** Collects the best matches without sorting all of them. */
+class BestMatches {
+  readonly #limit: number
+  #matches: Array<Match> = []
+  #worstMatch: Match | undefined
+
+  constructor(limit: number) {
+    this.#limit = limit
+  }
+
+  accepts(match: Match): boolean {
+    return this.#worstMatch === undefined || compare(match, this.#worstMatch) < 0
+  }
+
+  add(match: Match): void {
+    this.#matches.push(match)
+    if (this.#matches.length < 2 * this.#limit) return
+    this.#matches = this.sorted()
+    this.#worstMatch = this.#matches.at(-1)
+  }
+
+  sorted(): Array<Match> {
+    return this.#matches.sort(compare).slice(0, this.#limit)
+  }
+}
+
+/** The state of one search, which examines the names one by one. */
+class NameSearch {
+  readonly #directory: Directory
+  readonly #pattern: RegExp
+  readonly #bestMatches: BestMatches
+  matches = 0
+
+  constructor(directory: Directory, text: string, limit: number) {
+    this.#directory = directory
+    this.#pattern = new RegExp(text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"), "i")
+    this.#bestMatches = new BestMatches(limit)
+  }
+
+  examine(slot: NameSlot): void {
+    const position = slot.name.search(this.#pattern)
+    if (position >= 0) this.add(slot, position === 0 ? 1 : 2)
+  }
+
+  add(slot: NameSlot, rank: number): void {
+    const match = { slot, rank }
+    const isWanted = this.#bestMatches.accepts(match)
+    if (!isWanted && this.matches === MAX_COUNTED) return
+    if (slot.top === undefined || this.#directory.isGone(slot.top.section)) return
+    this.matches = Math.min(this.matches + 1, MAX_COUNTED)
+    if (isWanted) this.#bestMatches.add(match)
+  }
+
+  names(): ReadonlyArray<Entry> {
+    return this.#bestMatches.sorted().flatMap(({ slot }) => slot.top === undefined ? [] : [entryOf(slot, slot.top)])
+  }
+}
+
+/** Finds the names that contain `text`, ignoring case. Without `sworm`, all sworms are searched. */
+export const findNames = (
+  directory: Directory,
+  text: string,
+  sworm: string | undefined,
+  { maxExamined, maxResults }: FindLimits
+): Effect.Effect<FoundNames> =>
+  Effect.suspend(() => {
+    const search = new NameSearch(directory, text, maxResults)
+    /**
+     * The name that matches `text` exactly in each sworm, by sworm id. If `text` is an alias, the value is the name of
+     * the aliased process.
+     */
+    const exactMatches = new Map<string, string>()
+    for (const id of text === "" ? [] : sworm === undefined ? directory.sworms() : [sworm]) {
+      const slot = directory.resolve(id, text)
+      if (slot === undefined) continue
+      exactMatches.set(id, slot.name)
+      search.add(slot, 0)
+    }
+    let isPartial = false
+    const slots = function* (): Generator<NameSlot> {
+      let examinedCount = 0
+      for (const slot of directory.slots(sworm)) {
+        if (examinedCount++ === maxExamined) return void (isPartial = true)
+        yield slot
+      }
+    }
+    const examine = (slot: NameSlot): void => {
+      if (exactMatches.get(slot.sworm) !== slot.name) search.examine(slot)
+    }
+    return Effect.map(inSlices(slots(), examine), () => ({
+      names: search.names(),
+      matches: search.matches,
+      isPartial
+    }))
+  })

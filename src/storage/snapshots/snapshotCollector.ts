@@ -1,0 +1,290 @@
+/**
+ * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that the claim
+ * lists as replicas, and each node that responds rejects snapshots of earlier epochs from then on. It asks other nodes
+ * too, since the replicas may have been chosen under another view of the members (failure history H23 in protocol.md).
+ * It also fetches the state that the last instance has parked on its node (`finalStates.ts`).
+ */
+import { Effect } from "effect"
+import { sectionOf } from "../../membership/memberViews.ts"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
+import type { NameSlot } from "../../node/directory/nameSlot.ts"
+import { type Held, union } from "../../protocol/rules/claims.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import { type ClaimId, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { HolderState, Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import { joinedBytes } from "../../protocol/wire/patchedBytes.ts"
+import { describe } from "../../util/describe.ts"
+import { unpackImage } from "../../process/image/formats.ts"
+import type { InstanceImage } from "../../process/image/merge.ts"
+import type { Core } from "../../node/core.ts"
+import { keyOf } from "../../util/keyOf.ts"
+import { type BodyOf, Method } from "../../messaging/requests/table.ts"
+import { withProgressTimeout } from "../../membership/strict/progressTimeout.ts"
+import type { ClockReading } from "../../protocol/rules/responseCache.ts"
+import { Alarms, later } from "../../util/alarms.ts"
+import { type FinalStates, isParkable } from "./finalStates.ts"
+import type { LoadedRow, RowStore } from "./rowStore.ts"
+import type { StoreRequestFailure } from "./storeRequests.ts"
+
+/** How long a request for snapshots waits for a member that is not listed as a replica of the process. */
+const MEMBER_TIMEOUT_MS = 1000
+/**
+ * How long a request for snapshots waits for a listed replica, which may have to send a large state over a slow link.
+ * Only the replica's death ends the wait earlier.
+ */
+const REPLICA_TIMEOUT_MS = 20_000
+const RETRY_MS = 100
+/**
+ * A node that last ran a process, and doesn't respond to a request for its state for this long, is presumed dead.
+ * Further requests skip that node for `SKIP_SILENT_NODE_MS`.
+ */
+const SILENCE_TIMEOUT_MS = 500
+const SKIP_SILENT_NODE_MS = 10_000
+/**
+ * How long a request waits for a process's previous node if that node may be coming back, because this node has also
+ * lost its lease, or because gossip has just found the other node alive.
+ */
+const RETURNING_NODE_TIMEOUT_MS = 3000
+
+export type Snapshots = ReadonlyArray<Snapshot>
+
+/** The snapshots that were found for a process. `found` includes `stored`, which is the row from the snapshot store. */
+export interface Gathered {
+  readonly found: Snapshots
+  readonly stored?: LoadedRow | undefined
+  /** Why the store's row couldn't be read, and is therefore missing from `found`. */
+  readonly failure?: StoreRequestFailure | undefined
+}
+
+/** The result when a state exists, but can't be decoded on this node. `undecodable` is the reason. */
+export interface UndecodableSnapshot {
+  readonly undecodable: string
+  /** The snapshots that were found, for a `reset` that discards them. */
+  readonly found?: { readonly after: ReadonlyArray<ClaimId>; readonly epoch: number }
+}
+
+export type RowLoad = Effect.Effect<LoadedRow | undefined, StoreRequestFailure>
+
+/** Collects the snapshots of a process from the snapshot store, its replicas and the nodes that last ran it. */
+export class SnapshotCollector {
+  readonly #core: Core
+  readonly #finalStates: FinalStates
+  readonly #table: SnapshotTable
+  readonly #rows: RowStore | undefined
+  readonly #deadlines: Alarms
+  readonly #skippedUntilMs = new Map<SectionId, number>()
+  #responseCount = 0
+  /** When this node last had no lease. */
+  #lastWithoutLeaseMs = -Infinity
+  /** When this node last joined the cluster, which includes acquiring its first lease. */
+  #joinedMs = -Infinity
+
+  constructor(core: Core, table: SnapshotTable, finalStates: FinalStates, rows: RowStore | undefined) {
+    this.#core = core
+    this.#finalStates = finalStates
+    this.#deadlines = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
+    this.#table = table
+    this.#rows = rows
+  }
+
+  /** All present members but this node. */
+  others(): ReadonlyArray<SectionId> {
+    const { members, node } = this.#core.parts
+    return members.view().present.filter(({ id }) => id !== node.id).map(sectionOf)
+  }
+
+  /** Collects the snapshots of a name from `nodes`, from this node and from the store. */
+  gather(
+    slot: NameSlot,
+    epoch: number,
+    nodes: ReadonlyArray<SectionId>,
+    load: RowLoad | undefined = this.#rows?.load(slot)
+  ): Effect.Effect<Gathered> {
+    const { name, sworm, view } = slot
+    const { node, nowMs, options } = this.#core.parts
+    const listedReplicas = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
+    const untilMs = nowMs() + options.handoffTimeoutMs
+    return Effect.suspend(() => {
+      const ownSnapshots = this.#table.promise(keyOf(sworm, name), epoch)
+      const others = nodes.filter((other) => other !== node.section)
+      const requestSnapshots = (other: SectionId) =>
+        this.#requestSnapshots(other, { sworm, name, epoch }, listedReplicas.has(other) ? untilMs : 0)
+      const remoteRequests = Effect.forEach(others, requestSnapshots, { concurrency: "unbounded" })
+      const read = Effect.result(load ?? Effect.undefined)
+      const remoteAndStored = Effect.all([remoteRequests, read], { concurrency: others.length === 0 ? 1 : 2 })
+      return Effect.map(remoteAndStored, ([responses, result]): Gathered => {
+        const found = [...ownSnapshots, ...responses.flat()]
+        if (result._tag === "Failure") return { found, failure: result.failure }
+        return { found: result.success === undefined ? found : [...found, result.success], stored: result.success }
+      })
+    })
+  }
+
+  #requestSnapshots(section: SectionId, body: BodyOf<typeof Method.recall>, untilMs: number): Effect.Effect<Snapshots> {
+    const { members, nowMs, requests } = this.#core.parts
+    const isListedReplica = untilMs > 0
+    const response = requests.ask(
+      nodeOf(section),
+      Method.recall,
+      body,
+      isListedReplica ? REPLICA_TIMEOUT_MS : MEMBER_TIMEOUT_MS
+    )
+    const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
+    const retryOrGiveUp = (): Effect.Effect<Snapshots> =>
+      nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.delay(requestSnapshots, RETRY_MS)
+    const requestSnapshots = Effect.catch(
+      isListedReplica ? Effect.raceFirst(response, awaitGone) : response,
+      retryOrGiveUp
+    )
+    return requestSnapshots
+  }
+
+  // ---- parked states
+
+  joined(): void {
+    this.#joinedMs = this.#core.parts.nowMs()
+  }
+
+  leaseRegained(): void {
+    this.#lastWithoutLeaseMs = this.#core.parts.nowMs()
+    this.#skippedUntilMs.clear()
+  }
+
+  /**
+   * Returns the claims of the nodes that may have parked or retained the state of a closed instance, latest first. If
+   * the latest claim is released, there can be several candidates, because that claim doesn't show which instance ran
+   * last: the target of a move may already have served, and a claim that was restored from the name store has never had
+   * an instance.
+   */
+  holdersOf({ name, sworm, view }: NameSlot): ReadonlyArray<Held> {
+    const { authority, members, node, processes } = this.#core.parts
+    const hosted = processes.hosted(sworm)
+    if (hosted === undefined || !this.#core.quorum.needsCheck(hosted)) return []
+    const lastClaim = view.claims.find(({ claim }) => claim.mode !== "prepared")
+    const type = hosted.types.get(lastClaim?.claim.spec?.type ?? "")
+    if (lastClaim === undefined || type === undefined || !isParkable(this.#core, type)) return []
+    const isSameLineage = ({ claim }: Held): boolean => claim.continuity === lastClaim.claim.continuity
+    const candidates = lastClaim.claim.mode === "released" ? view.claims.filter(isSameLineage) : [lastClaim]
+    return candidates.filter(({ claim, section }) => {
+      if (section === node.section) return this.#finalStates.has(sworm, name)
+      // An unknown node that has released its claim is skipped. A node can't release a claim without a lease, so that
+      // node has stopped gracefully.
+      if (claim.mode === "released" && members.member(nodeOf(section)) === undefined) return false
+      // A node that counts as gone is still asked on a strict backend, where the node may merely have lost its lease.
+      return (authority !== undefined || !members.isGone(section)) && this.#mayRespond(section)
+    })
+  }
+
+  #mayRespond(section: SectionId): boolean {
+    const { members, nowMs } = this.#core.parts
+    const member = members.member(nodeOf(section))
+    const mayRun = member === undefined
+      ? nowMs() < this.#returnsUntilMs(section)
+      : sectionOf(member) === section && member.status !== "left"
+    return mayRun && nowMs() >= (this.#skippedUntilMs.get(section) ?? 0)
+  }
+
+  /**
+   * Returns the time until which a node may still be coming back from an outage of the database. If this node has
+   * started during the outage, it knows neither the outage nor the earlier members, so it also waits for nodes that it
+   * has never seen.
+   */
+  #returnsUntilMs(section: SectionId): number {
+    const isKnown = this.#core.parts.members.member(nodeOf(section)) !== undefined
+    return (isKnown ? this.#lastWithoutLeaseMs : this.#joinedMs) + RETURNING_NODE_TIMEOUT_MS
+  }
+
+  /**
+   * Fetches the state that a process's previous node has parked after closing its instance. If there is no such state,
+   * queries the replicas that count as gone only because they have no lease.
+   */
+  fetchParked(slot: NameSlot, nextEpoch: number): Effect.Effect<Snapshots> {
+    const { authority, hasSnapshotStore, members } = this.#core.parts
+    const { name, sworm } = slot
+    return Effect.flatMapEager(this.#latestParked(slot, this.holdersOf(slot)), (parked) => {
+      if (parked.length > 0 || authority === undefined || hasSnapshotStore) return Effect.succeed(parked)
+      const replicas = union(...slot.view.claims.map(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
+      const absentReplicas = replicas.filter((section) => members.isGone(section) && this.#mayRespond(section))
+      const requestSnapshots = (section: SectionId) =>
+        this.#requestWithShortTimeout(section, Method.recall, { sworm, name, epoch: nextEpoch })
+      return Effect.map(
+        Effect.forEach(absentReplicas, requestSnapshots, { concurrency: "unbounded" }),
+        (snapshotLists) => snapshotLists.flat()
+      )
+    })
+  }
+
+  #latestParked(slot: NameSlot, [latest, ...earlier]: ReadonlyArray<Held>): Effect.Effect<Snapshots> {
+    if (latest === undefined) return Effect.succeed([])
+    const [{ name, sworm }, { claim: { epoch }, section }] = [slot, latest]
+    const parked = section === this.#core.parts.node.section
+      ? Effect.sync(() => this.#finalStates.take(sworm, name, epoch))
+      : this.#requestWithShortTimeout(section, Method.parked, { sworm, name, epoch })
+    return Effect.flatMap(parked, (found) => {
+      const ownSnapshots = found.filter(({ holder }) => holder === section)
+      return ownSnapshots.length > 0 ? Effect.succeed(ownSnapshots) : this.#latestParked(slot, earlier)
+    })
+  }
+
+  #requestWithShortTimeout(
+    section: SectionId,
+    method: typeof Method.parked,
+    body: BodyOf<typeof method>
+  ): Effect.Effect<Snapshots> {
+    const { authority, members, nowMs, requests } = this.#core.parts
+    const untilMs = this.#returnsUntilMs(section)
+    const mayBeReturning = (): boolean =>
+      authority === undefined ? !members.isGone(section) : nowMs() < Math.max(untilMs, this.#returnsUntilMs(section))
+    const requestSnapshots: Effect.Effect<Snapshots, unknown> = Effect.catchIf(
+      // A node that was never seen as a member isn't contacted: if this cluster's database is a copy of another
+      // database, the node may belong to the other cluster.
+      Effect.suspend((): Effect.Effect<Snapshots, unknown> =>
+        members.member(nodeOf(section)) === undefined
+          ? Effect.fail("no member")
+          : requests.ask(nodeOf(section), method, body, REPLICA_TIMEOUT_MS)
+      ),
+      mayBeReturning,
+      () => Effect.delay(requestSnapshots, RETRY_MS)
+    )
+    const limitMs = mayBeReturning() ? RETURNING_NODE_TIMEOUT_MS : SILENCE_TIMEOUT_MS
+    const limit = {
+      deadlines: this.#deadlines,
+      responseCount: () => this.#responseCount,
+      limitMs,
+      orElse: () => "silent"
+    }
+    return Effect.match(withProgressTimeout(requestSnapshots, limit), {
+      onFailure: () => {
+        for (const [other, untilMs] of this.#skippedUntilMs) if (untilMs < nowMs()) this.#skippedUntilMs.delete(other)
+        this.#skippedUntilMs.set(section, nowMs() + SKIP_SILENT_NODE_MS)
+        return []
+      },
+      onSuccess: (found) => {
+        this.#responseCount++
+        return found
+      }
+    })
+  }
+}
+
+/**
+ * Yields the ids of the states that an instance includes once it has merged these snapshots and the instances with
+ * these claims.
+ */
+export function* includedStatesOf(snapshots: Snapshots, held: ReadonlyArray<Held>): Generator<HolderState> {
+  yield* snapshots
+  for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }
+}
+
+export const decodeInstanceImage = (
+  type: HostedType,
+  { continuity, epoch, holder, state }: Snapshot,
+  now: ClockReading
+): InstanceImage | UndecodableSnapshot => {
+  const decoded = unpackImage(type, joinedBytes(state), now)
+  if (decoded._tag === "Success") return { section: holder, epoch, continuity, ...decoded.value }
+  return { undecodable: `the state that "${nodeOf(holder)}" had can't be read here: ${describe(decoded)}` }
+}
+
+export const isUndecodableImage = (side: InstanceImage | UndecodableSnapshot): side is UndecodableSnapshot =>
+  "undecodable" in side

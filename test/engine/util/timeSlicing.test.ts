@@ -1,0 +1,51 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber } from "effect"
+import { inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/timeSlicing.ts"
+
+const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
+
+describe("an iteration in slices", () => {
+  it.effect("visits each item once and in order, and yields to other fibers in between", () =>
+    Effect.gen(function* () {
+      const items = numbers(5 * SLICE_SIZE + 1)
+      const seen: Array<number> = []
+      const turns = new Set<number>()
+      const others = yield* Effect.forkChild(
+        Effect.forever(Effect.andThen(Effect.yieldNow, Effect.sync(() => turns.add(seen.length))))
+      )
+      yield* inSlices(items, (item) => seen.push(item))
+      yield* Fiber.interrupt(others)
+      assert.deepStrictEqual(seen, items)
+      assert.isAtLeast(turns.size, 2)
+    }))
+
+  it.effect("doesn't yield if all items fit into one slice", () =>
+    Effect.sync(() => {
+      const seen: Array<number> = []
+      Effect.runSync(inSlices(numbers(SLICE_SIZE - 1), (item) => seen.push(item)))
+      assert.lengthOf(seen, SLICE_SIZE - 1)
+    }))
+
+  it("reviews all items again after a change in the middle, however many changes there were", () => {
+    const background: Array<Effect.Effect<unknown>> = []
+    const seen = new Map<number, number>()
+    let generation = 1
+    const review = makeRescan(
+      () => numbers(3 * SLICE_SIZE),
+      (item) => seen.set(item, generation),
+      (effect) => background.push(effect)
+    )
+    review()
+    assert.strictEqual(seen.size, SLICE_SIZE)
+    generation = 2
+    review()
+    review()
+    assert.lengthOf(background, 1)
+    return Effect.runPromise(background[0]!).then(() => {
+      assert.isTrue([...seen.values()].every((at) => at === 2))
+      assert.strictEqual(seen.size, 3 * SLICE_SIZE)
+      review()
+      assert.lengthOf(background, 2)
+    })
+  })
+})
