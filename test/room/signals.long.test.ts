@@ -151,7 +151,7 @@ itVirtual(
         Effect.as("ada")
       )
       let finishWrite!: () => void
-      const after = yield* join("ada", (done) => void (finishWrite = done))
+      const after = yield* join("ada", (done: () => void) => void (finishWrite = done))
       yield* Effect.flip(stage.inTurn(Effect.die("on purpose")))
       yield* until(() => bob.join().includes('"reachable":true'))
       yield* stage.signal("late")
