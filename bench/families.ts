@@ -104,6 +104,26 @@ export const families: ReadonlyArray<Family> = [
     isLong: true,
     load: async () => (await import("./web.ts")).webFigures
   },
+  {
+    name: "entities",
+    ids: ["entities.call.100", "entities.call", "entities.first"],
+    limitSeconds: 300,
+    isLong: true,
+    load: loadOn("postgres", async () => {
+      const { entityFigures } = await import("./stored/entities.ts")
+      return () => entityFigures
+    })
+  },
+  {
+    name: "wakes",
+    ids: ["wakes", "wakes.slow"],
+    limitSeconds: 300,
+    isLong: true,
+    load: loadOn("postgres", async () => {
+      const { wakeFigures } = await import("./stored/wakes.ts")
+      return () => wakeFigures
+    })
+  },
   workflows("sqlite"),
   workflows("postgres"),
   {

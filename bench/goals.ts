@@ -51,6 +51,7 @@ const rate = (what: string, yardstick: string, ratio?: number): Workload => ({
 })
 
 const ENTITY = "an entity of effect/cluster that upserts its row"
+const CONDITIONAL = "an entity that loads its state, and writes it conditionally"
 const ENGINE = "effect's `ClusterWorkflowEngine`"
 const OBJECTS = "Durable Objects on `workerd`"
 const UNSHARED = "the same without `groupCommit`"
@@ -111,6 +112,21 @@ const PERSISTED = "effect/cluster with persisted messages, whose entity upserts 
 const inboxes: Workloads = {
   "inbox.100": rate("messages through an inbox on PostgreSQL until they are handled, 100 receivers", PERSISTED, 3),
   "inbox.first": rate("the same with a new receiver for each message, without the later cleanup", PERSISTED, 1)
+}
+
+const entities: Workloads = {
+  "entities.call.100": rate("PostgreSQL: stored calls, 100 callers", CONDITIONAL),
+  "entities.call.100.persisted": rate("the same", PERSISTED),
+  "entities.call": rate("PostgreSQL: stored calls, one caller", CONDITIONAL),
+  "entities.call.persisted": rate("the same", PERSISTED),
+  "entities.first": rate("PostgreSQL: new names with a first call, 20 callers", CONDITIONAL),
+  "entities.first.persisted": rate("the same", PERSISTED)
+}
+
+const wakes: Workloads = {
+  "wakes": { what: "3 OS nodes on PostgreSQL: wakes, each with a stored call and a sleep, 600 callers", unit: "ops/s" },
+  "wakes.bystander": { what: "processor time for each of these, on the node that runs no process", unit: "us" },
+  "wakes.slow": { what: "the same wakes, if each flush takes 20 ms longer", unit: "ops/s" }
 }
 
 const behindHttp: Workloads = {
@@ -427,6 +443,8 @@ export const workloads: Workloads = {
   ...projections,
   ...distant,
   ...inboxes,
+  ...entities,
+  ...wakes,
   ...behindHttp,
   ...onOneNode,
   ...betweenNodes,

@@ -34,6 +34,23 @@ const referenceRows: ReadonlyArray<Row> = [
   ...rows("distant.wake", "latency of a call that wakes a process, database 1 ms away")
 ]
 
+const OTHER_ENTITIES: ReadonlyArray<Beside> = [
+  ["", "effect/cluster with conditional writes"],
+  ["persisted", "effect/cluster with persisted messages"]
+]
+
+const entityRows: ReadonlyArray<Row> = [
+  ...rows("entities.call.100", "stored calls, 100 callers", ...OTHER_ENTITIES),
+  ...rows("entities.call", "stored calls, one caller", ...OTHER_ENTITIES),
+  ...rows("entities.first", "new names with a first call, 20 callers", ...OTHER_ENTITIES)
+]
+
+const wakeRows: ReadonlyArray<Row> = [
+  ...rows("wakes", "wakes, each with a stored call and a sleep, 600 callers"),
+  ...rows("wakes.slow", "the same if each flush takes 20 ms longer"),
+  ...rows("wakes.bystander", "processor time for each wake, on a node that runs none of the processes")
+]
+
 const comparisonRows: ReadonlyArray<Row> = [
   ...rows("stored.postgres.hot", "PostgreSQL: a hot name, 100 callers", ["", ENTITY]),
   ...rows("stored.postgres.workflow", "PostgreSQL: workflow steps, one caller", ["", "`ClusterWorkflowEngine`"]),
@@ -77,6 +94,8 @@ const otherRows: ReadonlyArray<Row> = [
 
 export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; readonly rows: ReadonlyArray<Row> }>> = {
   reference: { heading: "One node on PostgreSQL", rows: referenceRows },
+  entities: { heading: "Beside entities with stronger guarantees", rows: entityRows },
+  wakes: { heading: "Wakes on three nodes with PostgreSQL", rows: wakeRows },
   comparisons: { heading: "Further comparisons", rows: comparisonRows },
   rooms: { heading: "A room with 1,000 clients", rows: roomRows },
   others: { heading: "Other figures", rows: otherRows }

@@ -6,7 +6,7 @@ import { readRun } from "./compare.ts"
 import type { Line } from "./measure.ts"
 
 /** `quoted.ts` has the figures of each. */
-export const RUN_NAMES = ["reference", "comparisons", "rooms", "others"] as const
+export const RUN_NAMES = ["reference", "entities", "wakes", "comparisons", "rooms", "others"] as const
 
 export type RunName = typeof RUN_NAMES[number]
 
