@@ -43,7 +43,7 @@ export interface NameListener {
   readonly onOrphanedTombstone: (sworm: string, name: string, tombstone: Tombstone, isMine: boolean) => void
 }
 
-/** Whether the whole cluster is within this program, as with `MemoryLimit.layer`. */
+/** Whether the whole cluster is within this program, as with `Memory.layer`. */
 export const IsInMemoryCluster: Context.Reference<boolean> = Context.Reference("sworm/IsOneProgram", {
   defaultValue: () => false
 })

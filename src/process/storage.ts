@@ -16,7 +16,7 @@ export type CommitOutcome =
   | { readonly _tag: "Failed" }
   /** Another instance of the process takes precedence, or has committed a state that this instance lacks. */
   | { readonly _tag: "Superseded" }
-  /** `Refused`: another cluster uses the store. `Unfit`: the state can't be encoded. */
+  /** `Refused`: another cluster uses the store. `Unencodable`: the state can't be encoded. */
   | { readonly _tag: "Refused" | "Unencodable"; readonly detail: string }
 
 export const STORED: CommitOutcome = { _tag: "Stored" }

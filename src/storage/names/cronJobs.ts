@@ -34,13 +34,13 @@ interface SwormJobs {
 export class CronJobs {
   readonly #core: Core
   readonly #durable: DurableNames
-  readonly #waker: WakeLimiter
+  readonly #wakeLimiter: WakeLimiter
   readonly #sworms = new Map<string, SwormJobs>()
 
-  constructor(core: Core, durable: DurableNames, waker: WakeLimiter) {
+  constructor(core: Core, durable: DurableNames, wakeLimiter: WakeLimiter) {
     this.#core = core
     this.#durable = durable
-    this.#waker = waker
+    this.#wakeLimiter = wakeLimiter
   }
 
   /** Called when `whereisOrRegister` or `ensureAll` has found or registered a process. */
@@ -91,7 +91,7 @@ export class CronJobs {
   )
 
   #wake(sworm: string, { names, toWake }: SwormJobs): Effect.Effect<void> {
-    return this.#waker.each(sworm, [...toWake], (name, outcome) =>
+    return this.#wakeLimiter.each(sworm, [...toWake], (name, outcome) =>
       Effect.sync(() => {
         if (outcome._tag === "Absent") names.delete(name)
         if (outcome._tag !== "Failed" || outcome.isLasting) toWake.delete(name)

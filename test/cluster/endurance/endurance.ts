@@ -10,7 +10,7 @@ import { Clients, settled } from "./clients.ts"
 import { faultCount, faultEveryMs, type Run, type Sample, SAMPLE_EVERY_MS } from "./judge.ts"
 import { startNodes } from "./nodes.ts"
 import { PERMANENT } from "./plan.ts"
-import { livenessChecks, measure } from "./samples.ts"
+import { livingNames, measure } from "./samples.ts"
 import { RETENTION_MS } from "./shop.ts"
 import { kinds } from "./tally.ts"
 import { Workload } from "./workload.ts"
@@ -49,7 +49,7 @@ export const runEndurance = (minutes: number, journal: Journal): Effect.Effect<R
 
     journal.note("nobody calls")
     const living = yield* settled(
-      Effect.sync(() => livenessChecks(url)),
+      Effect.sync(() => livingNames(url)),
       (names) => names.every((name) => PERMANENT.includes(name)),
       DELETED_WITHIN_SECONDS
     )

@@ -81,6 +81,6 @@ export const measure = Effect.fnUntraced(function* (
 })
 
 /** Returns the names of all processes that exist, whether they run or sleep. */
-export const livenessChecks = (url: string): ReadonlyArray<string> =>
+export const livingNames = (url: string): ReadonlyArray<string> =>
   query<{ name: string }>(url, "SELECT encode(name, 'escape') AS name FROM sworm_names WHERE ended IS NULL")
     .map(({ name }) => name)

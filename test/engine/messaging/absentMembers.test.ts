@@ -128,9 +128,9 @@ describe.each(SETUPS)("publish (durable: $durable, strict: $isStrict)", { timeou
   it("waits for a full queue only until the member is overdue, also in a later burst", async () => {
     const { cluster, drops, loseMember, publish } = await groupOn(setup, ["a", "b", "c"])
     await loseMember("offline")
-    const longWaitLog = (await publish("b", numbers(0, 100))).filter((millis) => millis > 2000)
-    assert.lengthOf(longWaitLog, 1)
-    assert.isBelow(longWaitLog[0]!, 5000)
+    const longWaits = (await publish("b", numbers(0, 100))).filter((millis) => millis > 2000)
+    assert.lengthOf(longWaits, 1)
+    assert.isBelow(longWaits[0]!, 5000)
     await cluster.until("all casts are reported", () => drops.length === 100)
     assert.isBelow(Math.max(...await publish("b", numbers(0, 100))), 100)
     assert.include(drops.at(-1), "13 casts are already waiting")

@@ -17,10 +17,10 @@ export const statementOf = (type: Process.Any) => {
   /** Records the last entry of the state. It also moves a bookmark behind it, so that entries are removed. */
   const record = Effect.fnUntraced(function* (self: Owner) {
     const books = yield* Ref.get(self.state)
-    const isFromArgs = books.length % REWRITE_EVERY === 0
-    yield* isFromArgs ? statement.clear(self) : statement.remove(self, 1 - books.length)
+    const isRewrite = books.length % REWRITE_EVERY === 0
+    yield* isRewrite ? statement.clear(self) : statement.remove(self, 1 - books.length)
     for (const [at, entry] of books.entries()) {
-      if (isFromArgs || at === books.length - 1) yield* statement.set(self, at, entry)
+      if (isRewrite || at === books.length - 1) yield* statement.set(self, at, entry)
     }
     yield* statement.set(self, -books.length, "bookmark")
   })
