@@ -20,7 +20,7 @@ import {
 } from "./protocol.ts"
 import { sliceUpdate } from "./sliceUpdate.ts"
 import { DocumentCollections, type UpdateDraft } from "./storage.ts"
-import { documentOf } from "./updates.ts"
+import { documentOf, probeInternals } from "./updates.ts"
 
 /** What a connection may do with a document. With `"none"`, the client gets `NotAllowed`. */
 export type DocumentAccess = "write" | "read" | "none"
@@ -263,6 +263,7 @@ export const implement = <ROwner, RAccess = never>(
   if (!(Number.isInteger(maxDocumentBytes) && maxDocumentBytes >= 1 && maxDocumentBytes <= MAX_DOCUMENT_BYTES)) {
     reject("maxDocumentBytes", `give an integer from 1 to ${MAX_DOCUMENT_BYTES}, not ${maxDocumentBytes}`)
   }
+  probeInternals()
   const host = new DocumentHost(type as unknown as ErasedDocument, maxDocumentBytes)
   return { init: () => Effect.succeed(0), handlers: host.handlers(access as never) as never }
 }

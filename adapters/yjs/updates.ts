@@ -43,6 +43,16 @@ export const decodeValidUpdate = (update: Uint8Array): DecodedUpdate => {
 export const hasInsertions = (doc: Y.Doc, { structs }: DecodedUpdate): boolean =>
   structs.every(({ id, length }) => id.clock + length <= Y.getState(doc.store, id.client))
 
+/** Warns if the installed Yjs lacks one of the undocumented fields that `encodeIntegrated` and `applyExactly` set. */
+export const probeInternals = (): void => {
+  const doc = new Y.Doc()
+  if ("pendingStructs" in doc.store && doc.transact((transaction) => "_needFormattingCleanup" in transaction)) return
+  console.warn(
+    'This version of Yjs has failed the probe "Yjs fields". Edits are still saved, but the formatting of rich text can ' +
+      "differ between pages. Upgrade Sworm, or use Yjs 13.6.33"
+  )
+}
+
 /**
  * Encodes the edits that follow a state vector, without the items that Yjs holds back. Such items come from other clients,
  * and may lack their predecessors forever, so the server would never confirm an upload that includes them.

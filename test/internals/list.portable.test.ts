@@ -28,7 +28,7 @@ const allCode = sources.map(({ code }) => code).join("\n")
 
 /** Each sign of a reliance, with the probes that cover its uses. `scripts/architecture.ts` restricts further signs. */
 const SIGNS: ReadonlyArray<readonly [what: string, sign: RegExp, probes: ReadonlyArray<string>]> = [
-  ["a private field", /(\.|\["|readonly )_(?!tag\b)[a-z]/, ["finalizers"]],
+  ["a private field", /(\.|\["|readonly )_(?!tag\b)[a-z]/, ["finalizers", "Yjs fields"]],
   ["a cast of a fiber", /([fF]iber|getCurrent\(\))!? as (?!Fiber\.)|Fiber<.*> & \{/, ["finalizers", "step counter"]],
   ["a replaced method of a fiber", /Object\.assign\(\w*[fF]iber\b/, ["interruptions"]],
   ["the prototype of a schema", /Schema as \{ readonly prototype/, ["primary keys"]],
@@ -57,7 +57,8 @@ it("a node reports each instance of Probe", () => {
 })
 
 it("each probe of Effect's internals has a test in which it fails", () => {
-  const tests = read("test/internals/altered.real.portable.test.ts") + read("test/internals/driver.real.test.ts")
+  const tests = ["altered.real.portable", "driver.real", "yjs"].map((name) => read(`test/internals/${name}.test.ts`))
+    .join()
   const tested = [...ALTERATIONS.flatMap(({ probes }) => probes), ...matchesOf(tests, /failureOf\("(.+?)"\)/g)]
   expect(listedProbes.filter((probe) => !tested.includes(probe))).toEqual([])
 })
