@@ -16,9 +16,11 @@ import { loadRun, type Run, RUN_NAMES, type RunName } from "./results.ts"
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
 
 /** Says how many times as fast as its yardstick a figure is, with the range of its rounds. Throws if those were too few or short. */
-export const timesAsFast = ({ id, params, range, ratio, rounds, unit }: Line): string | undefined => {
+export const timesAsFast = ({ id, params, range, ratio, rounds, unit, value }: Line): string | undefined => {
   if (ratio === undefined || ratio === 0) return undefined
-  if (range === undefined || rounds < PUBLISHED.rounds || !(Number(params["roundMs"]) >= PUBLISHED.roundMs)) {
+  // A round with a fixed number of keystrokes is measured by its processor time.
+  const roundMs = Number(params["roundMs"] ?? Number(params["keys"]) * value / 1000)
+  if (range === undefined || rounds < PUBLISHED.rounds || !(roundMs >= PUBLISHED.roundMs)) {
     throw new Error(`The ratio of ${id} needs at least ${PUBLISHED.rounds} rounds of ${PUBLISHED.roundMs} ms`)
   }
   const speeds = unit === "ops/s" ? [ratio, ...range] : [1 / ratio, 1 / range[1], 1 / range[0]]

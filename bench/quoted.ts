@@ -78,7 +78,29 @@ const comparisonRows: ReadonlyArray<Row> = [
 const roomRows: ReadonlyArray<Row> = [
   ...rows("room.delivery", "processor time for each delivery", ["", "raw `ws`"], ["socketio", "Socket.IO"]),
   ...rows("room.burst", "the same in bursts of 10 events", ["ws", "raw `ws`"], ["", "Socket.IO"]),
+  ...rows("room.signal", "processor time for each delivery of a signal", ["", "raw `ws`"]),
   ...rows("room.heap", "heap for each client", ["ws", "raw `ws`"], ["", "Socket.IO"])
+]
+
+const editingRows: ReadonlyArray<Row> = [
+  ...rows("editing.session", "processor time for a keystroke, ten clients", [
+    "",
+    "Hocuspocus, which stores less often"
+  ]),
+  ...rows("editing.large", "the same for one client in a document of 5 MB, with compaction", [
+    "",
+    "a document of 500 KB"
+  ]),
+  ...rows("room.audience", "2,000 clients answer at once on PostgreSQL: until the last response")
+]
+
+const tableRows: ReadonlyArray<Row> = [
+  ...rows("projection.call", "stored calls with a projection, 100 callers", ["", "the same without one"]),
+  ...rows("inbox.100", "messages through an inbox, 100 receivers", ["", "effect/cluster with persisted messages"]),
+  ...rows("inbox.first", "the same with a new receiver for each message", [
+    "",
+    "effect/cluster with persisted messages"
+  ])
 ]
 
 const otherRows: ReadonlyArray<Row> = [
@@ -98,6 +120,8 @@ export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; re
   wakes: { heading: "Wakes on three nodes with PostgreSQL", rows: wakeRows },
   comparisons: { heading: "Further comparisons", rows: comparisonRows },
   rooms: { heading: "A room with 1,000 clients", rows: roomRows },
+  editing: { heading: "Yjs documents and audiences", rows: editingRows },
+  tables: { heading: "Projections and inboxes on PostgreSQL", rows: tableRows },
   others: { heading: "Other figures", rows: otherRows }
 }
 

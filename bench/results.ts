@@ -6,7 +6,16 @@ import { readRun } from "./compare.ts"
 import type { Line } from "./measure.ts"
 
 /** `quoted.ts` has the figures of each. */
-export const RUN_NAMES = ["reference", "entities", "wakes", "comparisons", "rooms", "others"] as const
+export const RUN_NAMES = [
+  "reference",
+  "entities",
+  "wakes",
+  "comparisons",
+  "rooms",
+  "editing",
+  "tables",
+  "others"
+] as const
 
 export type RunName = typeof RUN_NAMES[number]
 
