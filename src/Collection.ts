@@ -44,15 +44,15 @@
  * @module
  */
 import { Effect, Option, type Schema } from "effect"
-import { internalsOf } from "./model/hosted/selfInternals.ts"
-import { InvalidInput } from "./SwormError.ts"
 import {
   type CollectionInternals,
   collectionsOf,
   type DeclaredCollection,
   type EntryAccess,
   type EntryScan
-} from "./model/hosted/collections.ts"
+} from "./model/hosted/declaredCollections.ts"
+import { internalsOf } from "./model/hosted/selfInternals.ts"
+import { InvalidInput } from "./SwormError.ts"
 import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
 import { EntryCoder, InvalidEntryError } from "./model/schemas/entryCoder.ts"
 import { versionedCodec } from "./model/schemas/versionedCodec.ts"

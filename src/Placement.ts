@@ -34,8 +34,8 @@ import { Function } from "effect"
 import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
 import { compareText } from "./protocol/rules/ids.ts"
 import * as Known from "./util/knownOptions.ts"
+import { gatedPick, ungatedPickFunction } from "./util/pickWithoutQuorum.ts"
 import { reportOptions } from "./util/setupMistakes.ts"
-import { gatedPick, ungatedPickFunction } from "./util/ungatedPick.ts"
 
 /** A node that a placement can select. It is alive and synced, and hosts the sworm and the process type. */
 export interface Candidate {

@@ -1,8 +1,8 @@
 /**
  * Turns the measurements that the nodes have recorded into the time series of `/overview`. Each node records one
- * _point_ of measurements for each period of `POINT_MS`, and `slot` is the number of a period.
+ * _point_ of measurements for each period of `SAMPLE_INTERVAL_MS`, and `slot` is the number of a period.
  */
-import { type MetricsPoint, type NodeRecord, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
+import { type MetricsPoint, type NodeRecord, SAMPLE_INTERVAL_MS } from "../../src/services/inspection/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencyHistogram.ts"
 import type { Series } from "./responses.ts"
 
@@ -46,7 +46,9 @@ const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: MetricsPoint)
   const column = (value: (bucket: Bucket) => number | null): ReadonlyArray<number | null> =>
     buckets.map((bucket) => bucket.points.length === 0 ? null : value(bucket))
   const perSecond = (value: (point: MetricsPoint) => number) =>
-    column(({ points, periodCount }) => roundToHundredths(sum(points, value) * 1000 / (periodCount * POINT_MS)))
+    column(({ points, periodCount }) =>
+      roundToHundredths(sum(points, value) * 1000 / (periodCount * SAMPLE_INTERVAL_MS))
+    )
   const mean = (value: (point: MetricsPoint) => number) =>
     column(({ points, periodCount }) => Math.round(sum(points, value) / periodCount))
   const ifRoomsAreUsed = (values: ReadonlyArray<number | null>): ReadonlyArray<number | null> =>
@@ -89,7 +91,7 @@ export const endOf = (nodes: ReadonlyArray<NodeRecord>, slot: number): number =>
  * clock.
  */
 export const chartsOf = (nodes: ReadonlyArray<NodeRecord>, minutes: number, end: number): Charts => {
-  const periods = minutes * 60_000 / POINT_MS
+  const periods = minutes * 60_000 / SAMPLE_INTERVAL_MS
   const periodsPerBucket = Math.ceil(periods / MAX_SERIES_LENGTH)
   const length = periods / periodsPerBucket
   const firstBucket = Math.ceil(end / periodsPerBucket) - length
@@ -108,7 +110,7 @@ export const chartsOf = (nodes: ReadonlyArray<NodeRecord>, minutes: number, end:
     }
     series.set(node, seriesOf(nodeBuckets, ({ arrived, departed }) => arrived + departed))
   }
-  const everyMs = periodsPerBucket * POINT_MS
+  const everyMs = periodsPerBucket * SAMPLE_INTERVAL_MS
   // The cluster's series counts only the departures of processes, because both the source and the target node record
   // each move.
   return {

@@ -8,7 +8,7 @@ const BYTES_INITIAL = 64 * 1024
 /** The smallest byte limit to which slow transactions can reduce a batch. Only a timeout lowers the limit further. */
 const BYTES_MIN = 16 * 1024
 /** Transactions shrink if they take longer than this, and grow if they take less than half of it. */
-const TARGET_MS = 600
+const TARGET_DURATION_MS = 600
 /** The factor by which a batch shrinks after a timeout. */
 export const TIMEOUT_DIVISOR = 8
 
@@ -27,9 +27,9 @@ export class BatchSize {
       ? tookMs
       : Math.min(this.#latencyMs, tookMs)
     const transferMs = tookMs - this.#latencyMs
-    if (transferMs > TARGET_MS) {
-      this.maxBytes = Math.min(this.maxBytes, Math.max(BYTES_MIN, bytes * TARGET_MS / transferMs))
-    } else if (2 * transferMs < TARGET_MS && bytes >= this.maxBytes) {
+    if (transferMs > TARGET_DURATION_MS) {
+      this.maxBytes = Math.min(this.maxBytes, Math.max(BYTES_MIN, bytes * TARGET_DURATION_MS / transferMs))
+    } else if (2 * transferMs < TARGET_DURATION_MS && bytes >= this.maxBytes) {
       this.maxBytes = Math.min(BYTES_MAX, 2 * this.maxBytes)
     }
   }

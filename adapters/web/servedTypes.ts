@@ -11,7 +11,6 @@ import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, strea
 import { withTypePrefix } from "../remote/frames.ts"
 import { CallTurns } from "../remote/callOrder.ts"
 import { type CalledSworm, type CallRules, makeHandlers } from "./calls.ts"
-import { CallWindows } from "./callWindows.ts"
 import { Connections, type RateLimitedHandler } from "./connections.ts"
 import type { ServedExtension } from "./extensions.ts"
 import { ClientRateLimits, type RateBudget, type RateLimitOptions } from "./rateLimits.ts"
@@ -23,6 +22,7 @@ import { Node } from "../../src/Node.ts"
 import { throttledWarnings, warn, withLogSubject } from "../../src/util/log.ts"
 import { millisOfOption } from "../../src/util/durations.ts"
 import type { Allow } from "./authorization.ts"
+import { CallConcurrency } from "./callConcurrency.ts"
 import type { Create } from "./createProcess.ts"
 import type { ListFilter } from "./listNames.ts"
 import { makeLookupLimit } from "./lookupLimit.ts"
@@ -158,7 +158,7 @@ export const serveCalls = <Self>(
       const warnAbout = (name: string, text: string) => withLogSubject({ sworm: id, name, node }, warn(text))
       const warnOfAllow = (name: string, text: string) =>
         warnRarely(`allow ${exposed.type.name}`, text, undefined, { sworm: id, name, node })
-      const [turns, windows] = [new CallTurns(), new CallWindows(nowMs)]
+      const [turns, windows] = [new CallTurns(), new CallConcurrency(nowMs)]
       const rules = {
         ...options,
         awaitLookup,

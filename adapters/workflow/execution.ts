@@ -5,7 +5,7 @@
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, View } from "../../mod.ts"
-import { HiddenText, JournalLog } from "./hiddenValues.ts"
+import { JournalLog, MaskedText } from "./maskedSchemas.ts"
 import { SecretPaths } from "./secrets.ts"
 import { TimelinePage, TimelineQuery } from "./timelineSchema.ts"
 
@@ -39,7 +39,7 @@ const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, samp
 const secrets = Schema.optionalKey(SecretPaths)
 
 /** The status and result of an execution. `result` is empty while the execution is running. */
-const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: HiddenText, secrets })
+const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: MaskedText, secrets })
 export type ExecutionOutcome = typeof ExecutionOutcome.Type
 
 const Interrupt = Schema.Literals(["no", "safe", "unsafe"])
@@ -53,7 +53,7 @@ const ExecutionState = Schema.Struct({
    * The failed attempt of a step that has made the execution stuck, encoded as a journal entry. The attempt is not
    * added to the journal, because resuming the execution must run the step again.
    */
-  stuckAt: Schema.optionalKey(HiddenText),
+  stuckAt: Schema.optionalKey(MaskedText),
   /**
    * The payload and the results of steps (see `journalEntries.ts`). If two entries have the same key, the first entry
    * counts.

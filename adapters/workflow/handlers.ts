@@ -30,7 +30,7 @@ import {
 import { outcomeOfEntry, timelineOf } from "./timeline.ts"
 
 /** How long `Await` waits before it responds that the execution is still running. */
-export const AWAIT_MS = 30_000
+export const LONG_POLL_MS = 30_000
 /** The maximum number of steps in one response to `Describe`. */
 const MAX_DESCRIBED_STEPS = 1000
 /** The delay before due clocks are retried if the journal can't be read. */
@@ -124,7 +124,10 @@ export const handlers: ExecutionHandlers = {
     const state = shownState(self)
     const currentOutcome = Effect.succeed(outcomeOf(state))
     if (state.status !== "Running") return currentOutcome
-    return Effect.timeoutOrElse(Deferred.await(self.held.settled), { duration: AWAIT_MS, orElse: () => currentOutcome })
+    return Effect.timeoutOrElse(Deferred.await(self.held.settled), {
+      duration: LONG_POLL_MS,
+      orElse: () => currentOutcome
+    })
   },
 
   Orphans: Effect.fnUntraced(function* (_, self) {

@@ -11,7 +11,7 @@ import {
   NOT_STARTED,
   type Parent
 } from "./execution.ts"
-import { AWAIT_MS } from "./handlers.ts"
+import { LONG_POLL_MS } from "./handlers.ts"
 import { orElseIfNotRegistered, rejectValue, type Retrier, type RetryableFailure } from "./retry.ts"
 import { type SecretPaths, secretsOfPayload } from "./secrets.ts"
 import { codecsOf } from "./valueCodecs.ts"
@@ -102,7 +102,7 @@ export class Messenger {
   awaitSettled(execution: Parent, lastOutcome: ExecutionOutcome): Effect.Effect<ExecutionOutcome> {
     if (lastOutcome.status !== "Running") return Effect.succeed(lastOutcome)
     const awaitOutcome = (sworm: WorkflowClient) =>
-      orElseIfNotRegistered(sworm.client(Execution, execution.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
+      orElseIfNotRegistered(sworm.client(Execution, execution.id, { timeout: 2 * LONG_POLL_MS }).Await(), NOT_STARTED)
     return Effect.flatMap(
       this.#send("result", execution, awaitOutcome),
       (outcome) => this.awaitSettled(execution, outcome)

@@ -6,7 +6,7 @@
 import { Clock, Effect, Latch, type Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "../../mod.ts"
-import { HiddenText } from "./hiddenValues.ts"
+import { MaskedText } from "./maskedSchemas.ts"
 import type { Messenger } from "./messenger.ts"
 import type { Retrier } from "./retry.ts"
 import { DURABLE_QUEUE_PREFIX, executionOf } from "./runningJobs.ts"
@@ -45,7 +45,7 @@ export type ItemListed = typeof ItemListed.Type
 
 const ItemState = Schema.Struct({
   ...ItemListed.fields,
-  element: HiddenText,
+  element: MaskedText,
   attempts: Schema.Int,
   /** Identifies the `Take` message with which the current worker has acquired the item. */
   token: Schema.String,

@@ -16,7 +16,7 @@ const PARTS_PER_TURN = 32
 /** The last turn rewrites the small updates that have arrived since the first turn. If they weigh more, the compaction starts over. */
 const MAX_REWRITTEN_WEIGHT = 1024 * 1024
 /** The writer of a compaction's draft. All other writers are connections, whose ids are positive. */
-const WRITER = 0
+const COMPACTION_WRITER_ID = 0
 
 interface RunningCompaction {
   readonly parts: ReadonlyArray<Uint8Array>
@@ -60,17 +60,17 @@ export class Compactor {
         }
         this.#compactedBytes = update.length
         this.#laterWeight = 0
-        yield* collections.discardDraft(self, WRITER)
+        yield* collections.discardDraft(self, COMPACTION_WRITER_ID)
       }
       const { draft, parts } = this.#running
       if (parts.length <= PARTS_PER_TURN) {
         yield* collections.replaceBefore(self, draft.id, parts)
       } else if (draft.count === parts.length) {
         yield* collections.replaceBefore(self, draft.id, [])
-        yield* collections.addDraft(self, draft.id, WRITER, draft)
+        yield* collections.addDraft(self, draft.id, COMPACTION_WRITER_ID, draft)
       } else {
         const nextParts = parts.slice(draft.count, draft.count + PARTS_PER_TURN)
-        this.#running.draft = yield* collections.extendDraft(self, WRITER, draft, nextParts)
+        this.#running.draft = yield* collections.extendDraft(self, COMPACTION_WRITER_ID, draft, nextParts)
         return this.#isScheduled = true
       }
       this.#running = undefined

@@ -83,12 +83,14 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   [
     "rejected calls that a node records",
     `${count("src/protocol/rules/rejectedCalls.ts", "GENERATION_SIZE")}, for ${
-      time("src/protocol/rules/rejectedCalls.ts", "LATE_MS")
+      time("src/protocol/rules/rejectedCalls.ts", "MAX_DUPLICATE_DELAY_MS")
     }`
   ],
   [
     "casts per process that wait for an earlier one",
-    `${count("src/protocol/rules/casts.ts", "MAX_EARLY_CASTS")}, for ${time("src/protocol/rules/casts.ts", "GAP_MS")}`
+    `${count("src/protocol/rules/casts.ts", "MAX_EARLY_CASTS")}, for ${
+      time("src/protocol/rules/casts.ts", "REORDER_WAIT_MS")
+    }`
   ],
   [
     "casts per node that wait for a process that has just gone to sleep",
@@ -212,7 +214,9 @@ const ofViews = (): ReadonlyArray<Limit> => [
   ["concurrent calls on one connection", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
     "calls of one page at one process",
-    `${count("adapters/web/callWindows.ts", "WINDOW_SIZE")}; further calls [wait](./web-reference.md#the-call-window)`
+    `${
+      count("adapters/web/callConcurrency.ts", "WINDOW_SIZE")
+    }; further calls [wait](./web-reference.md#the-call-window)`
   ],
   [
     "recently active clients that `rateLimit` tracks",
@@ -256,7 +260,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   [
     "the metric history that a node keeps for its dashboard",
     `${count("src/process/callStatistics.ts", "RECORDED_MINUTES")} min, a point every ` +
-    time("src/services/inspection/metricsRecorder.ts", "POINT_MS")
+    time("src/services/inspection/metricsRecorder.ts", "SAMPLE_INTERVAL_MS")
   ],
   [
     "events that a node keeps for its dashboard",

@@ -5,7 +5,7 @@ import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { repeatWhile } from "../util/pollingLoops.ts"
 import type { WithinLeaveBudget } from "./leaveBudget.ts"
-import { SETTLE_MS } from "./stopProcesses.ts"
+import { RECHECK_INTERVAL_MS } from "./stopProcesses.ts"
 
 /**
  * Waits for the casts of a process that is about to move, since its casts from the next node could overtake them. The
@@ -18,7 +18,7 @@ export const awaitCastsOfPublisher = (
   const hasCasts = (): boolean => dispatch.castQueues.hasCastsOf(process)
   if (!hasCasts()) return Exit.void
   const limitMs = Math.min(options.handoffTimeoutMs, options.standstillMs) / 2
-  return Effect.timeoutOption(repeatWhile(hasCasts, () => Effect.sleep(SETTLE_MS)), limitMs)
+  return Effect.timeoutOption(repeatWhile(hasCasts, () => Effect.sleep(RECHECK_INTERVAL_MS)), limitMs)
 }
 
 /** Waits for the casts whose members may still start on other nodes. This node has handed off its own processes. */
@@ -51,6 +51,6 @@ export const awaitCastsAsLastHost = (
     return process !== undefined && (process.queued.length > 0 || process.currentEnvelope !== undefined)
   }
   const awaitHandled = (queue: PublishedCasts): Effect.Effect<void> =>
-    Effect.andThen(queue.awaitSettled, repeatWhile(() => hasMessages(queue), () => Effect.sleep(SETTLE_MS)))
+    Effect.andThen(queue.awaitSettled, repeatWhile(() => hasMessages(queue), () => Effect.sleep(RECHECK_INTERVAL_MS)))
   return withinBudget((limitMs) => Effect.timeoutOption(Effect.forEach(queues, awaitHandled), limitMs / 2), 0)
 }

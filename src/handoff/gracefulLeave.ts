@@ -14,7 +14,7 @@ import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import { DECLINED, reportLosses, warnOfUnencodableState } from "./lossReports.ts"
 import type { MoveOptions } from "./moveConcurrency.ts"
 import { declinedDuringRun, declinedMove, forcedToLeave } from "./rejectedOffers.ts"
-import { closeInOrder, SETTLE_MS } from "./stopProcesses.ts"
+import { closeInOrder, RECHECK_INTERVAL_MS } from "./stopProcesses.ts"
 import { replicateFinalStates } from "./undecodableStates.ts"
 
 /**
@@ -138,7 +138,7 @@ export const makeHandOffAll = (
           // drop its copy of the state, so they must serve before they can close.
           const awaitsSource = remainingProcesses().some(({ status }) => status === "prepared")
           if (!awaitsSource && (nowMs() >= targetUntilMs || !awaitsTarget())) return
-          yield* Effect.sleep(SETTLE_MS)
+          yield* Effect.sleep(RECHECK_INTERVAL_MS)
           continue
         }
         for (const process of moving) {
@@ -147,7 +147,7 @@ export const makeHandOffAll = (
         const concurrency = Math.max(CONCURRENT_MOVES, options.concurrentMoves)
         const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_CONCURRENT_MOVES }
         const pace = memory.usageRatio() < MAX_MEMORY_FULLNESS ? { concurrency, late } : { concurrency }
-        if ((yield* moveAll(moving, { pace, unmovable })) === 0) yield* Effect.sleep(SETTLE_MS)
+        if ((yield* moveAll(moving, { pace, unmovable })) === 0) yield* Effect.sleep(RECHECK_INTERVAL_MS)
       }
     })
     /**

@@ -4,7 +4,7 @@
 import { Effect, Ref } from "effect"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { NODE_LEFT_REASON } from "../storage/snapshots/exitPlans.ts"
+import { NODE_LEFT_REASON } from "../storage/snapshots/closePolicies.ts"
 import { type Loss, reportLoss } from "../storage/snapshots/stateLoss.ts"
 import { describe } from "../util/describe.ts"
 import { keyOf } from "../util/keyOf.ts"

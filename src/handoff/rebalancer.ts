@@ -20,7 +20,7 @@ import type { RebalancingBudget } from "./rebalancingBudget.ts"
 import { inWaves, RebalancingRound } from "./rebalancingRound.ts"
 import { declinedMove } from "./rejectedOffers.ts"
 import type { Mover } from "./source.ts"
-import { minorityOf, SETTLE_MS } from "./stopProcesses.ts"
+import { minorityOf, RECHECK_INTERVAL_MS } from "./stopProcesses.ts"
 
 /** The delay before rebalancing checks a process again that has a second live instance on another node. */
 const CONFLICT_RECHECK_MS = 100
@@ -350,7 +350,7 @@ export const makeRebalancer = (
     yield* clusterChangeLatch.await
     yield* clusterChangeLatch.close
     yield* stopMinority
-    yield* Effect.sleep(SETTLE_MS)
+    yield* Effect.sleep(RECHECK_INTERVAL_MS)
     yield* stopMinority
   })
   const forkLoop = (loop: Effect.Effect<void>): Effect.Effect<unknown, never, Scope.Scope> =>

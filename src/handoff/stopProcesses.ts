@@ -10,7 +10,7 @@ import { forkInSlices } from "../util/timeSlicing.ts"
 type Processes = ReadonlyArray<LocalProcess>
 
 /** The delay between checks while processes are still starting, moving or stopping. */
-export const SETTLE_MS = 50
+export const RECHECK_INTERVAL_MS = 50
 
 /**
  * How long a closing process may still store its state without a quorum after a node has joined. The new node counts

@@ -3,7 +3,7 @@
  * added the index, keeps working: only the queries of that index fail.
  */
 import { Effect, Exit, Ref } from "effect"
-import { type DeclaredIndex, indexesOf, indexKeyOf, whyUnindexable } from "../model/hosted/indexes.ts"
+import { type DeclaredIndex, indexesOf, indexKeyOf, whyUnindexable } from "../model/hosted/declaredIndexes.ts"
 import { CallError } from "../SwormError.ts"
 import type { ProcessBase } from "./processBase.ts"
 import { CurrentWriter, type Writer } from "./processImage.ts"

@@ -2,7 +2,7 @@
  * Load shedding: rejects the calls that a process or its store can't complete in time. `Backlog` and `StoreQueue` have
  * the rules.
  */
-import { collectionsOf } from "../model/hosted/collections.ts"
+import { collectionsOf } from "../model/hosted/declaredCollections.ts"
 import { Backlog, type Deadline } from "../util/backlog.ts"
 import { type Envelope, isRead } from "./envelope.ts"
 import { shedCall } from "./notRunErrors.ts"

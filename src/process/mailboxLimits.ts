@@ -2,8 +2,8 @@
  * The limits that follow from `mailboxCapacity`. A capacity of 0 forbids waiting behind another message, but not
  * running.
  */
+import { SelfTurn } from "./explicitCommits.ts"
 import type { ProcessBase } from "./processBase.ts"
-import { SelfTurn } from "./selfTurns.ts"
 
 /**
  * Returns how many messages may be queued. While no handler runs, there is always room for one message, which may have

@@ -8,9 +8,9 @@ import type { ErasedImplementation } from "../model/hosted/hostedSworm.ts"
 import type { Self } from "../Process.ts"
 import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../protocol/rules/sends.ts"
 import { callError, type Envelope, rejectedCall } from "./envelope.ts"
+import { selfEnvelope } from "./explicitCommits.ts"
 import type { Attachments } from "./image/image.ts"
 import type { ProcessBase } from "./processBase.ts"
-import { selfEnvelope } from "./selfTurns.ts"
 
 /**
  * How long messages wait while the start of `run` is delayed after a failover. Usually `run` waits only until the

@@ -8,7 +8,7 @@
  * while the store is unavailable, and dies of any other error.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted/collections.ts"
+import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted/declaredCollections.ts"
 import { bytesIn, queryAfter } from "../model/rows/pages.ts"
 import type { FoundItems, ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import {

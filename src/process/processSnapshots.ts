@@ -12,8 +12,8 @@
  * - If the state doesn't match its schema, a turn crashes the process, and a scheduled snapshot logs a warning.
  */
 import { Deferred, Effect, Exit, Fiber } from "effect"
+import { indexesOf } from "../model/hosted/declaredIndexes.ts"
 import type { SnapshotPlan } from "../model/hosted/hostedSworm.ts"
-import { indexesOf } from "../model/hosted/indexes.ts"
 import { RowCursor } from "../model/rows/rowCursor.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isPending } from "../protocol/rules/collections.ts"

@@ -4,10 +4,10 @@ import { describe } from "../util/describe.ts"
 import { repeatWhile } from "../util/pollingLoops.ts"
 import type { Timing, Timings } from "./callLatency.ts"
 import { callError, type Envelope, type Failed, rejectedCall } from "./envelope.ts"
+import { POLL_MS } from "./explicitCommits.ts"
 import { exitForCaller } from "./notRunErrors.ts"
 import type { ProcessBase } from "./processBase.ts"
 import type { SelfDeletion } from "./selfDeletion.ts"
-import { POLL_MS } from "./selfTurns.ts"
 
 /** How long a reply waits for the deletion of a process that has called `stop` during a move. */
 const DELETION_AFTER_MOVE_MS = 2000

@@ -9,7 +9,7 @@ import type { Shape } from "../protocol/rules/schemaShapes.ts"
 import { millisText, type Setting } from "../protocol/rules/settings.ts"
 import { shapeOf } from "../model/schemas/shapes.ts"
 import { orUndefined } from "../util/orUndefined.ts"
-import { ungatedPickFunction } from "../util/ungatedPick.ts"
+import { ungatedPickFunction } from "../util/pickWithoutQuorum.ts"
 
 /** Whether nodes compare their settings. Simulations turn this off, since all their nodes run the same program. */
 export const ComparesSettings: Context.Reference<boolean> = Context.Reference<boolean>("sworm/ComparesSettings", {

@@ -6,7 +6,7 @@ import { Effect, type Fiber } from "effect"
 import { repeatWhile } from "../util/pollingLoops.ts"
 import type { Envelope, WaitingProcess } from "./envelope.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
-import { POLL_MS } from "./selfTurns.ts"
+import { POLL_MS } from "./explicitCommits.ts"
 
 const MAX_CHAIN = 32
 /**

@@ -2,7 +2,7 @@
  * Asks the node of a process whether it is deleting that process. The response to a call that has run `self.stop` can
  * arrive before the tombstone, so `register` and `exists` check before they report a name as taken.
  *
- * Unlike `LivenessChecks`, a check reads no store and is not retried. If the node doesn't respond, the registry is
+ * Unlike `NotDeletedChecks`, a check reads no store and is not retried. If the node doesn't respond, the registry is
  * trusted.
  */
 import { Deferred, Effect, Exit } from "effect"
@@ -12,7 +12,7 @@ import { CurrentProcess } from "../process/currentProcess.ts"
 import type { ProcessRef } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DeletionSequence } from "./deletionSequence.ts"
-import { wouldDeletionWaitForCaller } from "./livenessChecks.ts"
+import { wouldDeletionWaitForCaller } from "./notDeletedChecks.ts"
 
 /** The time limit of the request, and of the wait for the tombstones that its response announces. */
 const TIMEOUT_MS = 1000

@@ -21,7 +21,7 @@ import { isSuccessExit } from "../util/exits.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
 
 /** How long the deletion of a process waits for the process to close. */
-export const CLOSE_MS = 2000
+export const CLOSE_TIMEOUT_MS = 2000
 /** How long the response of a handler that has called `stop` waits until a database has accepted the deletion. */
 const OUTCOME_TIMEOUT_MS = 10_000
 
@@ -211,6 +211,6 @@ export class DeletionSequence {
 
 const isDurable = ({ hosted }: LocalProcess): boolean => hosted.names === "durable"
 
-/** Waits for at most `CLOSE_MS`. If the work takes longer, the next registration of the name waits for it. */
+/** Waits for at most `CLOSE_TIMEOUT_MS`. If the work takes longer, the next registration of the name waits for it. */
 const awaitBriefly = (work: Effect.Effect<void>): Effect.Effect<void> =>
-  isSuccessExit(work) ? work : Effect.timeoutOrElse(work, { duration: CLOSE_MS, orElse: () => Effect.void })
+  isSuccessExit(work) ? work : Effect.timeoutOrElse(work, { duration: CLOSE_TIMEOUT_MS, orElse: () => Effect.void })

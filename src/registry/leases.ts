@@ -8,10 +8,10 @@ import type { Claim } from "../protocol/rules/claims.ts"
 import { areDifferentLives } from "../protocol/rules/lives.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
-import type { SharedLease, SharedRenewals } from "./sharedRenewals.ts"
 import { areSameItems } from "../util/areSameItems.ts"
 import { type Alarm, Alarms } from "../util/alarms.ts"
 import { Ticker } from "../util/ticker.ts"
+import type { SharedLease, SharedLeaseRenewals } from "./sharedLeaseRenewals.ts"
 
 const CHECK_EVERY_MS = 100
 /** A check that is this late shows that the node was suspended. */
@@ -52,11 +52,11 @@ export class Leases {
   readonly #alarms: Alarms
   readonly #dueLeases = new Set<RegistrationLease>()
   readonly #onAlarm = (lease: RegistrationLease): void => void this.#dueLeases.add(lease)
-  readonly #sharedRenewals: SharedRenewals | undefined
+  readonly #sharedRenewals: SharedLeaseRenewals | undefined
   #lastCheckMs: number
   readonly #ticker = new Ticker()
 
-  constructor(nowMs: () => number, sharedRenewals?: SharedRenewals) {
+  constructor(nowMs: () => number, sharedRenewals?: SharedLeaseRenewals) {
     this.#sharedRenewals = sharedRenewals
     this.#nowMs = nowMs
     // `expired` rings the alarms, so they need no timer.
@@ -129,7 +129,7 @@ export class Leases {
     lease.storeCheck = undefined
   }
 
-  #checkStoredRenewals(lease: RegistrationLease, sharedRenewals: SharedRenewals): Effect.Effect<void> {
+  #checkStoredRenewals(lease: RegistrationLease, sharedRenewals: SharedLeaseRenewals): Effect.Effect<void> {
     lease.storeCheck = "now"
     return Effect.map(sharedRenewals.isRenewedElsewhere(lease), (isRenewed) => {
       if (lease.storeCheck !== "now") return

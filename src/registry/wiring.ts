@@ -7,20 +7,20 @@ import { Deletions } from "./deletions.ts"
 import { DeletionSequence } from "./deletionSequence.ts"
 import { GarbageCollector } from "./garbageCollector.ts"
 import { Leases } from "./leases.ts"
-import { LivenessChecks } from "./livenessChecks.ts"
 import { Lookups } from "./lookups.ts"
+import { NotDeletedChecks } from "./notDeletedChecks.ts"
 import { RegisterClient } from "./register.ts"
 import { Registrar } from "./registrar.ts"
 import { RegistrationChanges } from "./registrationChanges.ts"
+import { SharedLeaseRenewals } from "./sharedLeaseRenewals.ts"
 import { ProcessStarter } from "./start.ts"
 import { UnregisterClient } from "./unregister.ts"
-import { SharedRenewals } from "./sharedRenewals.ts"
 
 /** The parts of the registry that the rest of the engine uses. */
 export interface RegistrationParts {
   readonly leases: Leases
   readonly lookups: Lookups
-  readonly living: LivenessChecks
+  readonly living: NotDeletedChecks
   readonly changes: RegistrationChanges
   readonly registerClient: RegisterClient
   readonly deletions: Deletions
@@ -35,7 +35,7 @@ export const makeRegistration = (
   { durable, lives, storedDeletions, waker }: Pick<DurableParts, "durable" | "lives" | "storedDeletions" | "waker">,
   { restorer, rows }: Pick<SnapshotParts, "restorer" | "rows">
 ): RegistrationParts => {
-  const leases = new Leases(core.parts.nowMs, new SharedRenewals(core, durable))
+  const leases = new Leases(core.parts.nowMs, new SharedLeaseRenewals(core, durable))
   const lookups = new Lookups(core, waker)
   const changes = new RegistrationChanges(core, lookups, leases, durable)
   const registrar = new Registrar(core, changes, new ProcessStarter(core, restorer, { durable, lives, waker }), waker)
@@ -45,7 +45,7 @@ export const makeRegistration = (
   return {
     leases,
     lookups,
-    living: new LivenessChecks(core, rows, waker),
+    living: new NotDeletedChecks(core, rows, waker),
     changes,
     registerClient: new RegisterClient(core, registrar, storedDeletions, deletionChecks),
     deletions,

@@ -9,8 +9,8 @@ export { describe } from "../util/describe.ts"
 
 // ---- for projections
 
-export { declaredSworms } from "../model/hosted/collections.ts"
-export { declareIndex } from "../model/hosted/indexes.ts"
+export { declaredSworms } from "../model/hosted/declaredCollections.ts"
+export { declareIndex } from "../model/hosted/declaredIndexes.ts"
 export { type NodeProjections, projectionsByClient } from "../model/hosted/projections.ts"
 export { plainCodec } from "../model/schemas/plainCodec.ts"
 export { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"

@@ -4,7 +4,7 @@
  * instance that the survivor's claim already lists as merged is not merged again.
  */
 import { Effect, Exit, Metric } from "effect"
-import { applyDedup, decodeDedup, type Watermarks } from "../process/image/dedupTable.ts"
+import { applyDedup, type CallerWatermarks, decodeDedup } from "../process/image/dedupTable.ts"
 import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
 import { applyChange, extrasOf, mergedExtras, withExtras } from "../protocol/rules/claimExtras.ts"
 import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -80,7 +80,7 @@ export class ConflictMerger {
    */
   #mergeAll(
     requests: ReadonlyArray<SupersededImage | BadFrame>,
-    watermarks: Watermarks
+    watermarks: CallerWatermarks
   ): Effect.Effect<ReadonlyArray<MergeReply>> {
     const merged = requests.map((request) => {
       if (request instanceof BadFrame) return RETRY_LATER_REPLY
@@ -96,7 +96,7 @@ export class ConflictMerger {
    * Merges the state of one superseded instance. `batchWatermarks` are the watermarks for deduplicating calls that all
    * requests of a batch share.
    */
-  #merge(request: SupersededImage, batchWatermarks: Watermarks = []): Effect.Effect<MergeReply> {
+  #merge(request: SupersededImage, batchWatermarks: CallerWatermarks = []): Effect.Effect<MergeReply> {
     const { name, snapshot, state, sworm, withState } = request
     const theirs: Loser = request
     const core = this.#core

@@ -26,7 +26,7 @@
 import { Effect, Ref } from "effect"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import { supportsSends } from "../node/placement/sendSupport.ts"
-import { encodeDedup, type Watermarks } from "../process/image/dedupTable.ts"
+import { type CallerWatermarks, encodeDedup } from "../process/image/dedupTable.ts"
 import type { Held } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { encodeAttachments, encodeState } from "../process/image/formats.ts"
@@ -301,7 +301,7 @@ export class ConflictResolver {
   #pack(
     { hasTimedOut, process, slot: { name, sworm } }: SupersededState,
     survivor: SectionId,
-    watermarks: Watermarks
+    watermarks: CallerWatermarks
   ): SupersededImage | undefined {
     const { names, parts } = this.#core
     const claim = names.entry(sworm, name)?.claim

@@ -55,7 +55,7 @@ export const UNSHARED_STATE: NamesByReason = {
     "src/process/handlers.ts USE_WORKING_STATE",
     "src/process/idempotentCalls.ts missingKeysByProcess",
     "src/process/mailbox.ts batchingProcess",
-    "src/process/selfTurns.ts RECALLED",
+    "src/process/explicitCommits.ts RECALLED",
     "src/process/processImage.ts NOT_STARTED",
     "src/process/processImage.ts STATE_CHANGED",
     "src/process/processSnapshots.ts NO_TURNS",

@@ -216,8 +216,8 @@ export const decoders: Readonly<Record<string, Decoder>> = {
   "a name in a store": bytes(decodeName, msgpack.encode(["5/a", 3, true]), msgpack.encode(["name"])),
   "a state in a store": bytes(decodeState, msgpack.encode([3, { count: 1 }])),
   "a ledger of sends": frame(Sends.ledgerFormat.decode, Sends.ledgerFormat.encode(ledger)),
-  "a delivery of sends": frame(Sends.delivery.decode, Sends.delivery.encode(delivery)),
-  "a receipt of sends": frame(Sends.receipt.decode, ...receipts.map(Sends.receipt.encode)),
+  "a delivery of sends": frame(Sends.deliveryFormat.decode, Sends.deliveryFormat.encode(delivery)),
+  "a receipt of sends": frame(Sends.receiptFormat.decode, ...receipts.map(Sends.receiptFormat.encode)),
   "a file of a snapshot": bytes((given) => decodeFile("S", "name", given), encodeFile("S", "name", new Uint8Array(20))),
   ...Object.fromEntries(
     Object.entries(onTheWire).map(([name, [, ...examples]]) => {

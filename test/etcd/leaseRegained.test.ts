@@ -4,7 +4,7 @@ import { Clock, Context, Duration, Effect, Exit, Layer, Option, Random, Referenc
 import { Rpc } from "effect/rpc"
 import { Membership, Process, type Registry, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { SETTLE_MS } from "../../src/handoff/stopProcesses.ts"
+import { RECHECK_INTERVAL_MS } from "../../src/handoff/stopProcesses.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
@@ -46,7 +46,7 @@ const hasty: Random.Random = { nextDoubleUnsafe: () => 0, nextIntUnsafe: () => 0
 const withRareChecks = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Clock.clockWith((clock) => {
     const sleep: Clock.Clock["sleep"] = (pause) =>
-      clock.sleep(Duration.toMillis(pause) === SETTLE_MS ? Duration.seconds(1) : pause)
+      clock.sleep(Duration.toMillis(pause) === RECHECK_INTERVAL_MS ? Duration.seconds(1) : pause)
     return Effect.provideService(effect, Clock.Clock, Object.assign(Object.create(clock), { sleep }))
   })
 

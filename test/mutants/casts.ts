@@ -36,7 +36,11 @@ export const castMutants: ReadonlyArray<Mutant> = [
     id: "cast-waits-for-ever",
     what: "later casts wait for a lost one for ever",
     rule: "H22",
-    edits: edit(casts, "  return earliestSinceMs + GAP_MS", "  return earliestSinceMs + GAP_MS * Infinity"),
+    edits: edit(
+      casts,
+      "  return earliestSinceMs + REORDER_WAIT_MS",
+      "  return earliestSinceMs + REORDER_WAIT_MS * Infinity"
+    ),
     test: [tests, "[H22] wait half a second for a lost one, which is counted"]
   },
   {

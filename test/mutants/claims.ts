@@ -365,28 +365,28 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "sole-copy-locked-out",
     what: "the only copy stays below the token of a fenced value",
     rule: "H5",
-    edits: edit("src/supervisor/soleInstances.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
+    edits: edit("src/supervisor/staleTokenRecovery.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "writes after a failover and a restart of all nodes"]
   },
   {
     id: "overtakes-in-split",
     what: "a refused copy raises its epoch although a dead member may run another",
     rule: "H5",
-    edits: edit("src/supervisor/soleInstances.ts", " &&\n      isOnlyPartitionSide(core, process.hosted)", ""),
+    edits: edit("src/supervisor/staleTokenRecovery.ts", " &&\n      isOnlyPartitionSide(core, process.hosted)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on one side of a partition"]
   },
   {
     id: "overtakes-unasked",
     what: "a refused copy raises its epoch although a member has not confirmed it",
     rule: "H5",
-    edits: edit("src/supervisor/soleInstances.ts", "confirmations.includes(false) || ", ""),
+    edits: edit("src/supervisor/staleTokenRecovery.ts", "confirmations.includes(false) || ", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on a node that has not noticed a partition"]
   },
   {
     id: "overtakes-later-cluster",
     what: "a refused copy raises its epoch above that of a later cluster",
     rule: "H5",
-    edits: edit("src/supervisor/soleInstances.ts", " && isFromThisOrEarlierCluster(core, stored)", ""),
+    edits: edit("src/supervisor/staleTokenRecovery.ts", " && isFromThisOrEarlierCluster(core, stored)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "of the earlier of two clusters"]
   },
   {

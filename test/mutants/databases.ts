@@ -57,7 +57,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a wake trusts a record that another owner may have replaced since the look-up",
     rule: "stores",
     edits: edit("src/membership/strict/authority.ts", " && !mirror.mayBeFreedAfter(key, since)", ""),
-    test: ["test/engine/membership/strict/whatANodeSaysAgain.test.ts", "is outdated if another node has freed the name"]
+    test: ["test/engine/membership/strict/claimRepair.test.ts", "is outdated if another node has freed the name"]
   },
   {
     id: "look-up-always-trusted",

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const names = "src/membership/strict/authority.ts"
-const restated = "test/engine/membership/strict/whatANodeSaysAgain.test.ts"
+const restated = "test/engine/membership/strict/claimRepair.test.ts"
 const renewedLate = "test/etcd/leaseRenewedLate.test.ts"
 
 export const etcdMutants: ReadonlyArray<Mutant> = [

@@ -25,7 +25,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "run-overlaps-previous",
     what: "the execution of run after a failed move doesn't wait for the previous one",
     rule: "one run at a time",
-    edits: edit("src/process/runSequence.ts", "const MIN_WAIT_MS = 60_000", "const MIN_WAIT_MS = 0"),
+    edits: edit("src/process/runHookExecutor.ts", "const MIN_WAIT_MS = 60_000", "const MIN_WAIT_MS = 0"),
     test: [oneRun, "waits for the previous run while handlers serve"]
   },
   {
@@ -33,7 +33,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "the scope of an execution stays open when the next execution begins",
     rule: "one run at a time",
     edits: edit(
-      "src/process/runSequence.ts",
+      "src/process/runHookExecutor.ts",
       "this.#fork(this.#trackAsLast(closeScopeOf(this.#process, scope, Exit.void)))",
       ""
     ),
@@ -128,7 +128,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "stream-commit-waits-for-move",
     what: "the commit of a stream's finalizer waits for the move that has ended the stream",
     rule: "streams",
-    edits: edit("src/process/selfTurns.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
+    edits: edit("src/process/explicitCommits.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
     test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once at"]
   },
   {

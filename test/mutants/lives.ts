@@ -252,7 +252,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "ending-process-returned",
     what: "`whereisOrRegister` returns a process that is ending",
     rule: "lives",
-    edits: edit("src/registry/livenessChecks.ts", " && !isDeletedOrAboutToBe(process)", ""),
+    edits: edit("src/registry/notDeletedChecks.ts", " && !isDeletedOrAboutToBe(process)", ""),
     test: ["test/engine/storage/lives/ensuring.long.test.ts", "a stop that waits for a send"]
   },
   {
@@ -260,7 +260,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "`whereisOrRegister` reads the row only while a known member is away",
     rule: "lives",
     edits: edit(
-      "src/registry/livenessChecks.ts",
+      "src/registry/notDeletedChecks.ts",
       "|| !isTransactional(ownClaim))",
       "|| !isTransactional(ownClaim) || isClusterWhole(members))"
     ),

@@ -66,7 +66,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       '  if (isAborted && !local.isGone(local.handoffSourceSection!)) return { _tag: "Close" }\n',
       ""
     ),
-    test: ["test/engine/handoff/offersTakenBack.test.ts", "placed by name"]
+    test: ["test/engine/handoff/cancelledMoves.test.ts", "placed by name"]
   },
   {
     id: "late-offer-of-a-quorum",
@@ -77,14 +77,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (source.epoch > prepared.epoch || isReleasedElsewhere(source, local)) return true",
       "if (source.epoch > prepared.epoch) return true"
     ),
-    test: ["test/engine/handoff/offersTakenBack.test.ts", "with a quorum"]
+    test: ["test/engine/handoff/cancelledMoves.test.ts", "with a quorum"]
   },
   {
     id: "kept-not-said",
     what: "a process that continues from a source's stored state doesn't say so, and an earlier offer replaces it",
     rule: "R6, H7",
     edits: edit("src/supervisor/takeover.ts", "merged: restored?.merged ?? []", "merged: []"),
-    test: ["test/engine/handoff/offersTakenBack.test.ts", "the late instance learns of the running one"]
+    test: ["test/engine/handoff/cancelledMoves.test.ts", "the late instance learns of the running one"]
   },
   {
     id: "released-is-orphan",
@@ -230,7 +230,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7",
     edits: edit("src/supervisor/conflictResolver.ts", 'lifecycle.freeze("merge")', 'lifecycle.freeze("end")'),
     test: [
-      "test/engine/supervisor/settledTogether.long.test.ts",
+      "test/engine/supervisor/batchedMerges.long.test.ts",
       "are merged after their current messages, with the changes that these make"
     ]
   },
@@ -239,7 +239,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a superseded copy that handles a message delays those that are sent with it",
     rule: "R7",
     edits: edit("src/supervisor/conflictResolver.ts", ' || !process.lifecycle.freezesImmediately("merge")', ""),
-    test: ["test/engine/supervisor/settledTogether.long.test.ts", "are merged without waiting for one that is busy"]
+    test: ["test/engine/supervisor/batchedMerges.long.test.ts", "are merged without waiting for one that is busy"]
   },
   {
     id: "loser-never-closes",
@@ -498,7 +498,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a node that loses its quorum drops its states",
     rule: "H20",
     edits: edit(
-      "src/storage/snapshots/exitPlans.ts",
+      "src/storage/snapshots/closePolicies.ts",
       'noQuorum: { reason: "Shutdown", commits: false, image: "parked"',
       'noQuorum: { reason: "Shutdown", commits: false, image: "dropped"'
     ),

@@ -98,7 +98,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a late registration request starts a name again that has ended",
     rule: "R1, H12",
     edits: edit(
-      "src/registry/knownOutcome.ts",
+      "src/registry/registrationOutcome.ts",
       "  if (view.deletedIds.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))\n",
       ""
     ),

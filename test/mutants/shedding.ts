@@ -133,7 +133,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "batch-fills-link",
     what: "transactions stay large on a narrow link",
     rule: "pacing",
-    edits: edit("adapters/sql/BatchSize.ts", "(transferMs > TARGET_MS)", "(false)"),
+    edits: edit("adapters/sql/BatchSize.ts", "(transferMs > TARGET_DURATION_MS)", "(false)"),
     test: ["test/sql/narrowLink.test.ts", "keeps transactions short"]
   },
   {

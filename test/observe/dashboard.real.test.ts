@@ -5,7 +5,11 @@ import { Handoff, Membership } from "@sworm/sworm"
 import { mergeEvents, pageOf } from "../../adapters/observe/eventHistory.ts"
 import { messagesOf } from "../../adapters/observe/messageTimes.ts"
 import { chartsOf, endOf } from "../../adapters/observe/overview.ts"
-import { type ClusterRecord, type MetricsPoint, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
+import {
+  type ClusterRecord,
+  type MetricsPoint,
+  SAMPLE_INTERVAL_MS
+} from "../../src/services/inspection/clusterRecord.ts"
 import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { TestCluster } from "../engine/testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../engine/support.ts"
@@ -37,11 +41,11 @@ describe("the dashboard's data", () => {
         yield* Effect.exit(one.Crash({ bytes: 1 }))
         yield* Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move("Things", "two@b", "c"))
       }))
-    await simulated.pass(3 * POINT_MS)
+    await simulated.pass(3 * SAMPLE_INTERVAL_MS)
     const { cluster, everyMs, nodes } = await charts("a")
-    assert.strictEqual(everyMs, POINT_MS)
+    assert.strictEqual(everyMs, SAMPLE_INTERVAL_MS)
     assert.strictEqual(cluster.calls.length, 12)
-    const total = (column: ReadonlyArray<number | null>) => Math.round(sum(column) * POINT_MS / 1000)
+    const total = (column: ReadonlyArray<number | null>) => Math.round(sum(column) * SAMPLE_INTERVAL_MS / 1000)
     // rates are rounded
     assert.approximately(total(cluster.calls), 501, 1)
     assert.strictEqual(total(cluster.errors), 1)
@@ -64,9 +68,9 @@ describe("the dashboard's data", () => {
   it("continues from the previous request, and shows dead nodes as silent", async () => {
     const { ask, charts, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
-    await simulated.pass(2 * POINT_MS)
+    await simulated.pass(2 * SAMPLE_INTERVAL_MS)
     const before = await charts("a")
-    await simulated.pass(2 * POINT_MS)
+    await simulated.pass(2 * SAMPLE_INTERVAL_MS)
     const after = await charts("a")
     assert.deepStrictEqual(after.nodes.get("b")!.processes.slice(0, -2), before.nodes.get("b")!.processes.slice(2))
     simulated.world.crash("b")
@@ -90,11 +94,11 @@ describe("the dashboard's data", () => {
       Effect.gen(function* () {
         for (let i = 0; i < 100; i++) yield* things.client(Thing, "one").Get()
       }))
-    await simulated.pass(2 * POINT_MS)
+    await simulated.pass(2 * SAMPLE_INTERVAL_MS)
     const { calls, processes } = (await charts("a", 5)).cluster
     assert.strictEqual(calls.length, 60)
     assert.isTrue(calls.slice(0, -3).every((one) => one === 0))
-    assert.strictEqual(Math.round(sum(calls.slice(-3)) * POINT_MS / 1000), 100)
+    assert.strictEqual(Math.round(sum(calls.slice(-3)) * SAMPLE_INTERVAL_MS / 1000), 100)
     assert.isTrue(processes.every((count) => count === 1))
   }, TIMEOUT_MS)
 
@@ -156,7 +160,7 @@ describe("the dashboard's data", () => {
       const { cluster, everyMs, fromMs } = chartsOf(nodes, minutes, slot)
       assert.isAtMost(cluster.calls.length, 180)
       assert.strictEqual(cluster.calls.length * everyMs, minutes * 60_000)
-      assert.isAtMost(Math.abs(fromMs + minutes * 60_000 - slot * POINT_MS), everyMs)
+      assert.isAtMost(Math.abs(fromMs + minutes * 60_000 - slot * SAMPLE_INTERVAL_MS), everyMs)
       assert.isTrue(cluster.calls.every((calls) => calls === 2), `${minutes} minutes`)
       assert.isTrue(cluster.processes.every((processes) => processes === 14), `${minutes} minutes`)
     }

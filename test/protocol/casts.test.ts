@@ -1,7 +1,7 @@
 // H22: casts of one sender are handled in order and at most once, however they arrive and wherever the process moves.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { CastLog, type CastNumber, CastNumbers, GAP_MS } from "../../src/protocol/rules/casts.ts"
+import { CastLog, type CastNumber, CastNumbers, REORDER_WAIT_MS } from "../../src/protocol/rules/casts.ts"
 import { int, list } from "./support.ts"
 
 const sender = "7/a"
@@ -119,7 +119,7 @@ describe("CastLog", () => {
     assert.deepStrictEqual(arrives(log, numbered(1), 1), [1])
     assert.deepStrictEqual(arrives(log, numbered(4), 4), [])
     assert.deepStrictEqual(arrives(log, numbered(3), 3), [])
-    assert.strictEqual(log.dueMs, GAP_MS)
+    assert.strictEqual(log.dueMs, REORDER_WAIT_MS)
     assert.deepStrictEqual(arrives(log, numbered(2), 2), [2, 3, 4])
     assert.strictEqual(log.dueMs, Infinity)
     assert.strictEqual(log.takeLost(), 0)
@@ -139,11 +139,11 @@ describe("CastLog", () => {
     const log = logAt(1)
     arrives(log, numbered(4), 4, 10)
     arrives(log, numbered(7), 7, 20)
-    assert.deepStrictEqual(due(log, 9 + GAP_MS), [])
-    assert.deepStrictEqual(due(log, 10 + GAP_MS), [4])
+    assert.deepStrictEqual(due(log, 9 + REORDER_WAIT_MS), [])
+    assert.deepStrictEqual(due(log, 10 + REORDER_WAIT_MS), [4])
     assert.strictEqual(log.takeLost(), 2)
-    assert.strictEqual(log.dueMs, 20 + GAP_MS)
-    assert.deepStrictEqual(due(log, 20 + GAP_MS), [7])
+    assert.strictEqual(log.dueMs, 20 + REORDER_WAIT_MS)
+    assert.deepStrictEqual(due(log, 20 + REORDER_WAIT_MS), [7])
     assert.strictEqual(log.takeLost(), 2)
     assert.deepStrictEqual(arrives(log, numbered(5), 5, 600), [])
     assert.deepStrictEqual(arrives(log, numbered(8), 8, 600), [8])
@@ -171,7 +171,7 @@ describe("CastLog", () => {
   it("[H22] waits for the first cast of a new series, too", () => {
     const log = logAt(1, 5)
     assert.deepStrictEqual(arrives(log, numbered(2, 8), 82), [])
-    assert.deepStrictEqual(due(log, GAP_MS), [82])
+    assert.deepStrictEqual(due(log, REORDER_WAIT_MS), [82])
     assert.strictEqual(log.takeLost(), 1)
   })
 
@@ -226,8 +226,8 @@ describe("CastLog", () => {
     const log = logAt(1)
     arrives(log, numbered(3), 3, 0)
     log.restartWaits(400)
-    assert.deepStrictEqual(due(log, GAP_MS), [])
-    assert.deepStrictEqual(due(log, 400 + GAP_MS), [3])
+    assert.deepStrictEqual(due(log, REORDER_WAIT_MS), [])
+    assert.deepStrictEqual(due(log, 400 + REORDER_WAIT_MS), [3])
   })
 })
 
@@ -289,7 +289,7 @@ describe("CastLog, for any arrivals", () => {
         handed.push(...due(log, nowMs), ...arrives(log, numbered(number), number, nowMs))
       }
       const whole = handed.length
-      handed.push(...due(log, nowMs + GAP_MS))
+      handed.push(...due(log, nowMs + REORDER_WAIT_MS))
       assertRising(handed)
       const came = new Set(arrivals.map(({ number }) => number))
       if (isSlow) return

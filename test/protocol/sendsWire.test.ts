@@ -45,22 +45,25 @@ describe("sends on the wire", () => {
   it("a delivery keeps its fixed fields", () => {
     const [first, second] = delivery.sends.map(({ number, payload, span }) => [number, "Credit", payload, span])
     const fields = ["Bank", "ada", "1800000000000/a/1", "robert", "bo", "Account", [first, second], [9, 4], true]
-    assert.deepStrictEqual(Wire.delivery.encode(delivery), fields)
-    assert.deepStrictEqual(Wire.delivery.decode(sent([...fields, "a later field"])), delivery)
+    assert.deepStrictEqual(Wire.deliveryFormat.encode(delivery), fields)
+    assert.deepStrictEqual(Wire.deliveryFormat.decode(sent([...fields, "a later field"])), delivery)
   })
 
   it("receipts keep their fixed fields", () => {
     const refused = [0, [0, "declined", Uint8Array.of(1)]]
     const obstacles = [null, refused, [1, "boom"], [2, "busy"], [3, [9, null]], [4, "bo"], [5, null], [6, 2]]
-    assert.deepStrictEqual(receipts.map(Wire.receipt.encode), obstacles.map((obstacle) => [1, obstacle]))
-    assert.deepStrictEqual(obstacles.map((one) => Wire.receipt.decode(sent([1, one, "a later field"]))), receipts)
+    assert.deepStrictEqual(receipts.map(Wire.receiptFormat.encode), obstacles.map((obstacle) => [1, obstacle]))
+    assert.deepStrictEqual(obstacles.map((one) => Wire.receiptFormat.decode(sent([1, one, "a later field"]))), receipts)
   })
 
   it.each([
-    ["a delivery without sends", () => Wire.delivery.decode(Wire.delivery.encode({ ...delivery, sends: [] }))],
-    ["an unknown obstacle", () => Wire.receipt.decode([0, [99, null]])],
-    ["an unknown reason", () => Wire.refusal.decode([99, "", null])],
-    ["a negative count", () => Wire.receipt.decode([-1, null])],
+    [
+      "a delivery without sends",
+      () => Wire.deliveryFormat.decode(Wire.deliveryFormat.encode({ ...delivery, sends: [] }))
+    ],
+    ["an unknown obstacle", () => Wire.receiptFormat.decode([0, [99, null]])],
+    ["an unknown reason", () => Wire.rejectionFormat.decode([99, "", null])],
+    ["a negative count", () => Wire.receiptFormat.decode([-1, null])],
     ["half a ledger", () => Wire.ledgerFormat.decode((Wire.ledgerFormat.encode(ledger) as Array<unknown>).slice(0, 3))]
   ])("%s is rejected", (_, decode) => assert.throws(decode))
 

@@ -5,9 +5,9 @@
  */
 import { Effect, Latch, type Scope } from "effect"
 import {
-  ALIVE_MS,
   IdConflict,
   type IdConflictOutput,
+  PROBE_TIMEOUT_MS,
   type RunProbeResult
 } from "../../../src/protocol/rules/duplicateNodeIds.ts"
 import type { Update } from "../../../src/protocol/rules/members.ts"
@@ -88,7 +88,7 @@ export const make = Effect.fnUntraced(function* (
    * just stopped may seem alive for a moment.
    */
   const warnIfIdStillInUse = Effect.gen(function* () {
-    yield* Effect.sleep(ALIVE_MS)
+    yield* Effect.sleep(PROBE_TIMEOUT_MS)
     const reason = explainIdConflict()
     if (reason === undefined || hasLoggedWarning) return
     hasLoggedWarning = true
@@ -107,7 +107,7 @@ export const make = Effect.fnUntraced(function* (
         // the node with the same id responds, the transport calls `contested` instead.
         onFailure: ({ reason }) => Effect.succeed<RunProbeResult>(reason === "Self" ? "Itself" : "Silent")
       }),
-      Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed<RunProbeResult>("Silent") }),
+      Effect.timeoutOrElse({ duration: PROBE_TIMEOUT_MS, orElse: () => Effect.succeed<RunProbeResult>("Silent") }),
       Effect.map((result) => applyOutputs(idContest.onProbeResult(result)))
     )
 

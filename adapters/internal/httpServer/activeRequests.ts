@@ -2,11 +2,11 @@
 import { Deferred, Effect } from "effect"
 
 /** The time that a request may take to travel from a client to this server. */
-const IN_FLIGHT_MS = 100
+const MAX_REQUEST_TRANSIT_MS = 100
 
 /**
- * How long `untilIdle` waits for another request, instead of `IN_FLIGHT_MS`, if requests are still arriving. A proxy is
- * then using up its idle connections, and none of those connections may be cut.
+ * How long `untilIdle` waits for another request, instead of `MAX_REQUEST_TRANSIT_MS`, if requests are still arriving.
+ * A proxy is then using up its idle connections, and none of those connections may be cut.
  */
 const BUSY_WAIT_MS = 500
 
@@ -43,7 +43,7 @@ export class ActiveRequests {
     do {
       previousCount = this.#startedCount
       if (this.#activeCount > 0) yield* Deferred.await(this.#idleSignal = Deferred.makeUnsafe())
-      yield* Effect.sleep(this.#startedCount > initialCount ? BUSY_WAIT_MS : IN_FLIGHT_MS)
+      yield* Effect.sleep(this.#startedCount > initialCount ? BUSY_WAIT_MS : MAX_REQUEST_TRANSIT_MS)
     } while (this.#activeCount > 0 || this.#startedCount > previousCount)
   })
 }

@@ -6,7 +6,7 @@
  * - The members that the store lists use a different store, of which this node's store is a copy.
  */
 import { Effect } from "effect"
-import { ALIVE_MS, isSameIdReason } from "../../protocol/rules/duplicateNodeIds.ts"
+import { isSameIdReason, PROBE_TIMEOUT_MS } from "../../protocol/rules/duplicateNodeIds.ts"
 import type { EngineEvents } from "../backend.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
@@ -158,7 +158,7 @@ export class JoinAdmission {
       Effect.catch(({ detail, reason }) =>
         Effect.succeed(reason === "Handshake" && isSameIdReason(detail, nodeOf(self)))
       ),
-      Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed(false) })
+      Effect.timeoutOrElse({ duration: PROBE_TIMEOUT_MS, orElse: () => Effect.succeed(false) })
     )
   }
 }

@@ -2,7 +2,7 @@
  * Tracks which watermarks other nodes have confirmed. A watermark is the sequence number below which all calls of one
  * calling node have finished; see `process/image/dedupTable.ts`.
  */
-import type { Watermarks } from "../../process/image/dedupTable.ts"
+import type { CallerWatermarks } from "../../process/image/dedupTable.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { LocalDispatch } from "./dispatch.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -25,7 +25,7 @@ export class ConfirmedWatermarks {
     this.#dispatch = dispatch
   }
 
-  watermarksUnconfirmedByNode(target: SectionId): Watermarks {
+  watermarksUnconfirmedByNode(target: SectionId): CallerWatermarks {
     const confirmed = this.#confirmed.get(target)
     return [...this.#dispatch.calls.watermarks()].filter(([caller, watermark]) =>
       watermark > (confirmed?.get(caller) ?? 0)
@@ -33,7 +33,7 @@ export class ConfirmedWatermarks {
   }
 
   /** Records that the `target` node has received these watermarks. */
-  confirm(target: SectionId, watermarks: Watermarks): void {
+  confirm(target: SectionId, watermarks: CallerWatermarks): void {
     if (watermarks.length === 0) return
     if (!this.#confirmed.has(target) && this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()
     const confirmed = getOrInsert(this.#confirmed, target, () => new Map())

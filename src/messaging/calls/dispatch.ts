@@ -59,7 +59,7 @@ export interface LocalDispatch extends Dispatch {
 
 /** How long a lost connection may take to come back before its streams fail. */
 const RECONNECT_MS = 3000
-export const TEND_MS = 250
+export const MAINTENANCE_INTERVAL_MS = 250
 
 /** Creates the routing over a transport. */
 export const make = Effect.fnUntraced(function* (
@@ -155,7 +155,7 @@ export const make = Effect.fnUntraced(function* (
     })
   )
   wake = yield* makeTicker({
-    everyMs: TEND_MS,
+    everyMs: MAINTENANCE_INTERVAL_MS,
     tick: () => {
       caller.resend()
       delivery.streams.resend()

@@ -6,7 +6,7 @@ import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { Receipt, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
-import { delivery, receipt, refusal } from "../../protocol/wire/sends.ts"
+import { deliveryFormat, receiptFormat, rejectionFormat } from "../../protocol/wire/sends.ts"
 import { count, fields, flag, mapped, maybe, text, type ValueOf, type WireFormat } from "../../protocol/wire/formats.ts"
 import { catchAsFailure } from "../../util/exits.ts"
 
@@ -62,23 +62,27 @@ const makeMessage = <Payload, Reply>(
 const sendId = { series: text, number: count }
 const address = { sworm: text, name: text }
 
-const doneQuery: WireFormat<DoneQuery> = mapped(
+const doneQueryFormat: WireFormat<DoneQuery> = mapped(
   fields({ ...sendId, ...address }),
   ({ name, number, series, sworm }) => ({ series, number, to: { sworm, name } }),
   ({ number, series, to }) => ({ ...to, series, number })
 )
 
-const returned = fields({ ...sendId, refusal, copy: text })
+const returned = fields({ ...sendId, refusal: rejectionFormat, copy: text })
 
 const pin = fields({ ...address, pinned: text })
 
 /** The reply to a message that a process sends to itself: the reason for a failure, or `undefined` on success. */
-const failureReason: WireFormat<string | undefined> = maybe(text)
+const failureReasonFormat: WireFormat<string | undefined> = maybe(text)
 
-export const Deliver: LedgerMessage<SendBatch, Receipt> = makeMessage("Deliver", delivery, receipt)
-export const IsDone: LedgerMessage<DoneQuery, boolean> = makeMessage("IsDone", doneQuery, flag)
-export const TakeBack: LedgerMessage<Return, string | undefined> = makeMessage("TakeBack", returned, failureReason)
-export const PinAlias: LedgerMessage<Pin, string | undefined> = makeMessage("PinAlias", pin, failureReason)
+export const Deliver: LedgerMessage<SendBatch, Receipt> = makeMessage("Deliver", deliveryFormat, receiptFormat)
+export const IsDone: LedgerMessage<DoneQuery, boolean> = makeMessage("IsDone", doneQueryFormat, flag)
+export const TakeBack: LedgerMessage<Return, string | undefined> = makeMessage(
+  "TakeBack",
+  returned,
+  failureReasonFormat
+)
+export const PinAlias: LedgerMessage<Pin, string | undefined> = makeMessage("PinAlias", pin, failureReasonFormat)
 
 export const isDeliveryFrom = (envelope: Envelope | undefined, { name, sworm }: SendAddress): boolean => {
   const sender = envelope?.message === Deliver ? (envelope.payload as SendBatch).from : undefined

@@ -32,11 +32,11 @@ type ChunkFrame = ValueOf<typeof chunkFrame>
 const MAX_WINDOW = 4
 /**
  * A chunk counts as delayed by a queue if its round trip exceeds this multiple of the fastest round trip, plus
- * `QUEUEING_MS`.
+ * `JITTER_TOLERANCE_MS`.
  */
 const QUEUEING_FACTOR = 1.5
 /** The jitter that a round trip may have before its chunk counts as delayed by a queue. */
-const QUEUEING_MS = 30
+const JITTER_TOLERANCE_MS = 30
 /** Resend interval of an unacknowledged chunk, doubled with each attempt. */
 const RESEND_MS = 300
 const MAX_DOUBLINGS = 4
@@ -190,7 +190,7 @@ export class OutgoingChunks {
   #adaptWindow(receiver: ChunkReceiver, tookMs: number): void {
     receiver.averageMs = (receiver.averageMs + tookMs) / 2
     receiver.fastestMs = Math.min(receiver.fastestMs, tookMs)
-    const hasQueued = tookMs > QUEUEING_FACTOR * receiver.fastestMs + QUEUEING_MS
+    const hasQueued = tookMs > QUEUEING_FACTOR * receiver.fastestMs + JITTER_TOLERANCE_MS
     receiver.unqueuedStreak = hasQueued ? 0 : receiver.unqueuedStreak + 1
     if (hasQueued) receiver.window = 1
     if (receiver.unqueuedStreak < receiver.window) return

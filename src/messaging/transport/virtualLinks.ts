@@ -2,7 +2,7 @@
  * The connections of a virtual network: how they open and end, and how simulated delays, losses and faults affect their
  * frames.
  */
-import { ALIVE_MS } from "../../protocol/rules/duplicateNodeIds.ts"
+import { PROBE_TIMEOUT_MS } from "../../protocol/rules/duplicateNodeIds.ts"
 import { seededRandom } from "../../protocol/rules/random.ts"
 import type { Peer, TransportEvents } from "../../Transport.ts"
 
@@ -221,7 +221,7 @@ export class VirtualLinks {
     const { host, peer: { address } } = link.to
     if (this.stations.get(address) !== link.to) return false
     if (this.isUnreachable(station.host, host)) {
-      this.pace.later(station.host, ALIVE_MS, () => {
+      this.pace.later(station.host, PROBE_TIMEOUT_MS, () => {
         if (station.links.get(peer.id) === link && this.isUnreachable(station.host, host)) {
           this.#closeSide(station, link.to)
         }

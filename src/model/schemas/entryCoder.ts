@@ -1,6 +1,5 @@
 /** Checks and encodes the keys and values of one collection. */
 import { Exit } from "effect"
-import type { DeclaredCollection, EntryAccess } from "../hosted/collections.ts"
 import {
   decodeKey,
   encodeKey,
@@ -16,6 +15,7 @@ import type { RangeEntry } from "../rows/transactions.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { describe } from "../../util/describe.ts"
 import { untagVersion } from "../../protocol/wire/versionTag.ts"
+import type { DeclaredCollection, EntryAccess } from "../hosted/declaredCollections.ts"
 import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { codecAfterReading } from "./versionedCodec.ts"
 

@@ -37,12 +37,12 @@ export interface DedupTables<P> {
 }
 
 /** The lowest sequence number for whose response each caller still waits. */
-export type Watermarks = ReadonlyArray<readonly [caller: SectionId, watermark: number]>
+export type CallerWatermarks = ReadonlyArray<readonly [caller: SectionId, watermark: number]>
 
 export interface DedupTableOptions {
   /** Calls whose responses the node's table doesn't have yet, but that the encoded table must list as answered. */
   readonly answered?: ReadonlyArray<MovedCall>
-  readonly watermarks: Watermarks
+  readonly watermarks: CallerWatermarks
   /**
    * Whether the table is for a snapshot, which is read after this node is lost. Open streams then count as failed,
    * whereas after a move their calls are retried.
@@ -88,7 +88,7 @@ export interface AbsorbOptions {
 export interface DedupTable {
   readonly calls: ReadonlyArray<MovedCall>
   readonly casts: ReadonlyArray<CastProgress>
-  readonly watermarks: Watermarks
+  readonly watermarks: CallerWatermarks
 }
 
 /** Decodes the whole table before any of it is applied. */
@@ -101,7 +101,7 @@ export const decodeDedup = (encoded: unknown, nowMs: number): DedupTable => {
   }
 }
 
-const readWatermarks = (encoded: unknown): Watermarks =>
+const readWatermarks = (encoded: unknown): CallerWatermarks =>
   asArray(encoded).map((item) => {
     const [caller, watermark] = asArray(item, 2)
     return [asSection(caller), asCount(watermark)]
@@ -111,7 +111,10 @@ const readWatermarks = (encoded: unknown): Watermarks =>
  * Records each caller's watermark: the sequence number below which the caller waits for no response, so that late
  * retries of those calls are not executed.
  */
-export const applyWatermarks = <P>({ dispatch }: Pick<DedupTables<P>, "dispatch">, watermarks: Watermarks): void => {
+export const applyWatermarks = <P>(
+  { dispatch }: Pick<DedupTables<P>, "dispatch">,
+  watermarks: CallerWatermarks
+): void => {
   for (const [caller, watermark] of watermarks) dispatch.calls.raiseWatermark(caller, watermark)
 }
 

@@ -3,8 +3,8 @@
  * reorder buffer, as in TCP.
  *
  * The sender, which is one boot of a node, numbers its casts to each name. The node that runs the process delivers them
- * in that order, each at most once. A cast that arrives early waits at most `GAP_MS` for the missing casts, since they
- * may be lost. When a process moves, the progress with each of its senders moves with it.
+ * in that order, each at most once. A cast that arrives early waits at most `REORDER_WAIT_MS` for the missing casts,
+ * since they may be lost. When a process moves, the progress with each of its senders moves with it.
  */
 import type { SectionId } from "./ids.ts"
 import { OrderedMap } from "../table/orderedMap.ts"
@@ -33,7 +33,7 @@ export interface CastProgress {
 }
 
 /** A cast that arrives out of order waits this long for the missing casts before it. */
-export const GAP_MS = 500
+export const REORDER_WAIT_MS = 500
 
 /**
  * The longest time for which a cast can be in flight. After this long without a cast, a new series can't overtake the
@@ -398,5 +398,5 @@ const isExpected = ({ last, series }: LastDelivered, cast: CastPosition): boolea
 const dueMs = <A>(early: ReadonlyArray<EarlyCast<A>>): number => {
   let earliestSinceMs = Infinity
   for (const { sinceMs } of early) earliestSinceMs = Math.min(earliestSinceMs, sinceMs)
-  return earliestSinceMs + GAP_MS
+  return earliestSinceMs + REORDER_WAIT_MS
 }

@@ -60,7 +60,7 @@ export const isSameIdReason = (reason: string, id: string): boolean =>
   reason.startsWith(SAME_ID_PREFIX) && sameIdReason(id).startsWith(reason)
 
 /** Another boot with this node's id counts as alive if it responds to a probe within this time. */
-export const ALIVE_MS = 2000
+export const PROBE_TIMEOUT_MS = 2000
 
 /**
  * If every node that a member reaches rejects the member for longer than this, another boot with the same node id has

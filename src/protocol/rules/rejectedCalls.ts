@@ -12,7 +12,7 @@ import type { SectionId } from "./ids.ts"
 const GENERATION_SIZE = 100_000
 
 /** Duplicates may arrive this long after their call was rejected, if the network was stalled. */
-const LATE_MS = 60_000
+const MAX_DUPLICATE_DELAY_MS = 60_000
 
 type Generation = Map<SectionId, Set<number>>
 
@@ -50,7 +50,7 @@ export class RejectedCalls {
   /** Drops the rejections of calls whose duplicates can't arrive any more. */
   expire(nowMs: number): void {
     if (this.isEmpty) this.#generationStartMs = undefined
-    else if (nowMs - (this.#generationStartMs ??= nowMs) > LATE_MS) {
+    else if (nowMs - (this.#generationStartMs ??= nowMs) > MAX_DUPLICATE_DELAY_MS) {
       this.#beginGeneration()
       this.#generationStartMs = nowMs
     }

@@ -5,14 +5,14 @@
  */
 
 /** How long a successful start or a postponed offer counts. This outlasts the longest pause between a source's rounds. */
-const EVIDENCE_MS = 60_000
+const RESULT_TTL_MS = 60_000
 const MIN_PAUSE_MS = 2000
 const MAX_PAUSE_MS = 300_000
 const PAUSE_GROWTH = 4
 /** Calls wait during a start, so the first pause is at least this many times as long as the start that has failed. */
 const PAUSE_PER_START = 2
 /** The time that is reserved for moving a trial to the target and back. */
-const RETURN_MS = 2000
+const MOVE_BACK_RESERVE_MS = 2000
 /**
  * How long a process that stays down delays the next trial. Only that trial can tell an outage from one broken process,
  * and a new node is not ready meanwhile, so the wait has to end before a deploy tool gives up on a good rollout.
@@ -80,7 +80,8 @@ export const afterTrialEvent = (state: TrialState, event: TrialEvent, nowMs: num
   }
 }
 
-const isRecent = (atMs: number | undefined, nowMs: number): boolean => atMs !== undefined && nowMs - atMs < EVIDENCE_MS
+const isRecent = (atMs: number | undefined, nowMs: number): boolean =>
+  atMs !== undefined && nowMs - atMs < RESULT_TTL_MS
 
 const pauseAfter = ({ count, hasRecovered, tookMs }: FailedTrials): number =>
   hasRecovered
@@ -118,5 +119,5 @@ export const trialLimitMs = (
 ): number => {
   if (failed !== undefined || hasAcquire) return Infinity
   const startOnSourceMs = Math.max(0, withinMs - handoffTimeoutMs)
-  return Math.max(withinMs, callTimeoutMs - RETURN_MS - startOnSourceMs)
+  return Math.max(withinMs, callTimeoutMs - MOVE_BACK_RESERVE_MS - startOnSourceMs)
 }

@@ -47,7 +47,7 @@ export const RESTARTS = ["permanent", "transient", "temporary"] as const
 
 const limitFormat = Wire.format("limit", asLimit)
 
-const specOptions: Wire.WireFormat<SpecOptions> = Wire.exactFields({
+const specOptionsFormat: Wire.WireFormat<SpecOptions> = Wire.exactFields({
   restartLimit: Wire.nullable(Wire.exactFields({ max: limitFormat, withinMs: Wire.millis })),
   startTimeoutMs: Wire.nullable(Wire.millis),
   shutdownTimeoutMs: Wire.nullable(Wire.millis),
@@ -60,13 +60,13 @@ export const encodeSpec = ({ args, options, restart, type }: Spec): ReadonlyArra
   type,
   args,
   RESTARTS.indexOf(restart),
-  options === undefined ? null : specOptions.encode(options)
+  options === undefined ? null : specOptionsFormat.encode(options)
 ]
 
 export const decodeSpec = (u: unknown): Spec => {
   const [type, args, restart, options] = asArray(u, 4)
   const spec = { type: asText(type), args, restart: asIndexOf(RESTARTS, restart) }
-  return options === null ? spec : { ...spec, options: specOptions.decode(options) }
+  return options === null ? spec : { ...spec, options: specOptionsFormat.decode(options) }
 }
 
 /**
@@ -92,7 +92,7 @@ export const decodeTimer = (u: unknown): Timer => {
   return schedule === undefined ? timer : { ...timer, cron: { schedule, sinceMs: asMillis(Number(since)) } }
 }
 
-const maybeLink: Wire.WireFormat<Link | undefined> = Wire.maybe(Wire.exactFields({
+const optionalLinkFormat: Wire.WireFormat<Link | undefined> = Wire.maybe(Wire.exactFields({
   strategy: Wire.indexed("one_for_all", "rest_for_one"),
   names: Wire.texts,
   failed: Wire.count,
@@ -117,7 +117,7 @@ const encodeExtras = (
   aliases,
   withSuspicion(timers, suspicion).map(encodeTimer),
   leaseMs ?? null,
-  maybeLink.encode(link),
+  optionalLinkFormat.encode(link),
   isDown,
   replicas === undefined ? null : encodeReplicas(replicas)
 ]
@@ -127,7 +127,7 @@ const decodeExtras = (u: unknown): Extras => {
   return {
     aliases: asTexts(aliases),
     leaseMs: optional(leaseMs, asMillis),
-    link: maybeLink.decode(link),
+    link: optionalLinkFormat.decode(link),
     isDown: asFlag(isDown),
     replicas: optional(replicas, decodeReplicas),
     ...splitSuspicion(asArray(timers).length === 0 ? NO_EXTRAS.timers : asArray(timers).map(decodeTimer))
@@ -218,7 +218,7 @@ const changeCases = {
   Metadata: { metadata: Wire.maybe(Wire.plain) },
   SetTimer: { timer: Wire.format("timer", decodeTimer, encodeTimer) },
   ClearTimer: { id: Wire.text },
-  Link: { link: maybeLink },
+  Link: { link: optionalLinkFormat },
   Renew: { filler: Wire.constant(null) }
 }
 

@@ -14,7 +14,7 @@ const asOwnBytes = (u: unknown): Uint8Array => new Uint8Array(asBytes(u))
 
 const copiedBytesFormat = Wire.format("bytes", asOwnBytes)
 
-export const refusal: Wire.WireFormat<SendRejection> = Wire.fields({
+export const rejectionFormat: Wire.WireFormat<SendRejection> = Wire.fields({
   reason: Wire.indexed("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
   detail: Wire.text,
   error: Wire.nullable(copiedBytesFormat)
@@ -35,7 +35,7 @@ const encodeSend = (send: StoredSend): SendFields => {
     send.start === undefined ? null : [send.start.args, RESTARTS.indexOf(send.start.restart)],
     send.span
   ]
-  if (send.refusal !== undefined) fields.push(refusal.encode(send.refusal))
+  if (send.refusal !== undefined) fields.push(rejectionFormat.encode(send.refusal))
   return fields
 }
 
@@ -55,7 +55,7 @@ const decodeSend = (u: unknown): StoredSend => {
       return { args: asOwnBytes(args), restart: asIndexOf(RESTARTS, restart) }
     }),
     span,
-    ...rejection !== undefined && { refusal: refusal.decode(rejection) }
+    ...rejection !== undefined && { refusal: rejectionFormat.decode(rejection) }
   }
 }
 
@@ -68,7 +68,7 @@ const encodeKnownSender = (
   name,
   to,
   serial,
-  rejection === undefined ? null : refusal.encode(rejection)
+  rejection === undefined ? null : rejectionFormat.encode(rejection)
 ]
 
 const decodeKnownSender = (u: unknown): KnownSender => {
@@ -80,7 +80,7 @@ const decodeKnownSender = (u: unknown): KnownSender => {
     name: asText(name),
     to: asText(to),
     serial: asCount(serial),
-    refusal: optional(rejection, refusal.decode)
+    refusal: optional(rejection, rejectionFormat.decode)
   }
 }
 
@@ -127,10 +127,10 @@ const decodeDelivery = (u: unknown): SendBatch => {
   }
 }
 
-export const delivery: Wire.WireFormat<SendBatch> = Wire.format("delivery", decodeDelivery, encodeDelivery)
+export const deliveryFormat: Wire.WireFormat<SendBatch> = Wire.format("delivery", decodeDelivery, encodeDelivery)
 
 const obstacleCases = {
-  Refused: { refusal },
+  Refused: { refusal: rejectionFormat },
   Died: { detail: Wire.text },
   Later: { detail: Wire.text },
   Doubted: { proof: proofFormat },
@@ -139,7 +139,7 @@ const obstacleCases = {
   Full: { depth: Wire.count }
 }
 
-export const receipt: Wire.WireFormat<Receipt> = Wire.fields({
+export const receiptFormat: Wire.WireFormat<Receipt> = Wire.fields({
   handled: Wire.count,
   obstacle: Wire.maybe(Wire.variants(obstacleCases, () => fail("an obstacle of a send")))
 })

@@ -10,10 +10,10 @@ import { Method } from "../../messaging/requests/table.ts"
 import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
 import type { Core } from "../../node/core.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../../process/callStatistics.ts"
-import { MAX_POINTS, type MetricsPoint, type MetricsRecorder, POINT_MS } from "./metricsRecorder.ts"
+import { MAX_POINTS, type MetricsPoint, type MetricsRecorder, SAMPLE_INTERVAL_MS } from "./metricsRecorder.ts"
 
 export type { LoggedEvent, MetricsPoint, RecordedMessage }
-export { POINT_MS }
+export { SAMPLE_INTERVAL_MS }
 
 const REQUEST_TIMEOUT_MS = 1000
 const REQUEST_CONCURRENCY = 32

@@ -16,7 +16,7 @@ import type { SentCondition } from "../../messaging/requests/messages/reports.ts
 const TIMEOUT_MS = 2000
 const REQUEST_CONCURRENCY = 16
 /** Each node gets at most one request in this time, however many dashboards are open. */
-const FRESH_MS = 900
+const CACHE_TTL_MS = 900
 /** A response lists this many processes with the longest mailboxes. */
 const MAX_BUSIEST = 5
 /** A response lists this many of the slowest messages, and of the slowest processes. */
@@ -129,7 +129,7 @@ export const makeConditions = (engine: InspectedParts): ConditionRequests => {
         concurrency: REQUEST_CONCURRENCY
       })
     })
-    return Effect.runSync(Effect.cachedWithTTL(requestAll, Duration.millis(FRESH_MS)))
+    return Effect.runSync(Effect.cachedWithTTL(requestAll, Duration.millis(CACHE_TTL_MS)))
   }
   return { conditions: cachedConditions(false), conditionsWithProblems: cachedConditions(true) }
 }

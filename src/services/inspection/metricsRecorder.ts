@@ -8,13 +8,13 @@ import { RECORDED_MINUTES, type RecordedMessage } from "../../process/callStatis
 import { usage } from "../../util/environment.ts"
 import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
 
-export const POINT_MS = 5000
-export const MAX_POINTS: number = (RECORDED_MINUTES * 60_000) / POINT_MS
+export const SAMPLE_INTERVAL_MS = 5000
+export const MAX_POINTS: number = (RECORDED_MINUTES * 60_000) / SAMPLE_INTERVAL_MS
 /** The interval at which the lag of the event loop is measured. */
 const LAG_EVERY_MS = 1000
 const IDLE_AFTER_MS = 10_000
 
-/** The metrics of one period of `POINT_MS`. */
+/** The metrics of one period of `SAMPLE_INTERVAL_MS`. */
 export type MetricsPoint = SentRecord["points"][number]
 
 interface RoomTotals {
@@ -36,7 +36,7 @@ const roomTotalsOf = (services: Context.Context<never>): RoomTotals | undefined 
   return metrics.length === 0 ? undefined : totals
 }
 
-/** Samples this node's metrics once per period of `POINT_MS`, and keeps the data points of the last hour. */
+/** Samples this node's metrics once per period of `SAMPLE_INTERVAL_MS`, and keeps the data points of the last hour. */
 export class MetricsRecorder {
   readonly #core: Core
   readonly #points: Array<MetricsPoint> = []
@@ -62,7 +62,7 @@ export class MetricsRecorder {
 
   /** The number of the current period. It follows the wall clock, so that the periods of all nodes begin together. */
   get slot(): number {
-    return Math.floor(this.#core.parts.wallMs() / POINT_MS)
+    return Math.floor(this.#core.parts.wallMs() / SAMPLE_INTERVAL_MS)
   }
 
   readonly #wake = (): void => {

@@ -17,12 +17,12 @@ import { awaitedMembers } from "./forgetMember.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
 
 /** How long a logged warning is shown. */
-const WARNINGS_MS = 10 * 60_000
+const WARNING_TTL_MS = 10 * 60_000
 /**
  * How long a failure or an overload is reported as a problem. The calls that it has delayed stay in the recent call
  * times for equally long.
  */
-const FAILURES_MS = 60_000
+const FAILURE_TTL_MS = 60_000
 /**
  * A timer's message is reported as a problem if it waits or runs for longer than this, because it has no caller that
  * would time out.
@@ -68,9 +68,11 @@ export interface Problems {
   readonly warnings: ReadonlyArray<string>
 }
 
-/** Returns the latest distinct warnings of the last `WARNINGS_MS`. */
+/** Returns the latest distinct warnings of the last `WARNING_TTL_MS`. */
 export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number): ReadonlyArray<string> =>
-  foldWarnings(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text)).slice(-MAX_WARNINGS)
+  foldWarnings(warnings.filter(({ atMs }) => nowMs - atMs < WARNING_TTL_MS).map(({ text }) => text)).slice(
+    -MAX_WARNINGS
+  )
 
 /** Returns the configuration mistakes and the logged warnings. Mistakes never expire, so their time is `Infinity`. */
 export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
@@ -93,11 +95,11 @@ export const obstaclesOf = (
     obstacles.set(kind, { kind, count: (previous?.count ?? 0) + 1, text: previous?.text ?? text })
   }
   const textIfRecent = (last: Warning | undefined): string | undefined =>
-    last !== undefined && nowMs() - last.atMs < FAILURES_MS ? last.text : undefined
-  for (const { store, text } of reports.storeFailures.within(FAILURES_MS)) add(store, text)
+    last !== undefined && nowMs() - last.atMs < FAILURE_TTL_MS ? last.text : undefined
+  for (const { store, text } of reports.storeFailures.within(FAILURE_TTL_MS)) add(store, text)
   add("names", textIfRecent(authority?.lastFailure))
   add("spent timer", textIfRecent(reports.spentTimer))
-  if (nowMs() - loadMonitor.store.overloadedMs < FAILURES_MS) {
+  if (nowMs() - loadMonitor.store.overloadedMs < FAILURE_TTL_MS) {
     add("overloaded store", "The store is overloaded: calls wait for it, or are refused")
   }
   const { id, status, synced } = members.self()

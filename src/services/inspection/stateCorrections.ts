@@ -6,7 +6,7 @@
  */
 import { Effect, Result } from "effect"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
-import { whyUnindexable } from "../../model/hosted/indexes.ts"
+import { whyUnindexable } from "../../model/hosted/declaredIndexes.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { mask, unmask } from "../../model/schemas/masking.ts"
 import type { Core } from "../../node/core.ts"

@@ -1,9 +1,9 @@
 /** Reads stored states for operators: as JSON, without secrets, and without waking their processes. */
 import { Effect, Stream } from "effect"
+import { collectionsOf } from "../../model/hosted/declaredCollections.ts"
 import type { Hosted, HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
-import { collectionsOf } from "../../model/hosted/collections.ts"
 import { unpackState } from "../../process/image/packedState.ts"
 import { decodeKey, encodeKey, type EntryKey, keyAfter } from "../../protocol/rules/collections.ts"
 import { type LogValue, partKeysOf } from "../../protocol/rules/logs.ts"

@@ -3,11 +3,11 @@
  * would, and reports the parts that fail to decode.
  */
 import { Clock, Effect, type Exit, Option, Result, Stream } from "effect"
+import type { DeclaredSworm } from "../../model/hosted/declaredCollections.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import { NameStore, type StoredName } from "../../NameStore.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
-import type { DeclaredSworm } from "../../model/hosted/collections.ts"
 import { ITEMS, transactionsOf } from "../../model/rows/transactions.ts"
 import { decodeAttachments } from "../../process/image/formats.ts"
 import { unpack } from "../../process/image/packedState.ts"

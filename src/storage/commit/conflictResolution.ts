@@ -2,7 +2,7 @@
  * Chooses what an instance does when the snapshot store has a row that the instance doesn't know: replace the row, take
  * its state, or merge. The choice is the `resolution` of `protocol/rules/rows.ts`.
  */
-import { collectionsOf } from "../../model/hosted/collections.ts"
+import { collectionsOf } from "../../model/hosted/declaredCollections.ts"
 import { type PackedState, unpackState } from "../../process/image/packedState.ts"
 import { hasFinalStop } from "../../process/image/formats.ts"
 import type { Core } from "../../node/core.ts"

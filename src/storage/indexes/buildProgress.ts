@@ -3,7 +3,7 @@
  * continue a build.
  */
 import { Effect, Schema } from "effect"
-import { type DeclaredIndex, isProjection } from "../../model/hosted/indexes.ts"
+import { type DeclaredIndex, isProjection } from "../../model/hosted/declaredIndexes.ts"
 import { ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
 import { indexesPrefix } from "../../protocol/rules/indexes.ts"

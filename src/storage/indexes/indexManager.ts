@@ -3,8 +3,8 @@
  * the builds of all others.
  */
 import { Effect, type Scope } from "effect"
+import { indexesOf } from "../../model/hosted/declaredIndexes.ts"
 import type { Hosted } from "../../model/hosted/hostedSworm.ts"
-import { indexesOf } from "../../model/hosted/indexes.ts"
 import type { Core } from "../../node/core.ts"
 import { indexPrefix } from "../../protocol/rules/indexes.ts"
 import { INDEXES_KEY } from "../../protocol/wire/entries.ts"

@@ -31,7 +31,7 @@ import { earliestMs } from "../../protocol/rules/timers.ts"
 import type { RegistrationId } from "../../protocol/rules/ids.ts"
 
 /** How long a registration or a deletion waits for the store. */
-export const SETTLE_MS = 8000
+export const STORE_WAIT_MS = 8000
 
 const NONE: ReadonlyArray<never> = []
 
@@ -305,7 +305,7 @@ export class DurableNames {
     const failAsLate = Effect.failSync(() => this.#access?.lastFailure ?? "the store of names has not answered yet")
     return within(
       this.#deadlines,
-      Math.max(SETTLE_MS, 1.5 * this.#access!.adaptiveTimeout.limitMs),
+      Math.max(STORE_WAIT_MS, 1.5 * this.#access!.adaptiveTimeout.limitMs),
       outcome,
       failAsLate
     )
@@ -315,7 +315,7 @@ export class DurableNames {
   readonly close: Effect.Effect<void> = Effect.suspend(() =>
     this.#writer === undefined || this.#writer.size === 0
       ? Effect.void
-      : Effect.timeoutOrElse(this.#writer.close, { duration: SETTLE_MS, orElse: () => Effect.void })
+      : Effect.timeoutOrElse(this.#writer.close, { duration: STORE_WAIT_MS, orElse: () => Effect.void })
   ).pipe(
     Effect.andThen(() => keepAlarmsRunning(this.#deadlines)),
     Effect.andThen(() => this.#access?.adaptiveTimeout.keepTimeoutsRunning ?? Effect.void)

@@ -33,7 +33,7 @@ import type { StoredState } from "../snapshots/stateRestorer.ts"
 import type { NamedProcess } from "../snapshots/storedResponses.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
-import { type DurableNames, type RecordDraft, SETTLE_MS } from "./durableNames.ts"
+import { type DurableNames, type RecordDraft, STORE_WAIT_MS } from "./durableNames.ts"
 import { bytesOf } from "../../process/image/packedState.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
@@ -207,10 +207,10 @@ export class Lives {
     )
   }
 
-  /** Returns a function that retries failed requests. All retries share one deadline, `SETTLE_MS` from now. */
+  /** Returns a function that retries failed requests. All retries share one deadline, `STORE_WAIT_MS` from now. */
   #makeRetrier(): <A>(request: Effect.Effect<A, StoreRequestFailure>) => Effect.Effect<A, StoreRequestFailure> {
     const { nowMs } = this.#core.parts
-    const untilMs = nowMs() + SETTLE_MS
+    const untilMs = nowMs() + STORE_WAIT_MS
     const isRetryable = ({ isDamaged, refused }: StoreRequestFailure): boolean =>
       refused === undefined && isDamaged !== true && nowMs() < untilMs
     return (request) =>

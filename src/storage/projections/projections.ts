@@ -1,5 +1,6 @@
 /** The projections of a node. A writer needs a host of the sworm, and all other operations need only the store. */
 import { Effect, type Scope } from "effect"
+import { isProjection } from "../../model/hosted/declaredIndexes.ts"
 import type { NodeProjections, ProjectionStatus, ProjectionTarget } from "../../model/hosted/projections.ts"
 import type { Core } from "../../node/core.ts"
 import {
@@ -11,7 +12,6 @@ import {
   projectionPrefix,
   UNKNOWN_ROWS_ADVICE
 } from "../../protocol/rules/projections.ts"
-import { isProjection } from "../../model/hosted/indexes.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { invalidateBuild } from "../indexes/buildProgress.ts"
 import { announcedIndexes, type HostedIndex } from "../indexes/hostedIndex.ts"

@@ -44,13 +44,16 @@ export const runWriter = (writing: WriterContext, { progress, work }: WriterTrig
     const write: WriterContext["target"]["write"] = (rows, version) =>
       Effect.flatMap(sampleOnce, () => writing.target.write(rows, version))
     const drain = new MarkerDrain({ ...writing, target: { ...writing.target, write } }, progress.fire)
-    const compare = Effect.matchCause(Effect.andThen(sampleOnce, compareIfDue(writing)), {
+    const runTableComparison = Effect.matchCause(Effect.andThen(sampleOnce, compareIfDue(writing)), {
       onSuccess: (hasCompared) => hasCompared ? progress.fire() : undefined,
       onFailure: (cause) =>
         warnOfProjection(writing.stored, "compare", "can't compare its table with the store, and will try again", cause)
     })
     // A pass fails only with the store, and `StoreRequests` has logged that failure.
-    return Effect.all([work.poll(DRAIN_POLL_MS, Effect.ignore(drain.pass)), work.poll(COMPARISON_POLL_MS, compare)], {
+    return Effect.all([
+      work.poll(DRAIN_POLL_MS, Effect.ignore(drain.pass)),
+      work.poll(COMPARISON_POLL_MS, runTableComparison)
+    ], {
       concurrency: 2,
       discard: true
     })

@@ -5,7 +5,7 @@ import {
   declaredSworms,
   type ForwardingSworm,
   forwardingSworms
-} from "../../model/hosted/collections.ts"
+} from "../../model/hosted/declaredCollections.ts"
 import type { HostedReceiver, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import { internalsOf } from "../../model/hosted/selfInternals.ts"
 import type * as Process from "../../Process.ts"

@@ -2,11 +2,11 @@
  * The requirements that the sender and the receiver of a stored send must meet. They are checked when a sworm's layer
  * is built, and again for each process. Logs and collections have the same requirements.
  */
-import { hasCollections } from "../../model/hosted/collections.ts"
+import { hasCollections } from "../../model/hosted/declaredCollections.ts"
+import { indexesOf, isProjection } from "../../model/hosted/declaredIndexes.ts"
 import type { Hosted, HostedType } from "../../model/hosted/hostedSworm.ts"
 import { typesWithLogs } from "../../model/hosted/selfInternals.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { indexesOf, isProjection } from "../../model/hosted/indexes.ts"
 
 const NOT_FENCED_REASON = "this node has no snapshot store with conditional writes. Use Setup.layer({ database }), " +
   "or give the backend a store of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"

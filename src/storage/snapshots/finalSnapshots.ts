@@ -2,7 +2,7 @@
 import type { Acquired } from "../../membership/backend.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
-import { encodeDedup, type Watermarks } from "../../process/image/dedupTable.ts"
+import { type CallerWatermarks, encodeDedup } from "../../process/image/dedupTable.ts"
 import { decodeAttachments, packImage } from "../../process/image/formats.ts"
 import { bytesOf, type PackedState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -16,12 +16,15 @@ import { FINAL_SEQ, type Snapshot, withMergedInstance, withMergedStates } from "
  * Returns, for each caller of a process, the lowest number of a call whose response the caller still awaits. The
  * responses to earlier calls needn't be stored.
  */
-export const callerWatermarksOfProcess = (core: Core, { snapshots }: LocalProcess): Watermarks =>
+export const callerWatermarksOfProcess = (core: Core, { snapshots }: LocalProcess): CallerWatermarks =>
   snapshots?.hasCallers === true ? callerWatermarksFromTable(core.parts.dispatch.calls, snapshots) : NO_WATERMARKS
 
-const NO_WATERMARKS: Watermarks = []
+const NO_WATERMARKS: CallerWatermarks = []
 
-const callerWatermarksFromTable = (calls: Pick<CallTable, "watermarkOf">, snapshots: ProcessSnapshots): Watermarks =>
+const callerWatermarksFromTable = (
+  calls: Pick<CallTable, "watermarkOf">,
+  snapshots: ProcessSnapshots
+): CallerWatermarks =>
   snapshots.pruneCallers((caller) => calls.watermarkOf(caller) !== undefined)
     .map((caller) => [caller, calls.watermarkOf(caller) ?? 0] as const)
 

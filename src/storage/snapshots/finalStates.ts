@@ -1,7 +1,7 @@
 /**
  * Implements the exit of an instance whose process continues elsewhere or later, and owns the state that the instance
  * leaves behind. An exit makes the last commit, disposes of the state, closes and removes the instance, and releases
- * its claim. `exitPlans.ts` says what each step does.
+ * its claim. `closePolicies.ts` says what each step does.
  *
  * A final state stays on this node until the registry shows what became of it, and is then removed exactly once: the
  * next instance has continued from the state, or the process was deleted, or the state is reported as lost. The state
@@ -21,7 +21,7 @@ import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { polling } from "../../util/pollingLoops.ts"
 import { inSlices } from "../../util/timeSlicing.ts"
-import { EXIT_PLANS, type ExitCause, type ExitPlan } from "./exitPlans.ts"
+import { CLOSE_POLICIES, type ClosePolicy, type ExitCause } from "./closePolicies.ts"
 import { finalSnapshot } from "./finalSnapshots.ts"
 import { backupOf, finalImage, type Loss, reportLoss } from "./stateLoss.ts"
 
@@ -104,7 +104,7 @@ export class FinalStates {
    */
   exit(process: LocalProcess, cause: ExitCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
     const { closingProcesses, reports } = this.#core
-    const plan: ExitPlan = EXIT_PLANS[cause]
+    const plan: ClosePolicy = CLOSE_POLICIES[cause]
     if (plan.claim !== "released after the close") {
       this.#recordFinalState(process, plan)
       // A superseded instance closes in the background, so its name is marked as closing, and a new registration waits
@@ -138,11 +138,11 @@ export class FinalStates {
    * afterwards, which removes the instance.
    */
   close(process: LocalProcess, cause: ExitCause, move?: Departure): Effect.Effect<void> {
-    this.#recordFinalState(process, EXIT_PLANS[cause], move)
-    return this.#core.closingProcesses.closeInForeground(process, EXIT_PLANS[cause].reason)
+    this.#recordFinalState(process, CLOSE_POLICIES[cause], move)
+    return this.#core.closingProcesses.closeInForeground(process, CLOSE_POLICIES[cause].reason)
   }
 
-  #recordFinalState(process: LocalProcess, { image, why }: ExitPlan, move?: Departure): void {
+  #recordFinalState(process: LocalProcess, { image, why }: ClosePolicy, move?: Departure): void {
     const { isAtomic, isFrozen, key, name, options, ref, sworm, type } = process
     if (process.status === "closed" || (image === "dropped" && why === undefined)) return
     const core = this.#core
@@ -180,7 +180,7 @@ export class FinalStates {
     this.#poll(fork)
   }
 
-  #remove(process: LocalProcess, { claim }: ExitPlan, successor?: SectionId): void {
+  #remove(process: LocalProcess, { claim }: ClosePolicy, successor?: SectionId): void {
     const { name, sworm } = process
     const { names, parts: { processes } } = this.#core
     if (processes.get(sworm, name) !== process) return

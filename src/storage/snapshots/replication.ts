@@ -37,7 +37,7 @@ const NONE: ReadonlyArray<never> = []
  * A node that had no room for a snapshot, or didn't respond, is avoided for this long if other nodes are available. On a
  * strict backend, a silent node is probed at this interval instead, and is avoided until it responds.
  */
-export const AVOID_MS = 10_000
+export const SKIP_REPLICA_MS = 10_000
 
 interface AvoidedNode {
   readonly untilMs: number
@@ -197,7 +197,7 @@ export class SnapshotReplication {
   }
 
   #avoid(node: string, isFull: boolean): void {
-    this.#avoidedNodes.set(node, { untilMs: this.#core.parts.nowMs() + AVOID_MS, isFull })
+    this.#avoidedNodes.set(node, { untilMs: this.#core.parts.nowMs() + SKIP_REPLICA_MS, isFull })
     if (isFull) {
       this.#core.reports.warn(`"${node}" has no more room for snapshots of other nodes: raise its snapshotBytes`)
     }
@@ -216,7 +216,7 @@ export class SnapshotReplication {
     const isCurrent = (): boolean => this.#avoidedNodes.get(node) === avoided
     fork(Effect.gen({ self: this }, function* () {
       while (isCurrent() && !members.isGone(section)) {
-        yield* Effect.sleep(AVOID_MS)
+        yield* Effect.sleep(SKIP_REPLICA_MS)
         if (yield* Effect.isSuccess(requests.ask(node, Method.contact, undefined, REPLICA_TIMEOUT_MS))) break
       }
       if (isCurrent()) this.#avoidedNodes.delete(node)

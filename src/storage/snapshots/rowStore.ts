@@ -255,7 +255,7 @@ export class RowStore {
       (bytes) =>
         Effect.flatMapEager(
           requests.decoded(`a snapshot of "${name}"`, () => bytes && this.#decode(sworm, bytes), { sworm, name }),
-          (row) => row?.head.version === 0 ? this.withCollections({ sworm, name }, row) : Exit.succeed(row)
+          (row) => row?.head.version === 0 ? this.restoreCollectionList({ sworm, name }, row) : Exit.succeed(row)
         )
     )
   }
@@ -273,7 +273,7 @@ export class RowStore {
    * Restores the list of collections of a stored row whose header is lost, because the row was damaged or written by an
    * earlier release.
    */
-  withCollections<Row extends Pick<ProcessRow, "continuity" | "head">>(
+  restoreCollectionList<Row extends Pick<ProcessRow, "continuity" | "head">>(
     process: NamedProcess,
     row: Row
   ): Effect.Effect<Row, StoreRequestFailure> {

@@ -22,7 +22,6 @@ import type { Core } from "../../node/core.ts"
 import { reportDropped } from "./droppedStates.ts"
 import { outdatesMove, snapshotOfMove } from "./finalSnapshots.ts"
 import type { Acquired } from "../../membership/backend.ts"
-import { FormerCallers } from "./formerCallers.ts"
 import type { InheritedState } from "../../process/image/image.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
@@ -46,6 +45,7 @@ import { awaitShared } from "../../util/awaitShared.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
 import { NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import { highestLifeNumber, isTransactional } from "../../protocol/rules/lives.ts"
+import { FormerCallers } from "./pruneDedupTable.ts"
 import { erase } from "./rowDeletion.ts"
 import {
   decodeInstanceImage,
@@ -286,16 +286,16 @@ export class StateRestorer {
       if (failure.isDamaged === true) return { ...recovery, found: found ?? { undecodable: failure.detail } }
       return found === undefined || plan.everyMs === 0 ? { ...recovery, found: { unread: failure.detail } } : recovery
     })
-    return Effect.flatMap(recovered, (recovery) => this.#withCollections(slot, recovery))
+    return Effect.flatMap(recovered, (recovery) => this.#restoreCollectionList(slot, recovery))
   }
 
   /** When a replica's state replaces a missing or damaged row, restores the collections that belonged to that row. */
-  #withCollections(slot: NameSlot, recovery: Recovery): Effect.Effect<Recovery> {
+  #restoreCollectionList(slot: NameSlot, recovery: Recovery): Effect.Effect<Recovery> {
     const { base, found, row } = recovery
     if (row !== undefined || base === undefined || found === undefined || !("continuity" in found)) {
       return Exit.succeed(recovery)
     }
-    return Effect.match(this.#rows!.withCollections(slot, { ...base, continuity: found.continuity }), {
+    return Effect.match(this.#rows!.restoreCollectionList(slot, { ...base, continuity: found.continuity }), {
       onFailure: ({ detail }) => ({ ...recovery, found: { unread: detail } }),
       onSuccess: (restored) => ({ ...recovery, base: restored })
     })

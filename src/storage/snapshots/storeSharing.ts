@@ -8,6 +8,7 @@
  * states, and needs no replicas.
  */
 import { Deferred, Effect, Schedule, Semaphore } from "effect"
+import { collectionsOf } from "../../model/hosted/declaredCollections.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -15,7 +16,6 @@ import type { Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { ROW_STORE_KEY } from "../../protocol/wire/entries.ts"
 import type { RowStore } from "./rowStore.ts"
-import { collectionsOf } from "../../model/hosted/collections.ts"
 import { isPending } from "../../protocol/rules/collections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import * as Tickets from "./storeIdentity.ts"

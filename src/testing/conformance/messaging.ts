@@ -15,8 +15,8 @@ import {
   forkNow,
   show
 } from "./assertions.ts"
+import { groupHosting } from "./caseGroups.ts"
 import { awaitResolvedOnAllNodes, memberNames, namesIn, numbered, type TestNode, whereis } from "./cluster.ts"
-import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Loop, Member, Sources, sourcesLayer, Straight } from "./streamFixture.ts"
 import { Counter, Journal, type WorkersClient } from "./sworms.ts"

@@ -4,8 +4,8 @@
  */
 import { Clock, Effect, Exit, Option, Ref, Scope, Stream } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./assertions.ts"
+import { groupHosting } from "./caseGroups.ts"
 import { awaitResolvedOnAllNodes, group, metadataOf, type TestNode, whereis } from "./cluster.ts"
-import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Room, Rooms, roomsLayer } from "./roomFixture.ts"
 import { Counter } from "./sworms.ts"

@@ -4,8 +4,8 @@
  */
 import { Context, Effect, Exit, Option, Scope } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./assertions.ts"
+import { groupHosting } from "./caseGroups.ts"
 import type { TestNode } from "./cluster.ts"
-import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Closet, olderRoomsLayer, Room, Rooms, roomsLayer } from "./roomFixture.ts"
 

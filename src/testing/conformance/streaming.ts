@@ -4,8 +4,8 @@
  */
 import { Deferred, Effect, Fiber, Option, Stream } from "effect"
 import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow } from "./assertions.ts"
+import { groupHosting } from "./caseGroups.ts"
 import type { CaseBody, TestNode } from "./cluster.ts"
-import { groupHosting } from "./groupHosting.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Produced, Source, Sources, sourcesLayer } from "./streamFixture.ts"
 

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Metric, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { GAP_MS } from "../../../src/protocol/rules/casts.ts"
+import { REORDER_WAIT_MS } from "../../../src/protocol/rules/casts.ts"
 import { dropped, lost } from "../../../src/messaging/calls/droppedCasts.ts"
 import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { Stage, steer, TIMEOUT_MS } from "../support.ts"
@@ -144,7 +144,7 @@ describe("[H22] casts while their process moves", () => {
     await cluster.move("b", "a")
     await cluster.until("c knows", () => cluster.whereis("c", NAME) === "b")
     await cluster.cast("c", "4")
-    await cluster.pass(GAP_MS / 2)
+    await cluster.pass(REORDER_WAIT_MS / 2)
     assert.deepStrictEqual(cluster.handled, ["1", "2", "3", "4"])
     assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
@@ -182,7 +182,7 @@ describe("[H22] casts while their process moves", () => {
       )
       for (const text of ["3", "4"]) for (const id of ["a", "c"]) await cluster.cast(id, `${id} ${text}`)
       // longer than anything is waited for on its own
-      await cluster.always("it does not serve yet", () => cluster.handled.length === 2, 3 * GAP_MS)
+      await cluster.always("it does not serve yet", () => cluster.handled.length === 2, 3 * REORDER_WAIT_MS)
       Effect.runSync(cluster.stage.open("end"))
       await cluster.until("all are handled", () => cluster.handled.length === 10)
       for (const id of ["a", "c"]) {
@@ -224,7 +224,7 @@ describe("[H22] casts while their process moves", () => {
     Effect.runSync(cluster.stage.open("door"))
     await cluster.ended(moving)
     await cluster.ended(waiting)
-    await cluster.pass(GAP_MS / 2)
+    await cluster.pass(REORDER_WAIT_MS / 2)
     assert.deepStrictEqual(cluster.handled, ["at door", "1", "2"])
     assert.strictEqual(cluster.lost, 1)
   }, TIMEOUT_MS)
@@ -349,7 +349,7 @@ describe("[H22] casts over an unreliable network", () => {
     cluster.world.network.heal()
     await cluster.cast("b", "2")
     await cluster.cast("b", "3")
-    await cluster.always("they wait", () => cluster.handled.length === 1, GAP_MS - 50)
+    await cluster.always("they wait", () => cluster.handled.length === 1, REORDER_WAIT_MS - 50)
     await cluster.has("1", "2", "3")
     assert.strictEqual(cluster.lost, 1)
     await cluster.cast("b", "4")
@@ -367,7 +367,7 @@ describe("[H22] casts over an unreliable network", () => {
       () => cluster.running("b", "c").length === 1 && cluster.whereis("c", NAME) !== "a"
     )
     for (const text of ["4", "5"]) await cluster.cast("c", text)
-    await cluster.pass(GAP_MS / 2)
+    await cluster.pass(REORDER_WAIT_MS / 2)
     assert.deepStrictEqual(cluster.handled, ["1", "2", "3", "4", "5"])
     assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
@@ -402,7 +402,7 @@ it("[H22] a full mailbox drops and counts further casts, and delays nothing else
   Effect.runSync(cluster.stage.open("door"))
   await cluster.has("at door", "1", "2")
   await cluster.cast("b", "6")
-  await cluster.pass(GAP_MS / 2)
+  await cluster.pass(REORDER_WAIT_MS / 2)
   assert.deepStrictEqual(cluster.handled, ["at door", "1", "2", "6"])
   assert.strictEqual(cluster.lost, 0)
 }, TIMEOUT_MS)

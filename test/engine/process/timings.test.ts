@@ -182,9 +182,9 @@ describe("a blocked event loop", () => {
 
   it("is reported as waiting time to older nodes that lack the busy field", () => {
     const parts = { waiting: 1, handler: 2, replicas: 3, store: 4, busy: 50 }
-    const sent = Reports.parts.encode(parts) as ReadonlyArray<number>
-    assert.deepStrictEqual(Reports.parts.decode(sent), parts)
-    assert.deepStrictEqual(Reports.parts.decode(sent.slice(0, 4)), { ...parts, waiting: 51, busy: 0 })
+    const sent = Reports.phaseTimesFormat.encode(parts) as ReadonlyArray<number>
+    assert.deepStrictEqual(Reports.phaseTimesFormat.decode(sent), parts)
+    assert.deepStrictEqual(Reports.phaseTimesFormat.decode(sent.slice(0, 4)), { ...parts, waiting: 51, busy: 0 })
   })
 })
 

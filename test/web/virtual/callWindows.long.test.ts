@@ -4,7 +4,7 @@ import { Clock, Effect, Fiber } from "effect"
 import * as Remote from "@sworm/sworm/remote"
 import type * as Web from "@sworm/sworm/web"
 import { CallTurns } from "../../../adapters/remote/callOrder.ts"
-import { CallWindows } from "../../../adapters/web/callWindows.ts"
+import { CallConcurrency } from "../../../adapters/web/callConcurrency.ts"
 import { serveChat } from "../../room/served.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { office, reading, reasonOf } from "./desks.ts"
@@ -136,7 +136,7 @@ itVirtual(
   "cancelled calls don't begin, free only their own slots, and leave no window behind",
   () =>
     Effect.gen(function* () {
-      const [turns, windows] = [new CallTurns(), new CallWindows(() => 0)]
+      const [turns, windows] = [new CallTurns(), new CallConcurrency(() => 0)]
       const begun: Array<string> = []
       const call = (text: string) =>
         windows.use("key", (enter) =>

@@ -41,7 +41,7 @@ export const drainProgress = fields({
  * The wire format of the phases of a call's duration. On the wire, `busy` is included in `waiting`, so that the sum is
  * right on nodes of releases that know only the first four phases.
  */
-export const parts: WireFormat<PhaseTimes> = format<PhaseTimes>("parts", (value) => {
+export const phaseTimesFormat: WireFormat<PhaseTimes> = format<PhaseTimes>("parts", (value) => {
   const [waiting = 0, handler = 0, replicas = 0, store = 0, busy = 0] = asArray(value).slice(0, 5).map(asMillis)
   return { waiting: Math.max(0, waiting - busy), handler, replicas, store, busy }
 }, ({ busy, handler, replicas, store, waiting }) => [waiting + busy, handler, replicas, store, busy])
@@ -53,7 +53,7 @@ const callTimes = fields({
   name: nullable(text),
   calls: millis,
   longestMs: millis,
-  parts
+  parts: phaseTimesFormat
 })
 
 export const nodeTimes = fields({ forMs: millis, messages: list(callTimes), processes: list(callTimes) })
@@ -149,7 +149,7 @@ export const claimSummary = fields({
 const latencies = list(millis)
 
 const point = fields({
-  /** The start of the interval that this data point covers, in units of `POINT_MS` since 1970. */
+  /** The start of the interval that this data point covers, in units of `SAMPLE_INTERVAL_MS` since 1970. */
   slot: count,
   calls: count,
   errors: count,
@@ -203,6 +203,6 @@ export const recordedMessage = fields({
   message: text,
   calls: count,
   errors: count,
-  parts,
+  parts: phaseTimesFormat,
   latencies
 })

@@ -1,7 +1,7 @@
 // A send with `start` waits for the deletion of a stopping receiver, unless that would deadlock.
 import { assert, describe, it } from "@effect/vitest"
 import * as Rules from "../../../../src/protocol/rules/sends.ts"
-import { receipt } from "../../../../src/protocol/wire/sends.ts"
+import { receiptFormat } from "../../../../src/protocol/wire/sends.ts"
 import { ADA, BO, CY, openAlone, Tellers } from "./tellers.ts"
 
 /** Lets each process take its step and stop, all at the same time, and waits until all are deleted. */
@@ -51,7 +51,7 @@ it("a handler replaces its receiver with two sends", async () => {
 describe("the list of waiting processes in a receipt", () => {
   it("is encoded where earlier releases ignore it, and counts as a cycle if it is missing", () => {
     const obstacle = { _tag: "Ending", wait: Rules.waitOfDeletion("receiver", []) } as const
-    assert.deepStrictEqual(receipt.encode({ handled: 0, obstacle }), [0, [5, [0, ["receiver"]]]])
+    assert.deepStrictEqual(receiptFormat.encode({ handled: 0, obstacle }), [0, [5, [0, ["receiver"]]]])
     assert.isTrue(Rules.mayWaitForSender(undefined, "sender"))
   })
 

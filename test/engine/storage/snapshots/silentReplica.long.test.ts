@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref } from "effect"
 import { Handoff, Membership } from "@sworm/sworm"
-import { AVOID_MS } from "../../../../src/storage/snapshots/replication.ts"
+import { SKIP_REPLICA_MS } from "../../../../src/storage/snapshots/replication.ts"
 import { REPLICA_TIMEOUT_MS } from "../../../../src/storage/snapshots/snapshotSender.ts"
 import { isWrite } from "../../costs/meters.ts"
 import { add, clusterOf, get, keptBy, Often, Once, register, type Type } from "../../ledgers.ts"
@@ -80,7 +80,7 @@ describe("idle processes on an isolated node", { timeout: TIMEOUT_MS }, () => {
         // The cluster renews its mark in the store under the empty sworm.
         if (store === "snapshots" && isWrite(method) && args[0] !== "") writes++
       })
-      await cluster.pass(3 * AVOID_MS)
+      await cluster.pass(3 * SKIP_REPLICA_MS)
       assert.strictEqual(writes, 0)
 
       cluster.world.network.heal()

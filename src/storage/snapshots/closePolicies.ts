@@ -4,7 +4,7 @@
  */
 import type { StopReason } from "../../Process.ts"
 
-export interface ExitPlan {
+export interface ClosePolicy {
   readonly reason: StopReason
   /** Whether a process with a stored state commits that state once more before it closes. */
   readonly commits: boolean
@@ -27,7 +27,7 @@ const NO_QUORUM = "its sworm has lost its quorum"
 const STALLED = "its node was stalled or cut off"
 
 // deno-fmt-ignore
-export const EXIT_PLANS = {
+export const CLOSE_POLICIES = {
   /**
    * The process has moved. This node retains the state, because the target may be lost before it has replicas of its
    * own.
@@ -58,6 +58,6 @@ export const EXIT_PLANS = {
   sourceAsleep: { reason: "Superseded", commits: false, image: "dropped", claim: "erased" },
   /** An idle process goes to sleep, after its state and its claim have been stored. */
   asleep: { reason: "Idle", commits: false, image: "dropped", claim: "erased" }
-} as const satisfies Record<string, ExitPlan>
+} as const satisfies Record<string, ClosePolicy>
 
-export type ExitCause = keyof typeof EXIT_PLANS
+export type ExitCause = keyof typeof CLOSE_POLICIES

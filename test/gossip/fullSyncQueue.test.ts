@@ -1,6 +1,6 @@
 // A node that joins a large cluster gets its state in parts, and does other things between them.
 import { assert, describe, it } from "@effect/vitest"
-import { PartQueue } from "../../adapters/gossip/replication/partQueue.ts"
+import { FullSyncQueue } from "../../adapters/gossip/replication/fullSyncQueue.ts"
 import { Replication, type ReplicationHooks } from "../../adapters/gossip/replication/replication.ts"
 import { nameKey } from "../../src/protocol/wire/entries.ts"
 import type { Peer, Transport } from "../../src/Transport.ts"
@@ -87,7 +87,7 @@ describe("a full sync of the registry", () => {
   it("delays later messages of its sender, and nobody else's", () => {
     const later: Array<() => void> = []
     const seen: Array<string> = []
-    const parts = new PartQueue((_, run) => void later.push(run))
+    const parts = new FullSyncQueue((_, run) => void later.push(run))
     const receive = (from: string, what: string, isPart = false) =>
       parts.receive(from, isPart, () => seen.push(what) > 0)
     receive("a", "part 1", true)
@@ -106,7 +106,7 @@ describe("a full sync of the registry", () => {
 
   it.each([true, false])("continues after a message that fails (a part: %s)", (isPart) => {
     const later: Array<() => void> = []
-    const parts = new PartQueue((_, run) => void later.push(run))
+    const parts = new FullSyncQueue((_, run) => void later.push(run))
     let isTaken = false
     parts.receive("a", true, () => true)
     parts.receive("a", isPart, () => {

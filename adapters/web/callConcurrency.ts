@@ -75,7 +75,7 @@ class CallWindow {
 export type EnterWindow = (turn: CallTurn, timeoutMs: number) => Effect.Effect<number | undefined>
 
 /** Holds a window for each key that has calls. The keys are those of the calls' `CallTurns`. */
-export class CallWindows {
+export class CallConcurrency {
   readonly #windows = new Map<string, CallWindow>()
   readonly #nowMs: () => number
 

@@ -7,7 +7,7 @@ import { Schema } from "effect"
 import { Log } from "../../mod.ts"
 import { decodeEntry, encodeEntry, isMark } from "./journalEntries.ts"
 
-export const HiddenText: Schema.String = Schema.String.annotate({ "sworm/hidden": true })
+export const MaskedText: Schema.String = Schema.String.annotate({ "sworm/hidden": true })
 
 /**
  * Replaces the value of a journal entry with `placeholder`, and retains its key and time. An entry that only records an

@@ -29,7 +29,7 @@ interface QueuedMessage {
   readonly handle: () => boolean
 }
 
-export class PartQueue {
+export class FullSyncQueue {
   readonly #after: After
   /** The messages in order of arrival. The first message may be partly handled. */
   readonly #queue: Array<QueuedMessage> = []

@@ -60,7 +60,7 @@ const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
 }
 
 /** Confirms that registered processes are alive, and not in the middle of being deleted. */
-export class LivenessChecks {
+export class NotDeletedChecks {
   readonly #core: Core
   readonly #rows: RowStore | undefined
   readonly #waker: Waker
@@ -99,7 +99,7 @@ export class LivenessChecks {
     })
 
   readonly #findLivingNames = Effect.fnUntraced({ self: this }, function* (
-    this: LivenessChecks,
+    this: NotDeletedChecks,
     sworm: string,
     refs: ReadonlyArray<ProcessRef>
   ): Effect.fn.Return<ReadonlySet<ProcessRef>> {
@@ -113,7 +113,7 @@ export class LivenessChecks {
     }
     const confirm = Effect.fnUntraced(
       { self: this },
-      function* (this: LivenessChecks, node: string, nodeRefs: Array<ProcessRef>) {
+      function* (this: NotDeletedChecks, node: string, nodeRefs: Array<ProcessRef>) {
         for (const batch of inGroups(nodeRefs, MAX_NAMES)) {
           const responses = yield* this.#requestConfirmation(node, sworm, batch.map(({ name }) => name))
           if (responses === undefined) return

@@ -38,7 +38,7 @@ export interface SharedLease {
  * Stores the renewals of leases, so that an instance behind a network partition doesn't delete a process that is in
  * use.
  */
-export class SharedRenewals {
+export class SharedLeaseRenewals {
   readonly #core: Core
   readonly #durable: DurableNames
 

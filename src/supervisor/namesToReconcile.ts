@@ -8,7 +8,7 @@ import { parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 
 /** Tracks the names that the reconciler must check again after a change of members. */
-export class UnsettledNames {
+export class NamesToReconcile {
   readonly #core: Core
   readonly #slots = new Set<NameSlot>()
 
@@ -34,7 +34,7 @@ export class UnsettledNames {
   }
 
   /**
-   * Yields the names that the reconciler must check after a change of members. `coldOrphans.ts` finds the names in cold
+   * Yields the names that the reconciler must check after a change of members. `orphanScan.ts` finds the names in cold
    * storage.
    */
   *slots(): Generator<NameSlot> {

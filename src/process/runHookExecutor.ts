@@ -23,7 +23,7 @@ type RunFiber = Fiber.Fiber<unknown, unknown>
 type ForkInInstance = (code: RunCode) => RunFiber
 
 /** Starts and stops the `run` function of one instance, so that two executions never overlap. */
-export class RunSequence {
+export class RunHookExecutor {
   readonly #process: ProcessBase
   readonly #fork: ForkInInstance
   /**

@@ -28,7 +28,7 @@ interface OrphanSearch {
 }
 
 /** Searches cold storage for the names of dead nodes that this node must take over. */
-export class ColdOrphans {
+export class OrphanScan {
   readonly #core: Core
   readonly #isHome: IsHomeNode
   readonly #onFound: (slot: NameSlot) => void

@@ -12,7 +12,7 @@ import { canSleep } from "../storage/names/sleep.ts"
 import { later } from "../util/alarms.ts"
 
 /** Limits how long an instance that is moving here waits for the claim of its source node. */
-export class MoveSourceWaits {
+export class IncomingMoveTimeouts {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #onTimeout: (process: LocalProcess) => void
