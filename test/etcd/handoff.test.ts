@@ -64,7 +64,7 @@ const isStateOf = (operation: Etcd.Operation): boolean => "put" in operation && 
 
 describe("a move on etcd", () => {
   it.each([false, true])(
-    "whose nodes are both lost continues on a third one with the state that etcd keeps, or on a fourth if that can't read it: %s",
+    "continues from the state in etcd if both its nodes are lost (the first survivor can't decode it: %s)",
     (isLater) =>
       inVirtualTime(Effect.gen(function* () {
         const etcd = yield* Etcd.EtcdMemory.make

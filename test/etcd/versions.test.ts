@@ -6,7 +6,7 @@ import * as Memory from "../../adapters/etcd/memory.ts"
 import { isSafeVersion, versionCheck } from "../../adapters/etcd/versionCheck.ts"
 
 describe("the check of etcd's version", () => {
-  it("accepts versions with the fixes of their release line, and all later lines", () => {
+  it("accepts versions with the fixes of their release line, and all later release lines", () => {
     for (const sound of ["3.4.42", "3.4.45", "3.5.28", "3.5.36", "3.6.9", "3.6.14", "3.7.0", "3.7.0-rc.1", "4.0.0"]) {
       assert.isTrue(isSafeVersion(sound), sound)
     }

@@ -14,9 +14,12 @@ it.each([
   ["one has stayed", false, member("c", 0), 500],
   ["one has left", true, member("c", 0, { status: "left" }), 500],
   ["one is not synced", true, member("c", 0, { synced: false }), 500]
-])("whether a node is the last to rejoin if, of two others, %s: %s", (_, isLast, other, sinceMs) => {
-  const rejoins = new Rejoins(() => 0, 1000)
-  const others = [member("b", 1), other]
-  for (const one of others) rejoins.record(one)
-  assert.strictEqual(rejoins.haveAllRejoined(others, sinceMs), isLast)
-})
+])(
+  "a node decides whether it is the last to rejoin if, of two others, %s (expected: %s)",
+  (_, isLast, other, sinceMs) => {
+    const rejoins = new Rejoins(() => 0, 1000)
+    const others = [member("b", 1), other]
+    for (const one of others) rejoins.record(one)
+    assert.strictEqual(rejoins.haveAllRejoined(others, sinceMs), isLast)
+  }
+)

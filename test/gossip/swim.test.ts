@@ -820,9 +820,9 @@ describe("a node whose tick is late", () => {
   })
 })
 
-describe("the messages of SWIM", () => {
+describe("the nodes of a SWIM cluster", () => {
   it.each(seeds)(
-    "[P78] seed %i: are one answered probe per node and period if nothing changes",
+    "[P78] seed %i: exchange one probe and one response per node and period if nothing changes",
     (seed) => {
       const cluster = formed(seed, ...five)
       cluster.run(30_000)
@@ -902,7 +902,7 @@ describe("the messages of SWIM", () => {
     for (const [i, at] of exchangedAt.entries()) if (i > 0) assert.isAtLeast(at - exchangedAt[i - 1]!, 1000)
   })
 
-  it("[T2] make a node dial a member immediately that it considers dead and another reports as alive", () => {
+  it("[T2] immediately dial a member that they consider dead if another node reports it as alive", () => {
     const seenBy = (known: Partial<Update>, told: Partial<Update>): ReadonlyArray<string> => {
       const a = make("a")
       a.receive("b", { _tag: "State", updates: [update("b"), update("x")], answer: true, digest: 0 }, 0)
@@ -921,7 +921,7 @@ describe("the messages of SWIM", () => {
     assert.deepStrictEqual(seenBy({}, {}), [])
   })
 
-  it("[R11] make all nodes evict a dead node together, also those that learned of its death late", () => {
+  it("[R11] evict a dead node together, also those that learned of its death late", () => {
     const a = make("a")
     a.receive("x", {
       _tag: "State",
@@ -973,7 +973,7 @@ describe("the messages of SWIM", () => {
     assert.isAtMost(last, 4 * limit)
   })
 
-  it("[P78] have a limited size, however many updates there are", () => {
+  it("[P78] send messages of a limited size, however many updates there are", () => {
     const a = make("a")
     const updates = Array.from({ length: 500 }, (_, i) => update(`n${i}`))
     a.receive("n0", { _tag: "State", updates, answer: true, digest: 0 }, 0)
@@ -988,7 +988,7 @@ describe("the messages of SWIM", () => {
     assert.strictEqual(seen.size, 500, "the least told come first, so all are told")
   })
 
-  it("with old updates change nothing, and these aren't passed on", () => {
+  it("ignore old updates, and don't pass them on", () => {
     const a = make("a")
     a.receive("b", {
       _tag: "State",
@@ -1016,7 +1016,7 @@ describe("the messages of SWIM", () => {
     assert.strictEqual(JSON.stringify([...a.members]), members)
   })
 
-  it("with a response from another node than the probed one are ignored", () => {
+  it("ignore a response from another node than the probed one", () => {
     const a = make("a")
     a.receive("x", { _tag: "State", updates: [update("x")], answer: true, digest: 0 }, 0)
     let status: Status | undefined
@@ -1125,7 +1125,7 @@ describe("the messages of SWIM", () => {
     assert.strictEqual(a.members.get("x")!.status, "suspect")
   })
 
-  it("answer a request to probe this node itself, and ping nobody", () => {
+  it("answer a request to probe themselves, and ping nobody", () => {
     const a = make("a")
     assert.deepStrictEqual(a.receive("b", { _tag: "PingReq", seq: 7, target: "a" }, 0), [
       { _tag: "Send", to: "b", message: { _tag: "Nack", seq: 7, outcome: "answered" } }
@@ -1159,7 +1159,7 @@ describe("the messages of SWIM", () => {
     assert.strictEqual(a.members.get("x")!.status, "suspect")
   })
 
-  it("are the same for the same seed", () => {
+  it("send the same messages for the same seed", () => {
     const messages = (seed: number): string => {
       const cluster = formed(seed, ...five)
       cluster.run(5000)

@@ -45,7 +45,7 @@ describe("a history of a few operations", () => {
     agrees(nonsense(dice, 1 + dice.below(6)))
   }, runs(3000))
 
-  it("is right often enough, and wrong often enough, for the comparison to be useful", () => {
+  it("is generated both valid and invalid often enough for a comparison with brute force", () => {
     const share = (make: (dice: Simulation.Dice) => ReadonlyArray<Operation>): number =>
       Array.from({ length: 500 }, (_, seed) => agrees(make(diceOf(seed)))).filter((isRight) => isRight).length / 500
     for (const right of [share((dice) => corrupted(dice, small(dice))), share((dice) => nonsense(dice, 3))]) {

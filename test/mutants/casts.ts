@@ -30,7 +30,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
       "    if (isOutdated(record, cast)) return undefined\n    if (record.early.length",
       "    if (isOutdated(record, cast)) return item\n    if (record.early.length"
     ),
-    test: [tests, "[H22] are handled once and in order if frames are repeated and overtaken"]
+    test: [tests, "[H22] are handled once and in order if frames are repeated and reordered"]
   },
   {
     id: "cast-waits-for-ever",

@@ -26,7 +26,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "the execution of run after a failed move doesn't wait for the previous one",
     rule: "one run at a time",
     edits: edit("src/process/runHookExecutor.ts", "const MIN_WAIT_MS = 60_000", "const MIN_WAIT_MS = 0"),
-    test: [oneRun, "waits for the previous run while handlers serve"]
+    test: [oneRun, "waits for the previous `run` while handlers serve"]
   },
   {
     id: "run-scope-stays-open",
@@ -37,7 +37,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       "this.#fork(this.#trackAsLast(closeScopeOf(this.#process, scope, Exit.void)))",
       ""
     ),
-    test: [oneRun, "closes before run restarts after a merge"]
+    test: [oneRun, "closes before `run` restarts after a merge"]
   },
   {
     id: "run-blocks-merge",

@@ -89,7 +89,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "(member) => this.nodeDeletesTransactionally(sworm, sectionOf(member))",
       "() => true"
     ),
-    test: [rules, "a registration becomes transactional"]
+    test: [rules, "registered in a store transaction once"]
   },
   {
     id: "life-never-converted",
@@ -100,7 +100,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "if (!isTransactional(claim)) lives.convert",
       "if (false) lives.convert"
     ),
-    test: [rules, "a registration becomes transactional"]
+    test: [rules, "registered in a store transaction once"]
   },
   {
     id: "life-begins-without-record",
@@ -190,7 +190,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     ),
     lives: true,
     seeds: [70],
-    test: [lateEnds, "in run erases nothing"]
+    test: [lateEnds, "in `run` erases no data"]
   },
   {
     id: "lives-meet",
@@ -300,7 +300,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a follower sees the next process that gets its alias",
     rule: "lives",
     edits: edit("src/process/views/followedViews.ts", "this.#registeredName ??= currentName", "currentName"),
-    test: ["test/engine/registry/removedAliases.test.ts", "ends its views once it is reassigned"]
+    test: ["test/engine/registry/removedAliases.test.ts", "ends the view subscriptions"]
   },
   {
     id: "refused-follower-gets-value",

@@ -205,7 +205,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/gossip/swim.test.ts",
-      "[R11] make all nodes evict a dead node together, also those that learned of its death late"
+      "[R11] evict a dead node together, also those that learned of its death late"
     ]
   },
   {
@@ -225,7 +225,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     edits: edit(swim, 'this.#outputs.push({ _tag: "Seen", id })', "void id"),
     test: [
       "test/gossip/swim.test.ts",
-      "[T2] make a node dial a member immediately that it considers dead and another reports as"
+      "[T2] immediately dial a member that they consider dead"
     ]
   },
   {

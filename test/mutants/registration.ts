@@ -168,7 +168,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a node that returns to a strict backend deletes the successor of a process that crashed meanwhile",
     rule: "R2",
     edits: edit("src/membership/strict/sections.ts", "if (!this.#owns(key) && (", "if (false && ("),
-    test: ["test/engine/supervisor/offlineCrash.long.test.ts", "a crash offline keeps a successor"]
+    test: ["test/engine/supervisor/offlineCrash.long.test.ts", "delete a newer instance"]
   },
   {
     id: "offline-crash-forgotten",

@@ -14,7 +14,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a move carries the state from before the end of `run`",
     rule: "R6",
     edits: edit("src/handoff/packProcess.ts", "Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))", "true"),
-    test: ["test/engine/handoff/rejectedMoves.test.ts", "state changes that run makes as it ends"]
+    test: ["test/engine/handoff/rejectedMoves.test.ts", "state changes that `run` makes as it ends"]
   },
   {
     id: "early-refusal-binds",

@@ -148,14 +148,14 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a slow wake reads its row again",
     rule: "pacing",
     edits: edit("src/storage/snapshots/stateRestorer.ts", ", PREFETCH_TTL_MS)", ")"),
-    test: ["test/engine/load/busySleepers.long.test.ts", "wakes processes for calls"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "each process that a call wakes"]
   },
   {
     id: "overloaded-wake-writes-twice",
     what: "a wake writes its unchanged row to an overloaded store",
     rule: "pacing",
     edits: edit("src/process/processSnapshots.ts", "mayWait ?", "false ?"),
-    test: ["test/engine/load/busySleepers.long.test.ts", "wakes processes for calls"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "each process that a call wakes"]
   },
   {
     id: "queued-read-repeated",

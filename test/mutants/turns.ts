@@ -480,7 +480,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a process that has restarted gets the timers of an image that it lacks",
     rule: "timers",
     edits: edit("src/process/atomic.ts", ": stored?.image.timerState\n    })", ": this.parts.timerState })"),
-    test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer of run"]
+    test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer of `run`"]
   },
   {
     id: "merges-unacknowledged",
@@ -508,7 +508,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "`run` replaces the timer that has woken its process",
     rule: "timers",
     edits: edit("src/process/timers/timerScheduler.ts", "image.timers.some(isAboutToFire)", "false"),
-    test: ["test/engine/process/turns/replacedTimers.test.ts", "whenever it wakes"]
+    test: ["test/engine/process/turns/replacedTimers.test.ts", "sets the same timer again"]
   },
   {
     id: "finalizer-too-late",

@@ -60,7 +60,7 @@ describe("compareClaims", () => {
     ["then the lower node id, whatever boot", held("1/a", claim(3, [r2], { start: 50 }))],
     ["[H8] then the later boot", held("6/b", claim(3, [r2], { start: 50 }))]
   ]
-  it.each(tieBreaks)("puts first %s", (_, first) => {
+  it.each(tieBreaks)("ranks first %s", (_, first) => {
     assert.isBelow(compareClaims(first, base), 0)
     assert.isAbove(compareClaims(base, first), 0)
   })
@@ -1316,7 +1316,7 @@ const perform = (world: World, decision: Decision): void => {
 
 const serves = ({ claim }: Held): boolean => claim.mode === "live" || claim.mode === "adopted"
 
-describe("decide, for any registry contents", () => {
+describe("the reconciliation of a name (`decide`), for any registry contents", () => {
   const options = { arbitrary: { runs: 1000 } }
 
   it.prop("doesn't depend on the order in which claims became known", [anySituation], ([situation]) => {
@@ -1416,7 +1416,7 @@ describe("decide, for any registry contents", () => {
     options
   )
 
-  it.prop("has nothing left to decide after a few steps", [anySituation], ([situation]) => {
+  it.prop("converges: a few steps lead to a state that needs no further action", [anySituation], ([situation]) => {
     const world = worldOf(situation)
     const trace: Array<string> = []
     for (let step = 0; step < 6; step++) {

@@ -12,7 +12,7 @@ describe("HybridClock", () => {
     for (const now of [wall, wall + 1, wall + 1000]) assert.strictEqual(stampMillis(clock.next(now)), now)
   })
 
-  it("rises within a millisecond, and beyond a thousand timestamps of one", () => {
+  it("increases within a millisecond, even for more than a thousand timestamps", () => {
     const clock = new HybridClock()
     let last = 0
     for (let i = 0; i < 5000; i++) {

@@ -22,7 +22,7 @@ const mutant = (id: string, find: string, replace: string): Mutant => ({
   edits: edit(FILE, find, replace)
 })
 
-it("finds the mutants that don't fit the code, without running them", async () => {
+it("the mutation tester finds the mutants that no longer match the code, without running them", async () => {
   const sound = [
     mutant("other value", "LIMIT = 3", "LIMIT = 4"),
     mutant("removed guard", `if (typeof box === "string") return 0`, ""),
@@ -52,6 +52,6 @@ it.each([
   ["SyntaxError: Unexpected token ')'", true],
   ["TypeError: Cannot read properties of undefined (reading 'epoch')", false],
   ["AssertionError: expected 1 to equal 2", false]
-])("recognizes whether %s comes from stale code", (error, isStale) => {
+])("the mutation tester recognizes whether %s comes from stale code", (error, isStale) => {
   assert.strictEqual(staleErrorIn(`${error}\n    at serve`) !== undefined, isStale)
 })

@@ -80,15 +80,19 @@ for (
     )
   }, 20_000)
 
-  it.effect(`unregister after a send doesn't wait for the clock on ${on}`, () =>
-    Effect.gen(function* () {
-      const bank = yield* Bank
-      yield* bank.register("bob", Account, {})
-      yield* bank.ensure(Account, "ada", {}).Give({ to: "bob" })
-      while ((yield* bank.client(Account, "bob").Balance()) === 0) yield* TestClock.adjust(1)
-      for (const name of ["ada", "bob"]) yield* bank.unregister(name)
-      expect(yield* bank.countStored()).toBe(0)
-    }).pipe(Effect.provide(App)), 20_000)
+  it.effect(
+    `unregister after a send returns while the TestClock stands still, on ${on}`,
+    () =>
+      Effect.gen(function* () {
+        const bank = yield* Bank
+        yield* bank.register("bob", Account, {})
+        yield* bank.ensure(Account, "ada", {}).Give({ to: "bob" })
+        while ((yield* bank.client(Account, "bob").Balance()) === 0) yield* TestClock.adjust(1)
+        for (const name of ["ada", "bob"]) yield* bank.unregister(name)
+        expect(yield* bank.countStored()).toBe(0)
+      }).pipe(Effect.provide(App)),
+    20_000
+  )
 }
 
 it.effect(

@@ -103,8 +103,11 @@ it("the config warns of SWORM_STATES alone, which opens no port and shows no sta
   ])
 })
 
-it.each(["\r", " ", ","])("warns of SWORM_PEERS=%j, which chooses gossip as in 0.1.3", async (SWORM_PEERS) => {
-  const lines: Array<string> = []
-  expect(await read({ SWORM_PEERS }, lines)).toMatchObject({ peers: [] })
-  expect(lines.join()).toContain("SWORM_PEERS has no address")
-})
+it.each(["\r", " ", ","])(
+  "the config warns of SWORM_PEERS=%j, which chooses gossip as in 0.1.3",
+  async (SWORM_PEERS) => {
+    const lines: Array<string> = []
+    expect(await read({ SWORM_PEERS }, lines)).toMatchObject({ peers: [] })
+    expect(lines.join()).toContain("SWORM_PEERS has no address")
+  }
+)

@@ -47,7 +47,7 @@ for (const [how, acquire] of [["at once", Effect.void], ["after a promise", Effe
     Layer.provideMerge(Setup.layer({ database: ":memory:" }))
   )
 
-  it.effect(`no operation waits for the clock if the sleeping process starts ${how}`, () =>
+  it.effect(`no operation waits for the TestClock if the sleeping process starts ${how}`, () =>
     Effect.gen(function* () {
       const players = yield* Players
       yield* players.register("ada", Player, {})

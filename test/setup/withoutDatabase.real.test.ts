@@ -53,9 +53,10 @@ const handsOver = Effect.fnUntraced(
   }
 )
 
-it.live("runs on gossip", () => handsOver({}, (SWORM_PEERS) => ({ SWORM_PEERS }), "on gossip without a database"))
+it.live("a setup without a database runs on gossip", () =>
+  handsOver({}, (SWORM_PEERS) => ({ SWORM_PEERS }), "on gossip without a database"))
 
-needing(withEtcd).live("runs on etcd", () =>
+needing(withEtcd).live("a setup without a database runs on etcd", () =>
   Effect.gen(function* () {
     const { endpoints } = yield* startServers()
     yield* handsOver({ etcd: endpoints }, () => ({ SWORM_ETCD: endpoints.join() }), "on etcd without a database")

@@ -85,14 +85,14 @@ describe("the checker of registrations", () => {
     return isLostInOutage(oracle, { endedMs: 1000, wasAlone, node: { machine: { isDead: false } } } as Asked)
   }
 
-  it("excuses two node losses after a registration only if they are in one outage", () => {
+  it("allows a lost name for two node losses after a registration only if they are in one outage", () => {
     assert.isTrue(isExcused([2000, 3000], { 500: 5 }))
     assert.isTrue(isExcused([2000, 3000], { 2000: 5 }))
     assert.isFalse(isExcused([700, 3000], { 700: 5 }))
     assert.isFalse(isExcused([2000, 20_000], { 2000: 5, 20_000: 4 }))
   })
 
-  it("excuses a single node loss only if the node has been alone since the request, or since the last recovery", () => {
+  it("allows a lost name for a single node loss only if the node has been alone since the request, or since the last recovery", () => {
     assert.isTrue(isExcused([2000], {}, true))
     assert.isFalse(isExcused([20_000], { 20_000: 2 }, true))
     assert.isTrue(isExcused([2000, 20_000], { 2000: 2, 20_000: 1 }))
@@ -180,7 +180,7 @@ describe("the checker of acknowledged changes", () => {
   }
 
   // seed 27343 with `--nodes 2`
-  it("excuses the loss of the holder with every node that it saw, but no rolling restart", () => {
+  it("allows data loss if the process's node dies with every node that it saw, but not in a rolling restart", () => {
     const two = ["n1", "n2"]
     const both = [other("n2", 2000), holder("n1", 20_000)]
     assert.strictEqual(after(two, both), excuses.all)
@@ -192,13 +192,13 @@ describe("the checker of acknowledged changes", () => {
     assert.strictEqual(after(two, [holder("n1", 2000), other("n3", 2000)]), FAULT)
   })
 
-  it("excuses the loss of a holder that was alone, unless it has met others since", () => {
+  it("allows data loss if the process's node was alone and dies, unless it has met others since", () => {
     assert.strictEqual(after(["n1"], [holder("n1", 20_000)]), excuses.all)
     assert.strictEqual(after(["n1"], [holder("n1", 20_000)], { atMs: 15_000, nodes: five }), FAULT)
     assert.strictEqual(after(["n1"], []), FAULT)
   })
 
-  it("excuses the loss of the holder with two more nodes, but not with one, and not one after the other", () => {
+  it("allows data loss if the process's node dies with two others, but not with one, or one after the other", () => {
     const three = [other("n2", 2000), other("n3", 2000), holder("n1", 20_000)]
     assert.strictEqual(after(five, three), excuses.many)
     assert.strictEqual(after(five, three, { atMs: 15_000, nodes: five }), FAULT)
@@ -208,13 +208,13 @@ describe("the checker of acknowledged changes", () => {
   })
 
   // seed 41006593 with `--nodes 2`
-  it("excuses the eviction of the holder after the change, but not of another node", () => {
+  it("allows data loss if the process's node is evicted after the change, but not if another node is", () => {
     assert.strictEqual(after(five, [holder("n1", 2000, "evicted")]), excuses.evicted)
     assert.strictEqual(after(five, [holder("n1", 500, "evicted")]), FAULT)
     assert.strictEqual(after(five, [other("n2", 2000, "evicted")]), FAULT)
   })
 
-  it("excuses the deletion of the process, but not an earlier or ineffective deletion", () => {
+  it("allows data loss after the process's deletion, but not after an earlier or ineffective one", () => {
     const ended = (atMs: number, registration: number, outcome: Outcome = done, name = "ant"): string | undefined => {
       const oracle = history(five, registration)
       asked(oracle, atMs, { _tag: "Unregister", sworm: "Cells", name }, outcome)
@@ -230,7 +230,7 @@ describe("the checker of acknowledged changes", () => {
     assert.strictEqual(ended(2000, 2, done, "bee"), FAULT)
   })
 
-  it("excuses a crash after the change only without snapshots", () => {
+  it("allows a crash to lose a change only without snapshots", () => {
     const crashed = (atMs: number, keepsEachCall: boolean): string | undefined => {
       const oracle = history(five, 0, keepsEachCall)
       oracle.lost.push({ ...ant, node: "n1", atMs })
@@ -270,7 +270,7 @@ describe("the checker of epochs", () => {
   }
 
   // seed 8243 with `--nodes 2`
-  it("excuses a name that was deleted here and runs elsewhere, if one of the two nodes was evicted in between", () => {
+  it("exempts a name that was deleted here and runs elsewhere, if one of the two nodes was evicted in between", () => {
     assert.strictEqual(fallen({ back: ["n1", 99_000] }), epochExcuses.evicted)
     assert.strictEqual(fallen({ back: ["n2", 99_000] }), epochExcuses.evicted)
     assert.strictEqual(fallen({}), FAULT)
@@ -281,14 +281,14 @@ describe("the checker of epochs", () => {
     assert.strictEqual(fallen({ back: ["n1", 99_000], holder: "n1" }), FAULT)
   })
 
-  it("excuses a name that was deleted here, if its holder is first met after `tombAge`", () => {
+  it("exempts a name that was deleted here, if its holder is first met after `tombAge`", () => {
     assert.strictEqual(fallen({ metMs: 99_000 }), epochExcuses.apart)
     assert.strictEqual(fallen({ metMs: 50_000 }), FAULT)
     assert.strictEqual(fallen({ metMs: 99_000, hasEnded: false }), FAULT)
   })
 
   // seed 45009343 with `--nodes 2`
-  it("excuses a name that was not deleted only while the node itself is rejoining", () => {
+  it("exempts a name that was not deleted only while the node itself is rejoining", () => {
     const moment = { hasEnded: false, lowMs: 100_000 }
     assert.strictEqual(fallen({ ...moment, back: ["n1", 99_990] }), epochExcuses.rejoining)
     assert.strictEqual(fallen({ ...moment, back: ["n1", 100_010] }), epochExcuses.rejoining)
@@ -306,13 +306,17 @@ describe("a history that meets a documented exception to the guarantees", () => 
 })
 
 describe("a rolling restart of two nodes", () => {
-  it.each(rollingRestarts)("by $how excuses no lost change", async ({ how: _, ...plan }) => {
-    const { counts, violations } = await simulate(plan)
-    assert.deepStrictEqual(violations, [])
-    assert.deepStrictEqual(counts.filter(({ checker }) => checker === "kept"), [
-      { checker: "kept", unit: "changes on lost nodes", excuse: undefined, units: 1, broken: 0 }
-    ])
-  }, TIMEOUT_MS)
+  it.each(rollingRestarts)(
+    "by $how loses no change, and needs no exception to the guarantees",
+    async ({ how: _, ...plan }) => {
+      const { counts, violations } = await simulate(plan)
+      assert.deepStrictEqual(violations, [])
+      assert.deepStrictEqual(counts.filter(({ checker }) => checker === "kept"), [
+        { checker: "kept", unit: "changes on lost nodes", excuse: undefined, units: 1, broken: 0 }
+      ])
+    },
+    TIMEOUT_MS
+  )
 })
 
 describe("the checker of streams", () => {
@@ -396,7 +400,7 @@ describe("the plan of a seed without faults", () => {
   }, TIMEOUT_MS)
 })
 
-it("the checker of mailboxes finds a call that was overtaken, unless its instance had ended", () => {
+it("the checker of mailboxes finds a call that was handled out of order, unless its instance had ended", () => {
   const foundIn = (order: ReadonlyArray<number>, endedMs?: number): number => {
     const oracle = new Oracle(1)
     const place = { sworm: "Cells", name: "mole", node: "n1", epoch: 1 }

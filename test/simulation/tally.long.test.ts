@@ -11,7 +11,7 @@ import { tableOf, Tally } from "./tally.ts"
 const TIMEOUT_MS = 240_000
 
 describe("the tally of a simulation's checks", () => {
-  it("returns the violations that are not excused", () => {
+  it("returns the violations that no documented exception allows", () => {
     const judge = new Tally().judgeOf("kept")
     assert.deepStrictEqual(judge({ unit: "changes", id: 1, violations: ["lost"] }), ["lost"])
     assert.deepStrictEqual(judge({ unit: "changes", id: 2, violations: ["lost"], excuse: "ended" }), [])
@@ -30,7 +30,7 @@ describe("the tally of a simulation's checks", () => {
     }])
   })
 
-  it("is printed as sums, with a line for each excuse and for an idle checker", () => {
+  it("is printed as sums, with a line for each exception and for a checker that has checked nothing", () => {
     const judged = { checker: "kept", unit: "changes", units: 5, broken: 0 }
     const ended = { ...judged, excuse: "ended", units: 2, broken: 1 }
     const lines = tableOf(["kept", "open"], [judged, { ...ended, excuse: "evicted" }, ended, judged, ended]).split("\n")

@@ -11,7 +11,7 @@ const untilOpen = (count: number): Effect.Effect<void> =>
   until(`${count} are open`, Effect.map(Metric.value(webConnections), ({ value }) => value === count))
 
 it.live.each(["websocket", "http"] as const)(
-  "counts a client over %s until it closes",
+  "the connection count includes a client over %s until it closes",
   (protocol) =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node)

@@ -180,59 +180,63 @@ describe.concurrent("a node that runs processes", () => {
       240_000
     )
 
-    it.live(`gets well-formed nonsense on its ${name} channel: nothing happens`, () =>
-      Effect.gen(function* () {
-        const { alive, node } = yield* twoNodes
-        const deep = Buffer.concat([Buffer.alloc(100_000, 0x91), Buffer.from([0xc0])])
-        const nonsense: Array<Uint8Array> = [
-          ...[
-            null,
-            7,
-            -1,
-            "text",
-            {},
-            [],
-            [[]],
-            [0],
-            [1],
-            [2],
-            [3],
-            [4],
-            [5],
-            [99],
-            [0, -1, null],
-            [0, 1.5, {}, []],
-            [
-              1,
-              ["x", -1],
-              true,
-              0,
-              true
-            ],
-            [2, [[1, 2, 3, 4]], true, 0],
-            [0, 1, [["id"]]],
-            [0, 2 ** 60, "s", "n", "t", null, -1, null]
-          ].map((value) => msgpack.encode(value)),
-          ...[0, 1, 2, 3, 4, 5, 6].map((kind) => msgpack.encode([kind, {}, {}, {}, {}, {}, {}, {}, {}])),
-          ...[0, 1, 2, 3, 4, 5, 6].map((kind) => msgpack.encode([kind, 1, "a", "b", "c", "d", "e", "f", "g"])),
-          deep,
-          // an array and a map that announce 4 billion items
-          Buffer.from([0xdd, 0xff, 0xff, 0xff, 0xff, 0xc0]),
-          Buffer.from([0xdf, 0xff, 0xff, 0xff, 0xff, 0xa1, 0x61, 0xc0]),
-          // text and bytes that announce 4 GB
-          Buffer.from([0xdb, 0xff, 0xff, 0xff, 0xff, 0x61]),
-          Buffer.from([0xc6, 0xff, 0xff, 0xff, 0xff, 0x61])
-        ]
-        for (const [index, body] of nonsense.entries()) {
-          const peer = yield* dialProven(node.address, { id: "hostile", boot: index + 1 })
-          peer.binary(frame(channel, body))
-          // a frame that is no frame ends the connection: the one before has been looked at by then
-          peer.binary(frame(CHANNEL, "", GIGABYTE))
-          const { code } = yield* peer.ended
-          assert.strictEqual(code, 4003)
-        }
-        yield* alive
-      }), 240_000)
+    it.live(
+      `gets decodable but meaningless frames on its ${name} channel, and is unaffected`,
+      () =>
+        Effect.gen(function* () {
+          const { alive, node } = yield* twoNodes
+          const deep = Buffer.concat([Buffer.alloc(100_000, 0x91), Buffer.from([0xc0])])
+          const nonsense: Array<Uint8Array> = [
+            ...[
+              null,
+              7,
+              -1,
+              "text",
+              {},
+              [],
+              [[]],
+              [0],
+              [1],
+              [2],
+              [3],
+              [4],
+              [5],
+              [99],
+              [0, -1, null],
+              [0, 1.5, {}, []],
+              [
+                1,
+                ["x", -1],
+                true,
+                0,
+                true
+              ],
+              [2, [[1, 2, 3, 4]], true, 0],
+              [0, 1, [["id"]]],
+              [0, 2 ** 60, "s", "n", "t", null, -1, null]
+            ].map((value) => msgpack.encode(value)),
+            ...[0, 1, 2, 3, 4, 5, 6].map((kind) => msgpack.encode([kind, {}, {}, {}, {}, {}, {}, {}, {}])),
+            ...[0, 1, 2, 3, 4, 5, 6].map((kind) => msgpack.encode([kind, 1, "a", "b", "c", "d", "e", "f", "g"])),
+            deep,
+            // an array and a map that announce 4 billion items
+            Buffer.from([0xdd, 0xff, 0xff, 0xff, 0xff, 0xc0]),
+            Buffer.from([0xdf, 0xff, 0xff, 0xff, 0xff, 0xa1, 0x61, 0xc0]),
+            // text and bytes that announce 4 GB
+            Buffer.from([0xdb, 0xff, 0xff, 0xff, 0xff, 0x61]),
+            Buffer.from([0xc6, 0xff, 0xff, 0xff, 0xff, 0x61])
+          ]
+          for (const [index, body] of nonsense.entries()) {
+            const peer = yield* dialProven(node.address, { id: "hostile", boot: index + 1 })
+            peer.binary(frame(channel, body))
+            // a frame that is no frame ends the connection: the one before has been looked at by then
+            peer.binary(frame(CHANNEL, "", GIGABYTE))
+            const { code } = yield* peer.ended
+            assert.strictEqual(code, 4003)
+          }
+          yield* alive
+        }),
+      240_000
+    )
   }
 })
 

@@ -170,7 +170,7 @@ describe("the health check of a connection", () => {
     assert.notInclude([...link.a.verdicts, ...link.b.verdicts], "doubted")
   })
 
-  it("stops suspecting a link if a large message explains the delay, unless that never arrives", () => {
+  it("tolerates a pong that is queued behind a large message, but suspects the link if that message never arrives", () => {
     const link = new Link()
     link.a.out.bytesPerMs = link.b.out.bytesPerMs = 256
     link.b.busyUntil = 1000

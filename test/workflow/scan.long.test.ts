@@ -34,7 +34,7 @@ it.each(backends)("a scan finds sleeping executions, and follows changes immedia
   await has({ Stuck: 1 }, 600_000)
 })
 
-it("a scan of 100,000 executions is paced, continues after an outage, and then rests", async () => {
+it("a scan of 100,000 executions is throttled, continues after an outage, and pauses when it is complete", async () => {
   const cluster = await new Cluster(() => FlowLive).form("a")
   const reads: Array<number> = []
   const stored = (at: number): Registry.DurableEntry => ({

@@ -160,7 +160,7 @@ describe("the checker of the bank's transfers", () => {
     ["a leftover flag", ["unsettled"], { ...paid, remains: [{ name: account, what: "hasSends in its record" }] }]
   ])("for %s, finds %j", (_, kinds, run) => expect(judge(run, {}).violations.map(({ kind }) => kind)).toEqual(kinds))
 
-  it("counts stored transfers, the tills that they have started, and excused violations", () => {
+  it("counts stored transfers, the receivers that they have started, and the violations that an exception allows", () => {
     expect(judge(paid, {}).counts).toMatchObject({ transfers: 1, returns: 0, tills: 1, excused: 0 })
     expect(judge(ofClosed(dropped), {}).counts).toMatchObject({ transfers: 1, tills: 0, excused: 1 })
   })

@@ -48,23 +48,26 @@ const moveToB = async (isStrict: boolean, fails: (node: string) => boolean, isSo
   return { cluster, get, statuses }
 }
 
-describe.each([true, false])("a process with a back-off that fails to start after a move (strict %s)", (isStrict) => {
-  it("is up once it has moved back", async () => {
-    const { cluster, get, statuses } = await moveToB(isStrict, (node) => node === "b")
-    expect([await get(), cluster.whereis("a", NAME)]).toEqual([1, "a"])
-    expect(await statuses()).toEqual(["running", "running", "Up"])
-  })
+describe.each([true, false])(
+  "a process with a back-off that fails to start after a move (strict backend: %s)",
+  (isStrict) => {
+    it("is up once it has moved back", async () => {
+      const { cluster, get, statuses } = await moveToB(isStrict, (node) => node === "b")
+      expect([await get(), cluster.whereis("a", NAME)]).toEqual([1, "a"])
+      expect(await statuses()).toEqual(["running", "running", "Up"])
+    })
 
-  it("is up once it has started on the target, because its source rejects it", async () => {
-    let attempts = 0
-    const { cluster, get, statuses } = await moveToB(isStrict, () => attempts++ === 0, true)
-    expect([await get(), cluster.whereis("a", NAME), attempts]).toEqual([1, "b", 2])
-    expect(await statuses()).toEqual(["running", "running", "Up"])
-  })
+    it("is up once it has started on the target, because its source rejects it", async () => {
+      let attempts = 0
+      const { cluster, get, statuses } = await moveToB(isStrict, () => attempts++ === 0, true)
+      expect([await get(), cluster.whereis("a", NAME), attempts]).toEqual([1, "b", 2])
+      expect(await statuses()).toEqual(["running", "running", "Up"])
+    })
 
-  it("is down while it starts on no node", async () => {
-    const { cluster, statuses } = await moveToB(isStrict, () => true)
-    await cluster.pass(5000)
-    expect(await statuses()).toEqual(["down", "restarting", "Down"])
-  })
-})
+    it("is down while it starts on no node", async () => {
+      const { cluster, statuses } = await moveToB(isStrict, () => true)
+      await cluster.pass(5000)
+      expect(await statuses()).toEqual(["down", "restarting", "Down"])
+    })
+  }
+)

@@ -68,7 +68,7 @@ const FAULTS: ReadonlyArray<readonly [title: string, isStrict: boolean, fault: F
 ]
 
 describe.each([300, 3000])("a node that leaves with %i processes", (count) => {
-  it.each(FAULTS)("loses no state if its target %s (strict %s)", async (_, isStrict, fault) => {
+  it.each(FAULTS)("loses no state if its target %s (strict backend: %s)", async (_, isStrict, fault) => {
     const { cluster, increment } = await startJobs(isStrict, count)
     fault(cluster.world)
     await cluster.leave("a")

@@ -100,7 +100,7 @@ describe("[R6] a state that is larger than a frame", () => {
     assert.strictEqual(await sum(cluster, "a"), before)
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3, 4])("moves even if chunks are lost, repeated and overtaken (seed %i)", async (seed) => {
+  it.each([1, 2, 3, 4])("moves even if chunks are lost, repeated and reordered (seed %i)", async (seed) => {
     const cluster = clusterOf({ seed })
     await cluster.form("a", "b")
     const before = await grown(cluster, 5 * MIB)

@@ -19,8 +19,8 @@ const CONDITIONS: Record<string, Simulation.StoreCondition> = {
 const setups = ["gossip", "strict"].flatMap((backend) => [false, true].map((merges) => ({ backend, merges })))
 const cases = ["move", "leave"].flatMap((event) => Object.keys(CONDITIONS).map((condition) => [event, condition]))
 
-describe.each(setups)("the last change of run: $backend, merges: $merges", { timeout: TIMEOUT_MS }, (setup) => {
-  it.each(cases)("survives a %s once if the source's store %s", async (event, condition) => {
+describe.each(setups)("the last change of `run`: $backend, merges: $merges", { timeout: TIMEOUT_MS }, (setup) => {
+  it.each(cases)("is applied exactly once after a %s if the source's store %s", async (event, condition) => {
     let [runs, conflicts] = [0, 0]
     const strict = () => setup.backend === "strict" ? {} : undefined
     const settings = { shutdownTimeout: undefined }

@@ -58,7 +58,7 @@ const beginCounting = async (isStrict: boolean, step: number, beginHandoff?: Beg
   return { cluster, get, reading, shown }
 }
 
-describe.each([true, false])("a stream, strict %s,", (isStrict) => {
+describe.each([true, false])("a stream, strict backend: %s,", (isStrict) => {
   it.each(["the process moves", "its node leaves"])("shows only changes that are kept when %s", async (event) => {
     const { cluster, get, reading, shown } = await beginCounting(isStrict, 1)
     if (event === "the process moves") await cluster.ended(cluster.moving(NAME, "b", "a"))

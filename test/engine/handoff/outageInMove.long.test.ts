@@ -147,7 +147,7 @@ it("the state of a move whose source was killed does not come back after all nod
   }
 })
 
-it("the state of a move survives if the death of its source ends the quorum", async () => {
+it("the state of a moving process survives if the death of its old node ends the quorum", async () => {
   for (const afterMs of [160, 200, 240]) {
     const { cluster, increment, source } = await beginMove({ placement: Placement.quorum(3) })
     await cluster.pass(afterMs)

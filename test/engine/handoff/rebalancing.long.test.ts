@@ -104,7 +104,7 @@ it(
   TIMEOUT_MS
 )
 
-it("minResidence: a process that has just arrived moves on only after that time", async () => {
+it("minResidence: a process that has just arrived moves again only after that time", async () => {
   const cluster = clusterOf({ minResidence: "8 seconds" })
   await cluster.form("a")
   await register(cluster, "a", ["old@b"])

@@ -42,23 +42,23 @@ const started = async ({ ask, atEnd = () => Effect.void, lock }: Code) => {
 const resume = (state: State) => Effect.map(Ref.get(state), Handoff.resume)
 const whileBusy = (state: State) => Effect.map(Ref.get(state), (n) => n === 1 ? Handoff.ignore : Handoff.resume(n))
 
-describe("a process with run and beginHandoff", () => {
+describe("a process with `run` and beginHandoff", () => {
   it("is not interrupted by a move that it refuses", async () => {
     const { get, move, seen } = await started({ ask: whileBusy })
     assert.deepStrictEqual([await move(), await get(), seen], [false, 1, { asked: 1, interrupted: 0 }])
   })
 
-  it("gets one call of beginHandoff if run doesn't change the state as it ends", async () => {
+  it("gets one call of beginHandoff if `run` doesn't change the state as it ends", async () => {
     const { get, move, seen } = await started({ ask: resume })
     assert.deepStrictEqual([await move(), await get(), seen], [true, 1, { asked: 1, interrupted: 1 }])
   })
 
-  it("moves with the state changes that run makes as it ends", async () => {
+  it("moves with the state changes that `run` makes as it ends", async () => {
     const { get, move } = await started({ ask: resume, atEnd: (state) => Ref.set(state, 2) })
     assert.deepStrictEqual([await move(), await get()], [true, 2])
   })
 
-  it("moves with the data that run leaves outside the state as it ends", async () => {
+  it("moves with the data that `run` leaves outside the state as it ends", async () => {
     let cursor = 5
     const { get, move } = await started({
       ask: () => Effect.succeed(Handoff.resume(cursor)),
@@ -81,13 +81,13 @@ describe("a process with run and beginHandoff", () => {
     assert.deepStrictEqual([Option.getOrThrow(ref).node, await get()], ["b", 1])
   })
 
-  it("moves if beginHandoff waits for the end of run", async () => {
+  it("moves if beginHandoff waits for the end of `run`", async () => {
     const lock = Semaphore.makeUnsafe(1)
     const { get, move } = await started({ lock, ask: (state) => lock.withPermit(resume(state)) })
     assert.deepStrictEqual([await move(), await get()], [true, 1])
   })
 
-  it("gets another call of beginHandoff, with run stopped, when its node leaves", async () => {
+  it("gets another call of beginHandoff, with `run` stopped, when its node leaves", async () => {
     const { get, move, cluster } = await started({ ask: whileBusy, atEnd: (state) => Ref.set(state, 2) })
     assert.isFalse(await move())
     await cluster.leave("a")

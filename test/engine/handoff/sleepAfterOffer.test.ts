@@ -40,30 +40,33 @@ const start = async (isStrict: boolean, initOnTarget: Effect.Effect<void>) => {
   return { cluster, eventsOnTarget, increment }
 }
 
-describe.each([true, false])("a process that falls asleep after its move has timed out (strict %s)", (isStrict) => {
-  it("is closed on the target as soon as a slow `init` ends there, and wakes with its state", async () => {
-    const { cluster, eventsOnTarget, increment } = await start(isStrict, Effect.sleep(DELAY_MS))
-    await cluster.ended(cluster.moving(NAME, "b", "a"))
-    await increment()
-    await cluster.until("it sleeps", () => cluster.running("a").length === 0)
-    expect(eventsOnTarget).toEqual([])
-    await cluster.until("init has ended", () => eventsOnTarget.length > 0)
-    expect(eventsOnTarget).toEqual(["init", "stop"])
-    expect(await increment()).toBe(3)
-  })
+describe.each([true, false])(
+  "a process that falls asleep after its move has timed out (strict backend: %s)",
+  (isStrict) => {
+    it("is closed on the target as soon as a slow `init` ends there, and wakes with its state", async () => {
+      const { cluster, eventsOnTarget, increment } = await start(isStrict, Effect.sleep(DELAY_MS))
+      await cluster.ended(cluster.moving(NAME, "b", "a"))
+      await increment()
+      await cluster.until("it sleeps", () => cluster.running("a").length === 0)
+      expect(eventsOnTarget).toEqual([])
+      await cluster.until("init has ended", () => eventsOnTarget.length > 0)
+      expect(eventsOnTarget).toEqual(["init", "stop"])
+      expect(await increment()).toBe(3)
+    })
 
-  it("stays asleep if the move request arrives late, and wakes with its state", async () => {
-    const { cluster, eventsOnTarget, increment } = await start(isStrict, Effect.void)
-    const { network } = cluster.world
-    network.change({ delay: { minMs: DELAY_MS, maxMs: DELAY_MS }, reordering: 1 })
-    await cluster.ended(cluster.moving(NAME, "b", "a"))
-    network.change(Simulation.FAIR)
-    await increment()
-    await cluster.until("it sleeps", () => cluster.running("a").length === 0)
-    expect(eventsOnTarget).toEqual([])
-    await cluster.until("the offer has arrived", () => eventsOnTarget.length > 0)
-    await cluster.until("the target has closed its instance", () => eventsOnTarget.includes("stop"), 2 * HANDOFF_MS)
-    await cluster.always("it sleeps", () => cluster.running().length === 0, DELAY_MS)
-    expect(await increment()).toBe(3)
-  })
-})
+    it("stays asleep if the move request arrives late, and wakes with its state", async () => {
+      const { cluster, eventsOnTarget, increment } = await start(isStrict, Effect.void)
+      const { network } = cluster.world
+      network.change({ delay: { minMs: DELAY_MS, maxMs: DELAY_MS }, reordering: 1 })
+      await cluster.ended(cluster.moving(NAME, "b", "a"))
+      network.change(Simulation.FAIR)
+      await increment()
+      await cluster.until("it sleeps", () => cluster.running("a").length === 0)
+      expect(eventsOnTarget).toEqual([])
+      await cluster.until("the offer has arrived", () => eventsOnTarget.length > 0)
+      await cluster.until("the target has closed its instance", () => eventsOnTarget.includes("stop"), 2 * HANDOFF_MS)
+      await cluster.always("it sleeps", () => cluster.running().length === 0, DELAY_MS)
+      expect(await increment()).toBe(3)
+    })
+  }
+)

@@ -31,7 +31,7 @@ interface Options {
   readonly settings?: { readonly redistributeAfter?: number; readonly movesPerSecond?: number }
 }
 
-describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout: TIMEOUT_MS }, (isStrict) => {
+describe.each([true, false])("rebalancing to a new node (strict backend: %s)", { timeout: TIMEOUT_MS }, (isStrict) => {
   /** Starts caches on "a" and "b". Then their `init` begins to run `load`, and their home, the node "new", joins. */
   const addNode = async (
     load: Load,

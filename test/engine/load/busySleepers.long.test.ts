@@ -25,7 +25,7 @@ describe("an overloaded store with sleeping processes", { timeout: TIMEOUT_MS },
   it.each([
     [15, 1.5],
     [10, 1.3]
-  ])("wakes processes for calls with about one read and one write each (capacity %i)", async (requests, writes) => {
+  ])("gets about one read and one write for each process that a call wakes (capacity %i)", async (requests, writes) => {
     const { names, plant, rows } = await start("ab", 100, IDLE_MS + 2000)
     plant.world.stores.change({ capacity: { requests } })
     const { answered, failed } = await offer(plant, 5, 20, (n) => add(names[n]!)).finally(() => plant.pass(18_000))

@@ -10,7 +10,7 @@ const INIT_MS = 200
 const setups = ["gossip", "strict"].flatMap((backend) => [0, 1, 10].map((capacity) => [backend, capacity] as const))
 
 describe.each(setups)("on %s, with a mailbox of %i", { timeout: TIMEOUT_MS }, (backend, mailboxCapacity) => {
-  it.each(["failover", "crash"])("a call during the init after a %s waits for run to begin", async (event) => {
+  it.each(["failover", "crash"])("a call during the init after a %s waits for `run` to begin", async (event) => {
     const log: Array<string> = []
     const note = (what: string) => Effect.sync(() => void log.push(what))
     const protocol = [Rpc.make("Ring"), Rpc.make("Crash")] as const

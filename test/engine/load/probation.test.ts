@@ -9,11 +9,14 @@ it.each([
   ["known", [6, 7, 8], false],
   ["known", [8], true],
   ["other", [7], true]
-])("after send 7, a delivery of the %s series with %j counts towards quarantine: %s", (series, numbers, isAttempt) => {
-  const [from, to] = [{ sworm: "Boxes", name: "office" }, "box"]
-  const ledger = withRecord(EMPTY_LEDGER, { ...from, to, series: "known", number: 7, refusal: undefined })
-  const process = { name: to, image: { parts: { ledger } } }
-  const payload = { from, to, series, sends: numbers.map((number) => ({ number })) }
-  const envelope = { message: { tag: "Deliver" }, payload } as Envelope
-  assert.strictEqual(attemptOfSend(process, envelope, () => {}) !== undefined, isAttempt)
-})
+])(
+  "whether a delivery of the %s series with %j counts towards quarantine, after send number 7: %s",
+  (series, numbers, isAttempt) => {
+    const [from, to] = [{ sworm: "Boxes", name: "office" }, "box"]
+    const ledger = withRecord(EMPTY_LEDGER, { ...from, to, series: "known", number: 7, refusal: undefined })
+    const process = { name: to, image: { parts: { ledger } } }
+    const payload = { from, to, series, sends: numbers.map((number) => ({ number })) }
+    const envelope = { message: { tag: "Deliver" }, payload } as Envelope
+    assert.strictEqual(attemptOfSend(process, envelope, () => {}) !== undefined, isAttempt)
+  }
+)

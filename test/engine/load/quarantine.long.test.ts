@@ -95,7 +95,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     assert.include(await plant.findings(), "is in quarantine")
   })
 
-  it("crashes that are minutes apart hold up no run and no timer for long", async () => {
+  it("crashes that are minutes apart delay neither `run` nor a timer for long", async () => {
     const plant = await Plant.open(backend, "a")
     const running = await startInnocents(plant, 8)
     await plant.get(addStored("clock"))

@@ -37,7 +37,7 @@ const setup = (answers: Record<string, string | undefined>) => {
 }
 
 describe("an address", () => {
-  it.effect("of this node itself is dialled less and less often, but is never dropped", () =>
+  it.effect("that is this node's own is dialled less and less often, but is never dropped", () =>
     Effect.gen(function* () {
       const { answers, during, state } = setup({ service: "me" })
       state.connected.add("somebody")
@@ -59,7 +59,7 @@ describe("an address", () => {
       assert.isTrue(state.connected.has("other"))
     }))
 
-  it.effect("of this node itself is dialled each time while the node is alone, since the next dial may reach another node", () =>
+  it.effect("that is this node's own is dialled each time while the node is alone, since the next dial may reach another node", () =>
     Effect.gen(function* () {
       const { during, state } = setup({ service: "me" })
       assert.strictEqual(yield* during("service", 3), 30)

@@ -43,7 +43,7 @@ describe("a lost node", () => {
     TIMEOUT_MS
   )
 
-  it("[D24] after another leaves every process running on the last node", async () => {
+  it("[D24] that is the second in a row leaves every process running on the last node", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c", "d")
     for (const id of ["a", "b", "c", "d"]) await fill(cluster, "a", on(id, 20))

@@ -325,7 +325,7 @@ describe("[H22] casts while their process moves", () => {
 
 describe("[H22] casts over an unreliable network", () => {
   it.each([1, 2, 3])(
-    "[H22] are handled once and in order if frames are repeated and overtaken (seed %i)",
+    "[H22] are handled once and in order if frames are repeated and reordered (seed %i)",
     async (seed) => {
       const cluster = await DiaryCluster.of(["a", "b"], { seed })
       cluster.world.network.change({ delay: { minMs: 1, maxMs: 40 }, duplication: 0.5, reordering: 0.5 })

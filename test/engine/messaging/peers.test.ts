@@ -32,7 +32,7 @@ it.effect.each<readonly [response: Exit.Exit<unknown, NoResponse>, lets: boolean
   [Exit.succeed(false), false],
   [Exit.fail(new NoResponse("b", "it can't be reached")), undefined]
 ])(
-  "on a strict backend, a node with unknown abilities is asked whether processes may sleep: %#",
+  "on a strict backend, a node whose supported features are unknown is asked whether processes may sleep: %#",
   ([response, lets]) =>
     Effect.gen(function* () {
       const { requests: { peers } } = askingB(() => response, true)
@@ -40,7 +40,7 @@ it.effect.each<readonly [response: Exit.Exit<unknown, NoResponse>, lets: boolean
     })
 )
 
-describe("a node that has announced its abilities", () => {
+describe("a node that has announced its supported features", () => {
   const from = { id: "b", boot: 1, address: "" }
 
   it("isn't assumed to keep them after a restart, which may be a downgrade", () => {

@@ -72,7 +72,7 @@ describe("[U4] a request", () => {
     }))
 })
 
-describe("the announcement of a node's abilities", () => {
+describe("the announcement of a node's supported features", () => {
   const announcing = Effect.gen(function* () {
     const { asked, asker, transports } = yield* two
     const heard: Array<unknown> = []

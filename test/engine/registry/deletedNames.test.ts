@@ -186,7 +186,7 @@ describe("a process that saves its state and ends when it is idle", () => {
   }, TIMEOUT_MS)
 })
 
-describe("a call by ensure that no process has handled", () => {
+describe("a call through `ensure` that no process has handled", () => {
   it("starts the process again: each call is executed once, though each handler ends the process", async () => {
     const done: Array<number> = []
     const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>(workersOf(done).app)

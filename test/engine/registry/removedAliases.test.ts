@@ -49,15 +49,18 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
     assert.deepStrictEqual(first, [1, "NotRegistered"])
   })
 
-  it.each(["a change", "a move", "another follower"])("ends its views once it is reassigned: %s", async (next) => {
-    const { follow, reissue, run } = await open(backend)
-    const first = await follow()
-    await reissue()
-    if (next === "a change") await run((desks) => desks.client(Desk, "ada@a").Add())
-    else if (next === "a move") await run(() => Handoff.Handoff.use(({ move }) => move("Desks", "ada@a", "b")))
-    else assert.deepStrictEqual(await follow(), [0])
-    assert.deepStrictEqual(first, [1, "NotRegistered"])
-  })
+  it.each(["a change", "a move", "another follower"])(
+    "ends the view subscriptions made through it when another process takes it: %s",
+    async (next) => {
+      const { follow, reissue, run } = await open(backend)
+      const first = await follow()
+      await reissue()
+      if (next === "a change") await run((desks) => desks.client(Desk, "ada@a").Add())
+      else if (next === "a move") await run(() => Handoff.Handoff.use(({ move }) => move("Desks", "ada@a", "b")))
+      else assert.deepStrictEqual(await follow(), [0])
+      assert.deepStrictEqual(first, [1, "NotRegistered"])
+    }
+  )
 
   it("keeps its followers through a move, until its process ends", async () => {
     const { follow, run } = await open(backend)

@@ -130,7 +130,7 @@ describe("[R11] [H24] a node that returns after it was evicted early", () => {
   )
 
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    "rejoins whether it or a node that has joined it returns first (seed %i)",
+    "rejoins together with a node that joined it during the partition, whichever reconnects first (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
       await cluster.form("a", "b", "c", "x")

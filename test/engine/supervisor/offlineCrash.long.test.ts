@@ -44,16 +44,19 @@ const crashOffline = async (...nodes: ReadonlyArray<string>) => {
   return { cluster, increment, node, reconnect }
 }
 
-it.each(["runs", "sleeps", "has left", "was killed"])("a crash offline keeps a successor that %s", async (how) => {
-  const { cluster, increment, node, reconnect } = await crashOffline("a", "b")
-  const other = node === "a" ? "b" : "a"
-  expect(await increment(other)).toBe(2)
-  await cluster.pass(how === "sleeps" ? 180_000 : 2000)
-  if (how === "has left") await cluster.leave(other)
-  if (how === "was killed") cluster.world.crash(other)
-  await reconnect()
-  expect(await increment(node)).toBe(3)
-})
+it.each(["runs", "sleeps", "has left", "was killed"])(
+  "a crash on a disconnected node doesn't delete a newer instance that %s",
+  async (how) => {
+    const { cluster, increment, node, reconnect } = await crashOffline("a", "b")
+    const other = node === "a" ? "b" : "a"
+    expect(await increment(other)).toBe(2)
+    await cluster.pass(how === "sleeps" ? 180_000 : 2000)
+    if (how === "has left") await cluster.leave(other)
+    if (how === "was killed") cluster.world.crash(other)
+    await reconnect()
+    expect(await increment(node)).toBe(3)
+  }
+)
 
 it("a crash on a disconnected node deletes a process that no other node has taken over", async () => {
   const { cluster, reconnect } = await crashOffline("a")

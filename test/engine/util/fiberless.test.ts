@@ -26,7 +26,7 @@ const start = <A, E>(effect: Effect.Effect<A, E>) => {
 
 const nextFiberId = (): number => Effect.runFork(Effect.void).id
 
-describe("a plain effect", () => {
+describe("an effect that needs no fiber", () => {
   it("runs without a fiber, and accepts only the first result", () => {
     const request = makeRequest()
     const before = nextFiberId()

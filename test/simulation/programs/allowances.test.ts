@@ -73,7 +73,7 @@ describe("the model of generated programs", () => {
     expect(draft.facts.crashes.map(({ place }) => place)).toEqual(["cast"])
   })
 
-  it("doesn't excuse the loss of a moved state by a later kill of the target", () => {
+  it("doesn't accept a later kill of the target as the reason for the loss of a moved state", () => {
     const isExcused = (killedAt: number): boolean => {
       const draft = new Draft({ durable: false }).fault("kill", "a", 20).fault("kill", "b", killedAt)
       const mark = draft.step(draft.run("call", 1), { kind: "mark" }, 1)

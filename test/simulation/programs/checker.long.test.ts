@@ -188,7 +188,7 @@ describe("the model of generated programs", () => {
       expect(judgeHistory(history).violations.map(({ rule }) => rule)).toEqual(["half-turn-kept"])
     })
 
-    it("rejects a start that overtakes the stop hook of a move without a state", async () => {
+    it("rejects a start that precedes the stop hook of a move without a state", async () => {
       const history = await play({
         ...program,
         ...{ backend: "strict", durable: false, nodes: 2, hooks: [], options: { handoff: false } },

@@ -310,7 +310,7 @@ it("a reset rolls back the handler that it interrupts", async () => {
   expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("SendsDropped")
 })
 
-it("the source of a move stores the last change of run, or else the target reports its loss", async () => {
+it("the source of a move stores the last change of `run`, or else the target reports its loss", async () => {
   const program: Program = {
     ...ONE_NODE,
     ...{ backend: "strict", nodes: 2, storeMs: 30 },

@@ -34,7 +34,7 @@ const CASES = [
 ] as const
 
 it.each(CASES.flatMap((one) => [{ ...one, backend: "gossip" }, { ...one, backend: "strict" }]))(
-  "$strategy on $backend keeps a state when $joining join $running",
+  "$strategy on $backend keeps a state when the nodes $joining join the nodes $running",
   async ({ backend, joining, running, strategy }) => {
     const { cluster, increment, stops } = await open(Placement[strategy](), backend === "strict", running)
     await cluster.form(...joining)

@@ -118,7 +118,7 @@ it("an early change of an overdue stop hook is stored, although the waking call 
   expect(await words()).toBe("early")
 })
 
-it("the snapshot for a change by run includes no change of an unfinished handler", async () => {
+it("the snapshot for a change by `run` includes no change of an unfinished handler", async () => {
   const run = onlyAt(1, inOrder(sleep(500), note("loose")))
   const { begin, cluster, words } = await openDiaries({
     nodes: ["a", "b"],
@@ -140,7 +140,7 @@ describe("a restart", () => {
     expect(await words()).toBe("kept")
   })
 
-  it("keeps a stored timer of run, and logs the loss of one that was set during the turn that dies", async () => {
+  it("keeps a stored timer of `run`, and logs the loss of one that was set during the crashed turn", async () => {
     const ring = (word: string): Code => (self) => self.timers.after("Note", 3000, { word }, { id: word })
     const run = onlyAt(1, inOrder(ring("stored"), sleep(1000), ring("unstored")))
     const { ask, cluster, warnings, words } = await openDiaries({ run, work: inOrder(sleep(1000), die) })

@@ -17,8 +17,8 @@ import {
 /** Makes each move to `b` fail after it has interrupted `run`. */
 const onlyOnA = (node: string): Hooks => node === "a" ? {} : { init: Effect.fail("a setting is missing") }
 
-describe("the scope of run", () => {
-  it("stays open after run returns, until run restarts or the stop hook has ended", async () => {
+describe("the scope of `run`", () => {
+  it("stays open after `run` returns, until `run` restarts or the stop hook has ended", async () => {
     const { cluster, log, move } = await openWorkers((note, node) => ({
       ...onlyOnA(node),
       run: () => resource(note, 100),
@@ -56,7 +56,7 @@ describe("the scope of run", () => {
     }
   )
 
-  it("logs a finalizer that dies when run is interrupted", async () => {
+  it("logs a finalizer that dies when `run` is interrupted", async () => {
     const { move, warnings } = await openWorkers(() => ({
       run: () => Effect.ensuring(Effect.never, Effect.die("the disk is full"))
     }))
@@ -64,7 +64,7 @@ describe("the scope of run", () => {
     expect(warnings().join()).toMatch(/A finalizer of "worker@a" of "Workers" has died.*the disk is full/s)
   })
 
-  it("is open for the stop hook if run never restarts after a failed move", async () => {
+  it("is open for the stop hook if `run` never restarts after a failed move", async () => {
     const { cluster, log, move } = await openWorkers((note) => ({
       run: () => Effect.andThen(resource(note), batch(note, 15 * SECOND_MS)),
       stop: () => note("stop")
@@ -74,7 +74,7 @@ describe("the scope of run", () => {
     expect(log).toEqual(["open on a", "begin on a", "end on a", "stop on a", "closed on a", "open on b", "begin on b"])
   })
 
-  it("closes before run restarts after a merge", async () => {
+  it("closes before `run` restarts after a merge", async () => {
     let open = 0
     const consumer = Effect.acquireRelease(Effect.sync(() => open++), () => Effect.sync(() => open--))
     const { cluster } = await openWorkers(() => ({ run: () => Effect.andThen(consumer, Effect.never) }), {
@@ -87,7 +87,7 @@ describe("the scope of run", () => {
     expect(open).toBe(1)
   })
 
-  it("may commit in a finalizer while the next run waits", async () => {
+  it("may commit in a finalizer while the next `run` waits", async () => {
     const { call, cluster, move } = await openWorkers((_, node) => ({
       ...onlyOnA(node),
       run: (self) => Effect.addFinalizer(() => Effect.ignore(Process.commit(self, Ref.set(self.state, 10))))
@@ -98,7 +98,7 @@ describe("the scope of run", () => {
   })
 })
 
-describe("a run that fails while its process is paused for a move", () => {
+describe("a `run` that fails while its process is paused for a move", () => {
   it.each(["Success", "Failure"])("is logged, and keeps the state in a move that ends with %s", async (outcome) => {
     const frozen = Latch.makeUnsafe()
     const { call, cluster, events, log, move, warnings } = await openWorkers((note, node) => ({
@@ -119,15 +119,18 @@ describe("a run that fails while its process is paused for a move", () => {
   })
 })
 
-describe("the restart of run after a failed move", () => {
-  it.each(["strict", "gossip"] as const)("waits for the previous run while handlers serve, on %s", async (backend) => {
-    const run = openWorkers((note) => ({ run: () => Effect.forever(batch(note, 45 * SECOND_MS)) }), { backend })
-    const { call, cluster, log, move, overdue } = await run
-    expect([await move(), await call("Where"), await move()]).toEqual(["Failure", "a", "Failure"])
-    expect(log).toEqual(["begin on a"])
-    await cluster.until("the next execution has begun", () => log.length > 2)
-    expect([log, overdue()]).toEqual([["begin on a", "end on a", "begin on a"], []])
-  })
+describe("the restart of `run` after a failed move", () => {
+  it.each(["strict", "gossip"] as const)(
+    "waits for the previous `run` while handlers serve, on %s",
+    async (backend) => {
+      const run = openWorkers((note) => ({ run: () => Effect.forever(batch(note, 45 * SECOND_MS)) }), { backend })
+      const { call, cluster, log, move, overdue } = await run
+      expect([await move(), await call("Where"), await move()]).toEqual(["Failure", "a", "Failure"])
+      expect(log).toEqual(["begin on a"])
+      await cluster.until("the next execution has begun", () => log.length > 2)
+      expect([log, overdue()]).toEqual([["begin on a", "end on a", "begin on a"], []])
+    }
+  )
 
   it.each([
     ["a minute", undefined, MINUTE_MS],
@@ -161,7 +164,7 @@ describe("the restart of run after a failed move", () => {
 })
 
 describe("a merge", () => {
-  it.each(["a", "b"])("keeps the state and warns, if the run on %s doesn't end", async (stuck) => {
+  it.each(["a", "b"])("keeps the state and warns, if the `run` on %s doesn't end", async (stuck) => {
     const { call, cluster, events, warnings } = await openWorkers(
       (note, node) => ({ run: () => node === stuck ? batch(note, Infinity) : Effect.never }),
       { backend: "gossip" }
@@ -176,7 +179,7 @@ describe("a merge", () => {
   })
 })
 
-describe("the run of the next instance", () => {
+describe("the `run` of the next instance", () => {
   it.each(["strict", "gossip"] as const)(
     "waits for a finalizer that outlasts handoffTimeout, and the move keeps the state, on %s",
     async (backend) => {
@@ -208,7 +211,7 @@ describe("the run of the next instance", () => {
     expect([await call("Where"), log, overdue()]).toEqual(["a", ["begin on a", "begin on a"], []])
   })
 
-  it("begins only after the end of a run that has called stop in its first step", async () => {
+  it("begins only after the end of a `run` that has called stop in its first step", async () => {
     let runs = 0
     const { cluster, log } = await openWorkers((note) => ({
       run: (self) =>
@@ -237,7 +240,7 @@ describe("a node that leaves", () => {
     expect([await call("Where"), overdue().length]).toEqual(["b", 1])
   })
 
-  it("still runs the stop hook of a stored process whose run is overdue", async () => {
+  it("still runs the stop hook of a stored process whose `run` is overdue", async () => {
     const { cluster, log, overdue } = await openWorkers(
       (note) => ({ run: () => batch(note, MINUTE_MS), stop: () => note("stop") }),
       { durable: true, nodes: ["a"] }

@@ -126,7 +126,7 @@ describe("a change outside a turn", () => {
     assert.strictEqual(await stored(), 1)
   })
 
-  it("that calls stop behind a hanging handler deletes the process at a shutdown", async () => {
+  it("that calls `stop` behind a hanging handler deletes the process at a shutdown", async () => {
     const { leave, pass, stored, world } = await started({ act: forked(({ stop }) => stop) })
     world.run("a", call("Hang"))
     await pass(200)
@@ -183,13 +183,16 @@ describe("a change outside a turn", () => {
     assert.include(losses(), "rolled back")
   })
 
-  it.each(["Idle", "Shutdown"])("is stored or logged if the stop hook for %s commits it", async (reason) => {
-    const commit: Code = (self) => Effect.orDie(Process.commit(self, Effect.suspend(() => add(self))))
-    const { leave, pass, stored, warnings } = await started({ [reason]: commit })
-    await (reason === "Idle" ? pass(IDLE_MS + 7000) : leave("a"))
-    assert.deepStrictEqual(
-      [await stored(), warnings().some((line) => line.includes("stop hook"))],
-      reason === "Idle" ? [1, false] : [0, true]
-    )
-  })
+  it.each(["Idle", "Shutdown"])(
+    "that the stop hook commits is stored before a sleep, but only causes a warning at a shutdown (%s)",
+    async (reason) => {
+      const commit: Code = (self) => Effect.orDie(Process.commit(self, Effect.suspend(() => add(self))))
+      const { leave, pass, stored, warnings } = await started({ [reason]: commit })
+      await (reason === "Idle" ? pass(IDLE_MS + 7000) : leave("a"))
+      assert.deepStrictEqual(
+        [await stored(), warnings().some((line) => line.includes("stop hook"))],
+        reason === "Idle" ? [1, false] : [0, true]
+      )
+    }
+  )
 })

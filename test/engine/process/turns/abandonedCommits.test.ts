@@ -5,7 +5,7 @@ import { Account, AccountCluster } from "./accounts.ts"
 import { add, type Call, die, NAME, openLists, type Step, WRITE_MS } from "./lists.ts"
 
 it.each([true, false])(
-  "a crash during a stream's commit keeps its timer with its state: strict %s",
+  "a crash during a stream's commit keeps its timer with its state: strict backend: %s",
   async (isStrict) => {
     const { burst, cluster, jobOf, List, turn } = await openLists({ snapshot: "eachCall", isStrict })
     const arm: Step = (self, sworm) =>

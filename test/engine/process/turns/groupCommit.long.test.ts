@@ -36,7 +36,7 @@ describe("with groupCommit, turns that end during a write", () => {
     same(witnessed, ["1", "1 2 3", "1 2 3", "1 2 3"])
   })
 
-  it("don't occur once the option is off", async () => {
+  it("don't occur without groupCommit", async () => {
     const { burst, turn, witness, witnessed } = await openLists({ snapshot: "eachCall" })
     await burst("a", turn(add("1")), turn(witness, add("2")), turn(witness))
     same(witnessed, ["1", "1 2"])
@@ -266,7 +266,7 @@ describe("a write that the store rejects", () => {
     }
   )
 
-  it.each([true, false])("keeps a timer that run has set meanwhile, with groupCommit: %s", async (groupCommit) => {
+  it.each([true, false])("keeps a timer that `run` has set meanwhile, with groupCommit: %s", async (groupCommit) => {
     const job = Deferred.makeUnsafe<{ job: number }>()
     const { burst, jobOf, loseStore, cluster, turn, witness, witnessed } = await openLists(
       { snapshot: { every: "call", groupCommit } },

@@ -57,20 +57,20 @@ describe("a timer", () => {
     assert.deepStrictEqual(rings, ["new"])
   })
 
-  it.each(["after", "every"] as const)("keeps its retry delays if run sets it again by %s", async (how) => {
+  it.each(["after", "every"] as const)("keeps its retry delays if `run` sets it again by %s", async (how) => {
     const { cluster, program, rings } = await open({ run: (timers, text) => timers[how]("Ring", 500, { text }) })
     program.fatal = "old"
     await cluster.pass(10_000)
     assert.lengthOf(rings, 4)
   })
 
-  it("fires although run sets it again whenever it wakes its process", async () => {
+  it("fires even if it wakes its process, whose `run` then sets the same timer again", async () => {
     const { cluster, rings } = await open({ run: repeated["every"]! }, 1000)
     await cluster.pass(12_000)
     assert.lengthOf(rings, 2)
   })
 
-  it("of init tries again after its period if its first tick keeps failing", async () => {
+  it("that `init` has set tries again after its period if its first tick keeps failing", async () => {
     const { cluster, program, rings } = await open({ init: repeated["every"]! })
     program.fatal = "old"
     await cluster.pass(80_000)
@@ -78,7 +78,7 @@ describe("a timer", () => {
   })
 })
 
-describe.each(Object.keys(repeated))("a timer by %s whose payload a deploy changes", (kind) => {
+describe.each(Object.keys(repeated))("a timer set by %s whose payload a deploy changes", (kind) => {
   it.each(["unreadable", "fatal"] as const)("keeps firing despite an overdue message that is %s", async (fault) => {
     const { cluster, count, program, rings } = await open({ init: repeated[kind]! })
     await cluster.pass(6000)

@@ -165,7 +165,7 @@ describe("a process that is marked as busy", () => {
     await shop.cluster.always("it sleeps", () => shop.running.size === 0, 5000)
   })
 
-  it("by a turn that is rolled back loses the mark", async () => {
+  it("loses the mark if the turn that set it is rolled back", async () => {
     const shop = await new Workshop().open()
     await shop.committed((self) => Effect.andThen(Process.markBusy(self, true), Effect.interrupt))
     await shop.cluster.until("it is passive", () => shop.running.size === 0)

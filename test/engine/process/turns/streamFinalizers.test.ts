@@ -33,7 +33,7 @@ const open = async (isStrict = true, run?: () => Effect.Effect<void>) => {
   }
 }
 
-describe.each([true, false])("the changes of a stream's finalizer, strict %s,", (isStrict) => {
+describe.each([true, false])("the changes of a stream's finalizer, strict backend: %s,", (isStrict) => {
   it.each(["a leave", "the last node's stop", "a move", "a failed move"])("are stored at %s", async (event) => {
     const { burst, cluster, follow, jobOf, losses, move, notes, send, to, turn } = await open(isStrict)
     const note: Step = (self) => notes!.set(self, "n", 1)

@@ -30,7 +30,7 @@ const open = async (options: Parameters<typeof openLists>[0] = {}) => {
 
 describe("the state changes that a stream makes", () => {
   it.each([["a", true], ["b", true], ["b", false]])(
-    "are stored before each element: reader on %s, strict %s",
+    "are stored before each element: reader on %s, strict backend: %s",
     async (id, isStrict) => {
       const { burst, flow, witnessed, writes } = await open({ isStrict })
       same(await burst(id, flow(all(add("1"), sleep(2000), add("2")), all(), add("3"))), ["1 2,1 2,1 2 3"])

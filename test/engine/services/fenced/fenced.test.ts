@@ -193,7 +193,7 @@ describe("an update of a fenced value", () => {
       assert.strictEqual(yield* run(store, addAs(2, 0, "b")), 11)
     }))
 
-  it.effect("uses the current token, which rises while the process runs", () =>
+  it.effect("uses the current fencing token, which can increase while the process runs", () =>
     Effect.gen(function* () {
       const store = memory()
       const self = { ...copy(1) }

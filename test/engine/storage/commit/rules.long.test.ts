@@ -60,20 +60,23 @@ eitherWay((start) => {
     }
   })
 
-  it.each(["stop", "crash"] as const)("an outdated instance can't delete its process by a %s in run", async (task) => {
-    const { add, coins, heal, holder, inRun, other, split, traces, until } = await start({
-      options: { restart: "temporary" }
-    })
-    await add(holder, 1)
-    await split()
-    await add(other, 2)
-    await inRun(holder, task)
-    await heal()
-    assert.deepStrictEqual(await coins(holder), [1, 2])
-    // the same end holds for the copy that has the row
-    for (const at of [holder, other]) await inRun(at, task)
-    await until(async () => (await traces()).length === 0)
-  })
+  it.each(["stop", "crash"] as const)(
+    "an outdated instance can't delete its process by a %s from its `run` hook",
+    async (task) => {
+      const { add, coins, heal, holder, inRun, other, split, traces, until } = await start({
+        options: { restart: "temporary" }
+      })
+      await add(holder, 1)
+      await split()
+      await add(other, 2)
+      await inRun(holder, task)
+      await heal()
+      assert.deepStrictEqual(await coins(holder), [1, 2])
+      // the same end holds for the copy that has the row
+      for (const at of [holder, other]) await inRun(at, task)
+      await until(async () => (await traces()).length === 0)
+    }
+  )
 
   it("a commit whose response is lost is acknowledged, and its handler runs once", async () => {
     const { add, entry, handled, holder, world } = await start({ nodes: ["a"] })

@@ -5,7 +5,7 @@ import { backends, LEASE_MS, NAME, openCarts } from "./carts.ts"
 describe.each([true, false])("names and rows in one store: %s", (isOneStore) => {
   describe.each(backends)("on the %s backend", (backend) => {
     it.each(["stop", "crash"] as const)(
-      "a late %s in run erases nothing that the next owner has taken",
+      "a late %s in `run` erases no data that the next instance has taken over",
       async (task) => {
         const carts = await openCarts({ backend, isOneStore, options: { restart: "temporary" } })
         await carts.register("a", "first")

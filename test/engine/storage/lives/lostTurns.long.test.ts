@@ -4,9 +4,12 @@ import { assertForgotten, lostTurns } from "./lostTurns.ts"
 
 const turns = Object.keys(lostTurns) as ReadonlyArray<keyof typeof lostTurns>
 
-describe.each(["all stay", "the holder dies", "the holder has restarted"] as const)("nodes forget (%s)", (failover) => {
-  it.each(turns)("%s that a database failover has lost", (turn) => assertForgotten(turn, failover))
-})
+describe.each(["all stay", "the holder dies", "the holder has restarted"] as const)(
+  "nodes (%s) discard",
+  (failover) => {
+    it.each(turns)("%s that a database failover has lost", (turn) => assertForgotten(turn, failover))
+  }
+)
 
 it.each(["a cancelled timer", "a keyed response", "an entry"] as const)(
   "a running process that reloads its row after a database failover discards %s",

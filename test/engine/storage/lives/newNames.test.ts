@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Tracer } from "effect"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-describe.each(backends)("a call by ensure to a new name, on the %s backend,", (backend) => {
+describe.each(backends)("a call through `ensure` to a new name, on the %s backend,", (backend) => {
   it("is sent once, and reads the store once", async () => {
     const { Cart, on, stores } = await openCarts({ backend, ids: ["a"] })
     const spans: Array<Tracer.NativeSpan> = []

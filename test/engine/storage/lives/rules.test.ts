@@ -103,7 +103,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     }
   )
 
-  it("a registration becomes transactional once all hosts support that", async () => {
+  it("a name is registered in a store transaction once all hosts support that", async () => {
     const carts = await openCarts({ backend, isOneStore: (id) => id !== "c" })
     await carts.register("a", "first")
     await carts.add("a", 1)

@@ -64,7 +64,7 @@ const open = async () => {
   return { add, asleep, cluster, hooks, name, stores, trips }
 }
 
-describe("the first call by ensure on the name's home", { timeout: TIMEOUT_MS }, () => {
+describe("the first call through `ensure` on the name's home", { timeout: TIMEOUT_MS }, () => {
   it("acquires the name during its look-up, and stores its turn in parallel with the claim", async () => {
     const { add, asleep, cluster, name, trips } = await open()
     assert.deepStrictEqual(await cluster.ended(add("b", name)), Exit.succeed(1))

@@ -41,17 +41,20 @@ const open = async () => {
 }
 
 describe("a process that has never committed", { timeout: TIMEOUT_MS }, () => {
-  it.each(["its start", "a restart", "a sleep"])("completes a call if its node crashes after %s", async (after) => {
-    const { add, begunOn, cluster, sleep } = await open()
-    if (after === "a restart") await cluster.get("b", (lamps) => lamps.cast(Lamp, NAME, "Break", undefined))
-    if (after === "a sleep") await sleep()
-    const call = add()
-    await cluster.until("the handler has begun", () => begunOn.length > 0)
-    await cluster.pass(100)
-    cluster.world.crash("b")
-    assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(1))
-    assert.deepStrictEqual(begunOn, ["b", "a"])
-    await sleep()
-    assert.deepStrictEqual(await cluster.ended(add()), Exit.succeed(2))
-  })
+  it.each(["its start", "a restart", "a sleep"])(
+    "still completes a call if its node crashes after %s",
+    async (after) => {
+      const { add, begunOn, cluster, sleep } = await open()
+      if (after === "a restart") await cluster.get("b", (lamps) => lamps.cast(Lamp, NAME, "Break", undefined))
+      if (after === "a sleep") await sleep()
+      const call = add()
+      await cluster.until("the handler has begun", () => begunOn.length > 0)
+      await cluster.pass(100)
+      cluster.world.crash("b")
+      assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(1))
+      assert.deepStrictEqual(begunOn, ["b", "a"])
+      await sleep()
+      assert.deepStrictEqual(await cluster.ended(add()), Exit.succeed(2))
+    }
+  )
 })

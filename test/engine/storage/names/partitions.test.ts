@@ -74,7 +74,7 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await linesOf(last, "b"), [])
   })
 
-  it("finds an instance that slept while another ran behind the partition", async () => {
+  it("doesn't hide an instance that slept while another ran on the other side", async () => {
     const cluster = await withSleeping(new Stores(), sleeper)
     await cluster.part(["a", "b"], ["c", "d"])
     const exits = [await say(cluster, "b", "one side", sleeper), await say(cluster, "d", "other side", sleeper)]

@@ -139,7 +139,7 @@ describe("[H23] a process that has ended normally and starts again", { timeout: 
   })
 })
 
-describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
+describe("[H23] a node that holds a replica of a state", { timeout: TIMEOUT_MS }, () => {
   it("keeps the state if the claim changes before it lists the replica", async () => {
     for (let seed = 1; seed <= 8; seed++) {
       const cluster = await clusterOf(IDS, { seed })
@@ -156,7 +156,7 @@ describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("is replaced while a message is being handled", async () => {
+  it("is replaced by another node if it crashes while the process handles a slow message", async () => {
     const { holder, replica, cluster } = await begun(5)
     const [asked] = others(holder, replica)
     cluster.begin(asked!, (ledgers) => ledgers.cast(Once, "one", "Slow", { op: "late", millis: 30_000 }))
@@ -210,15 +210,18 @@ describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
     assert.sameMembers([...await cluster.get(beside, get(Once, "one"))], ["first", "left", "right"])
   })
 
-  it.each([1, 2, 3, 4, 5, 6])("doesn't leave before others have the state (seed %i)", async (seed) => {
-    const { holder, replica, cluster } = await begun(seed)
-    const [asked] = others(holder, replica)
-    cluster.world.network.change({ delay: { minMs: 1, maxMs: 80 } })
-    await cluster.leave(replica)
-    cluster.world.crash(holder)
-    await cluster.until("it runs again", () => ![undefined, holder].includes(cluster.whereis(asked!, "one")))
-    assert.deepStrictEqual(await cluster.get(asked!, get(Once, "one")), ["first"])
-  })
+  it.each([1, 2, 3, 4, 5, 6])(
+    "delays its graceful shutdown until another node has the state (seed %i)",
+    async (seed) => {
+      const { holder, replica, cluster } = await begun(seed)
+      const [asked] = others(holder, replica)
+      cluster.world.network.change({ delay: { minMs: 1, maxMs: 80 } })
+      await cluster.leave(replica)
+      cluster.world.crash(holder)
+      await cluster.until("it runs again", () => ![undefined, holder].includes(cluster.whereis(asked!, "one")))
+      assert.deepStrictEqual(await cluster.get(asked!, get(Once, "one")), ["first"])
+    }
+  )
 
   it("leaves immediately if there is no other node for the state", async () => {
     const cluster = await clusterOf(["a", "b"], { seed: 9 })

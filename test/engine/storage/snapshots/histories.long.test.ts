@@ -242,7 +242,7 @@ describe("[H23] acknowledged changes survive", { timeout: 4 * TIMEOUT_MS }, () =
   it.each(seeds)("passive processes (seed %i)", async (seed) => {
     await play(seed, ["crash", "start", "move", "process", "part", "heal"], { ledger: { idleTimeout: "2 millis" } })
   })
-  it.each(seeds)("all of these (seed %i)", async (seed) => {
+  it.each(seeds)("a mix of all kinds of faults (seed %i)", async (seed) => {
     await play(seed, ["part", "heal", "move", "process", "hold", "release", "cut", "crash", "start"])
   })
 })

@@ -181,7 +181,10 @@ const checkHistory = async (seed: number, isShared = true): Promise<void> => {
 }
 
 describe("[H23] with a store, no acknowledged change is lost", { timeout: TIMEOUT_MS }, () => {
-  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))("seed %i", (seed) => checkHistory(seed))
+  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))(
+    "in a random history (seed %i)",
+    (seed) => checkHistory(seed)
+  )
   it.each([422, 648])(
     "if a failover finds an outdated snapshot above the stored one (seed %i)",
     (seed) => checkHistory(seed, false)

@@ -118,7 +118,7 @@ describe("the stored row of a process", () => {
     assert.strictEqual(Option.getOrThrow((await on("a", (counters) => counters.entry("x")))!).metadata, "blocked")
   })
 
-  it("keeps its replicas if each node has a copy of one store", async () => {
+  it("is still replicated to other nodes if their stores are separate copies with the same id", async () => {
     const storeOf = (): Store => {
       const store = SnapshotStore.makeMemory()
       Effect.runSync(store.put("", "store id", new TextEncoder().encode("same 1 same")))
