@@ -34,7 +34,7 @@ import { Function } from "effect"
 import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
 import { compareText } from "./protocol/rules/ids.ts"
 import * as Known from "./util/knownOptions.ts"
-import { gatedPick, ungatedPickFunction } from "./util/pickWithoutQuorum.ts"
+import { pickWithoutQuorum, pickWithQuorum } from "./util/pickWithoutQuorum.ts"
 import { reportOptions } from "./util/setupMistakes.ts"
 
 /** A node that a placement can select. It is alive and synced, and hosts the sworm and the process type. */
@@ -269,7 +269,7 @@ const wrapPlacement = (then: Placement, overrides: Omit<Placement, "quorum">): P
     ...then,
     ...overrides,
     name: `${overrides.name}/${then.name}`,
-    pick: quorum === 0 ? pick : gatedPick(pickIfQuorum, pick)
+    pick: quorum === 0 ? pick : pickWithQuorum(pickIfQuorum, pick)
   }
 }
 
@@ -280,7 +280,7 @@ export const preferLocal = (then: Placement = rendezvous): Placement =>
     isSticky: true,
     pick: (key, candidates, context) =>
       candidates.find((item) => item.id === context?.caller && isAllowed(then, key, item)) ??
-        ungatedPickFunction(then)(key, candidates, context)
+        pickWithoutQuorum(then)(key, candidates, context)
   })
 
 // ---- filters
@@ -294,7 +294,7 @@ export const where = (
   wrapPlacement(then, {
     name: `where/${name}`,
     pick: (key, candidates, context) =>
-      ungatedPickFunction(then)(key, candidates.filter((candidate) => allows(candidate, key)), context),
+      pickWithoutQuorum(then)(key, candidates.filter((candidate) => allows(candidate, key)), context),
     allows: (key, candidate) => allows(candidate, key) && isAllowed(then, key, candidate)
   })
 
@@ -308,7 +308,7 @@ const restrict = (name: string, allows: (candidate: Candidate) => boolean, then:
   const { limit } = then
   return wrapPlacement(then, {
     name,
-    pick: (key, candidates, context) => ungatedPickFunction(then)(key, allowed(candidates), context),
+    pick: (key, candidates, context) => pickWithoutQuorum(then)(key, allowed(candidates), context),
     allows: (key, candidate) => allows(candidate) && isAllowed(then, key, candidate),
     // A node's load limit is computed from the average load of the allowed nodes only, so the other nodes are filtered
     // out.
@@ -383,7 +383,7 @@ export const quorum = (size: number, then: Placement = rendezvous): Placement =>
   }
   return wrapPlacement({ ...then, quorum: Math.max(size, then.quorum ?? 0) }, {
     name: `quorum/${size}`,
-    pick: ungatedPickFunction(then)
+    pick: pickWithoutQuorum(then)
   })
 }
 
@@ -403,7 +403,7 @@ export type SplitPolicy = (
 const withSplitPolicy = (name: string, survives: SplitPolicy, then: Placement): Placement =>
   wrapPlacement({ ...then, survives: (side, all) => survives(side, all) && (then.survives?.(side, all) ?? true) }, {
     name,
-    pick: ungatedPickFunction(then)
+    pick: pickWithoutQuorum(then)
   })
 
 const lowestId = (ids: ReadonlyArray<string>): string => ids.reduce((a, b) => a < b ? a : b)
@@ -486,7 +486,7 @@ const makeSpreadPlacement = ({ across, of }: SpreadOptions, then: Placement): Pl
       const chosenValue = preferredValue === undefined || availableValues.has(preferredValue)
         ? preferredValue
         : valuesWithRoom.at(-1 - fullValuesBefore % Math.max(1, valuesWithRoom.length))?.value
-      return ungatedPickFunction(then)(
+      return pickWithoutQuorum(then)(
         name,
         eligibleNodes.filter((candidate) => valueOf(candidate) === chosenValue),
         context
@@ -504,7 +504,7 @@ export const pin = (nodeOf: (name: string) => string | undefined, then: Placemen
     pick: (name, candidates, context) => {
       const id = nodeOf(name)
       return id === undefined
-        ? ungatedPickFunction(then)(name, candidates, context)
+        ? pickWithoutQuorum(then)(name, candidates, context)
         : candidates.find((item) => item.id === id)
     },
     allows: (name, candidate) => {

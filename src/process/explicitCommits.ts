@@ -19,7 +19,7 @@ const FAILING_CODEC: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema
 /**
  * The internal message by which `Process.commit` runs a turn. Its payload is a function that returns the effect to run.
  */
-export const SelfTurn: Message = {
+export const ExplicitCommit: Message = {
   type: "~own",
   tag: "Commit",
   make: (input) => input,
@@ -45,7 +45,7 @@ export const cannotForward = (): never => {
 
 /** The message by which a process runs `change` as a turn of its own. */
 export const selfEnvelope = (change: () => Effect.Effect<unknown, unknown>, answer: Envelope["answer"]): Envelope => ({
-  message: SelfTurn,
+  message: ExplicitCommit,
   payload: change,
   from: undefined,
   chain: NO_CHAIN,
@@ -79,7 +79,7 @@ const requestTurn = (
   })
 
 /** Runs `change` as a turn, and waits until it is stored. A stream passes `deliver` to replace the usual admission. */
-export const commitSelfTurn = <A, E, R>(
+export const runExplicitCommit = <A, E, R>(
   process: CommittingProcess,
   change: Effect.Effect<A, E, R>,
   timeoutMs: number,

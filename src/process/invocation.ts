@@ -11,7 +11,7 @@ import { nestingOf } from "../protocol/wire/depthLimit.ts"
 import { hasTracer } from "../util/traceContext.ts"
 import { runReadOnlyHandler } from "./collectionReaders.ts"
 import { callError, type Envelope, isRead, NO_CHAIN, rejectInTurn } from "./envelope.ts"
-import { SelfTurn } from "./explicitCommits.ts"
+import { ExplicitCommit } from "./explicitCommits.ts"
 import { handleOnce, type KeyedProcess } from "./idempotentCalls.ts"
 import { withIndexCheck } from "./indexKeyCheck.ts"
 import { afterPrecondition, runInMiddleware } from "./middleware.ts"
@@ -105,7 +105,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
-    if (message === SelfTurn) return withIndexCheck(process, (payload as () => InvocationEffect)())
+    if (message === ExplicitCommit) return withIndexCheck(process, (payload as () => InvocationEffect)())
     const detail = whyUnknownMessage(process.type.name, message.type, labelOf(message))
     return rejectInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }

@@ -19,7 +19,7 @@ import { describe } from "../util/describe.ts"
 import { isSuccessExit } from "../util/exits.ts"
 import { fault } from "../util/log.ts"
 import { type Envelope, type Failed, rejectedCall } from "./envelope.ts"
-import { RECALLED, SelfTurn } from "./explicitCommits.ts"
+import { ExplicitCommit, RECALLED } from "./explicitCommits.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import type { InheritedState } from "./image/image.ts"
@@ -384,10 +384,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     if (plan.messages === "wake") return stop
     process.snapshots?.notifyFirstWrite(false)
     const recalledMessages = process.queued.filter(({ firing, message }) =>
-      firing !== undefined || message === SelfTurn
+      firing !== undefined || message === ExplicitCommit
     )
     for (const envelope of recalledMessages) {
-      if (process.cancel(envelope) && envelope.message === SelfTurn) envelope.answer(Exit.succeed(RECALLED))
+      if (process.cancel(envelope) && envelope.message === ExplicitCommit) envelope.answer(Exit.succeed(RECALLED))
     }
     process.owner.onServingChanged(process, false)
     process.probation?.onStoppedServing()

@@ -2,7 +2,7 @@
  * The limits that follow from `mailboxCapacity`. A capacity of 0 forbids waiting behind another message, but not
  * running.
  */
-import { SelfTurn } from "./explicitCommits.ts"
+import { ExplicitCommit } from "./explicitCommits.ts"
 import type { ProcessBase } from "./processBase.ts"
 
 /**
@@ -11,7 +11,7 @@ import type { ProcessBase } from "./processBase.ts"
  */
 export const mailboxLimit = ({ currentEnvelope, options }: ProcessBase, extraRoom = 0): number =>
   Math.max(
-    currentEnvelope === undefined || currentEnvelope.message === SelfTurn ? 1 : 0,
+    currentEnvelope === undefined || currentEnvelope.message === ExplicitCommit ? 1 : 0,
     options.mailboxCapacity + extraRoom
   )
 

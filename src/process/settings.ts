@@ -9,7 +9,7 @@ import type { Shape } from "../protocol/rules/schemaShapes.ts"
 import { millisText, type Setting } from "../protocol/rules/settings.ts"
 import { shapeOf } from "../model/schemas/shapes.ts"
 import { orUndefined } from "../util/orUndefined.ts"
-import { ungatedPickFunction } from "../util/pickWithoutQuorum.ts"
+import { pickWithoutQuorum } from "../util/pickWithoutQuorum.ts"
 
 /** Whether nodes compare their settings. Simulations turn this off, since all their nodes run the same program. */
 export const ComparesSettings: Context.Reference<boolean> = Context.Reference<boolean>("sworm/ComparesSettings", {
@@ -107,7 +107,7 @@ const sampleNames: ReadonlyArray<string> = Array.from(
 const hashOfSamplePlacements = (placement: Placement): string => {
   // A user's placement may throw, if it expects names of another form.
   const picks = sampleNames.map((name) =>
-    orUndefined(() => ungatedPickFunction(placement)(name, sampleNodes)?.id ?? "-") ?? "!"
+    orUndefined(() => pickWithoutQuorum(placement)(name, sampleNodes)?.id ?? "-") ?? "!"
   )
   return hash32(picks.join()).toString(36)
 }

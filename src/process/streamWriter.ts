@@ -7,7 +7,7 @@ import { Effect, Exit, Fiber, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
 import { asOutcomeUnknown, callError, type Envelope } from "./envelope.ts"
-import { commitSelfTurn } from "./explicitCommits.ts"
+import { runExplicitCommit } from "./explicitCommits.ts"
 import { rejectIfUnindexable } from "./indexKeyCheck.ts"
 import type { OwnerOf } from "./owner.ts"
 import type { ProcessBase } from "./processBase.ts"
@@ -166,7 +166,7 @@ export class StreamWriter extends Writer {
       this.#pendingChanges = "none"
       return isDiscarded ? callError(process, "OutcomeUnknown", DISCARDED_DETAIL) : stop ?? Effect.void
     })
-    const committed = commitSelfTurn(process, turn, COMMIT_TIMEOUT_MS, (envelope) => {
+    const committed = runExplicitCommit(process, turn, COMMIT_TIMEOUT_MS, (envelope) => {
       if (this.#reentrantCaller !== undefined && process.currentEnvelope === this.#reentrantCaller) {
         process.handlers.beginNested(envelope)
       } // A `stop` goes first, or it would delete changes that the waiting calls have reported as stored.

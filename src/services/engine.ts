@@ -44,7 +44,7 @@ import { HeartbeatAtStart, OwnBackend, requireOneBackend } from "../storage/snap
 import { makeSnapshots } from "../storage/snapshots/wiring.ts"
 import { makeSupervision } from "../supervisor/wiring.ts"
 import { Transport } from "../Transport.ts"
-import { surviveClosedOutput } from "../util/brokenPipes.ts"
+import { surviveBrokenPipes } from "../util/brokenPipes.ts"
 import { warn } from "../util/log.ts"
 import { SettingsCheck } from "./settingsCheck.ts"
 import { listenersOf, type ModuleParts, onClusterChange } from "./listeners.ts"
@@ -71,7 +71,7 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   options: EngineOptions,
   makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
-  surviveClosedOutput()
+  surviveBrokenPipes()
   yield* watchMistakes
   // The parts have their own scope, which closes only after the node has left the cluster. A closing scope starts no
   // fibers, but leaving needs timers, retries and request handlers.

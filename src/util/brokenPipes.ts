@@ -42,7 +42,7 @@ const ignoreClosing = (stream: StandardStream | undefined, onFirstError?: () => 
 }
 
 /** Ignores writes to a closed stdout or stderr, from the moment when the program listens for a signal to shut down. */
-export const surviveClosedOutput = (): void => {
+export const surviveBrokenPipes = (): void => {
   const { process } = globalThis as { readonly process?: ProcessWithOutput }
   if (process?.listenerCount === undefined || process[IS_WATCHED]) return
   process[IS_WATCHED] = true

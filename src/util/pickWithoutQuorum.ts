@@ -8,10 +8,10 @@ interface GatedPick<Pick> {
   readonly ungated: Pick
 }
 
-export const gatedPick = <Pick extends object>(gated: Pick, ungated: Pick): Pick & GatedPick<Pick> =>
+export const pickWithQuorum = <Pick extends object>(gated: Pick, ungated: Pick): Pick & GatedPick<Pick> =>
   Object.assign(gated, { ungated })
 
 /** Returns the `pick` function of a placement, without its quorum check. */
-export const ungatedPickFunction = <Pick extends object>(
+export const pickWithoutQuorum = <Pick extends object>(
   { pick }: { readonly pick: Pick & Partial<GatedPick<Pick>> }
 ): Pick => pick.ungated ?? pick

@@ -52,7 +52,7 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     id: "callers-forgotten-in-failover",
     what: "a wrong wall clock drops the responses of a node that has just died",
     rule: "H21",
-    edits: edit("src/storage/snapshots/pruneDedupTable.ts", ' || statusOf(holder) === "dead"', ""),
+    edits: edit("src/storage/snapshots/dedupPruner.ts", ' || statusOf(holder) === "dead"', ""),
     test: ["test/engine/storage/data/expiry.test.ts", "clock in a failover or a partition"]
   }
 ]

@@ -33,7 +33,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-stop-waits",
     what: "calls are acknowledged after a stream's stop, which then deletes their changes",
     rule: "changes of a stream",
-    edits: edit("src/process/mailbox.ts", "isFirst ? 0 :", "isFirst ? -1 :"),
+    edits: edit("src/process/mailbox.ts", "isFirst\n      ? 0\n      :", "isFirst ? -1 :"),
     test: [streams, "can stop the process ahead of queued calls"]
   },
   {

@@ -4,7 +4,7 @@ import { Effect, Equal, Exit, Schedule, Schema } from "effect"
 import { SwormError } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import { decodeResponse } from "../../src/messaging/calls/responses.ts"
-import { SelfTurn } from "../../src/process/explicitCommits.ts"
+import { ExplicitCommit } from "../../src/process/explicitCommits.ts"
 import { errorForCaller } from "../../src/process/notRunErrors.ts"
 import { CALL_ERROR } from "../../src/protocol/wire/callFrames.ts"
 import { errorOf } from "../../src/util/exits.ts"
@@ -34,7 +34,7 @@ it("a subclass inherits the code, or keeps its own", () => {
 
 it("an error from 0.2.0 has mayHaveRun, and an unknown code is preserved", () => {
   const read = (...value: ReadonlyArray<unknown>) =>
-    errorOf(decodeResponse("a", SelfTurn, { kind: CALL_ERROR, value })) as object
+    errorOf(decodeResponse("a", ExplicitCommit, { kind: CALL_ERROR, value })) as object
   assert.include(read("Reentrant", ""), { code: "Reentrant", mayHaveRun: true })
   assert.include(read("MailboxFull", "", "Overloaded", true), { code: "Overloaded", mayHaveRun: true })
   assert.include(read("MailboxFull", "", "Quota", true, false), { code: "Quota", mayHaveRun: false })

@@ -7,7 +7,7 @@ import type { Candidate, PlacementContext } from "../../Placement.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { withSendsSuffix } from "../../protocol/rules/claimExtras.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
-import { ungatedPickFunction } from "../../util/pickWithoutQuorum.ts"
+import { pickWithoutQuorum } from "../../util/pickWithoutQuorum.ts"
 import type { Directory } from "../directory/directory.ts"
 import type { Host, HostsOfSworm } from "./hosts.ts"
 import type { Quorum, QuorumParts } from "./quorum.ts"
@@ -147,7 +147,7 @@ export class NodeSelector {
     context?: PlacementContext
   ): Candidate | undefined {
     try {
-      return ungatedPickFunction(placement)(name, candidates, context)
+      return pickWithoutQuorum(placement)(name, candidates, context)
     } catch (error) {
       // A user's placement may throw. No node is selected then, so the process stays where it is.
       this.#parts.warn({ sworm: id, name }, `Placement "${placement.name}" failed for "${name}": ${textOf(error)}`)

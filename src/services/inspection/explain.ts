@@ -16,7 +16,7 @@ import type { DurableEntry } from "../../Registry.ts"
 import { registrarOf } from "../../registry/registrarOf.ts"
 import { whyTypeIsMissing } from "../../node/placement/missingTypes.ts"
 import { whyWaiting } from "../../supervisor/whyWaiting.ts"
-import { ungatedPickFunction } from "../../util/pickWithoutQuorum.ts"
+import { pickWithoutQuorum } from "../../util/pickWithoutQuorum.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
 import { inspectOnHost } from "./inspectOnHost.ts"
 import { findSleepingName } from "./sleepingNames.ts"
@@ -235,7 +235,7 @@ const placeBy = (
   candidates: ReadonlyArray<PlannedNode>
 ): Candidate | undefined => {
   if (candidates.length < (placement.quorum ?? 0)) return undefined
-  const pick = ungatedPickFunction(placement)
+  const pick = pickWithoutQuorum(placement)
   const current = candidates.find(({ id }) => id === from)
   const allowedCurrent = current !== undefined && (placement.allows?.(name, current) ?? true) ? current : undefined
   const isSticky = placement.isSticky === true

@@ -60,4 +60,4 @@ export const CLOSE_POLICIES = {
   asleep: { reason: "Idle", commits: false, image: "dropped", claim: "erased" }
 } as const satisfies Record<string, ClosePolicy>
 
-export type ExitCause = keyof typeof CLOSE_POLICIES
+export type CloseCause = keyof typeof CLOSE_POLICIES

@@ -21,7 +21,7 @@ import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { polling } from "../../util/pollingLoops.ts"
 import { inSlices } from "../../util/timeSlicing.ts"
-import { CLOSE_POLICIES, type ClosePolicy, type ExitCause } from "./closePolicies.ts"
+import { CLOSE_POLICIES, type CloseCause, type ClosePolicy } from "./closePolicies.ts"
 import { finalSnapshot } from "./finalSnapshots.ts"
 import { backupOf, finalImage, type Loss, reportLoss } from "./stateLoss.ts"
 
@@ -102,7 +102,7 @@ export class FinalStates {
    * Begins to close an instance immediately, by the plan for `cause`. If that plan releases the claim after the close,
    * the caller must run the returned effect. Otherwise, the effect only waits for the process's hooks.
    */
-  exit(process: LocalProcess, cause: ExitCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
+  exit(process: LocalProcess, cause: CloseCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
     const { closingProcesses, reports } = this.#core
     const plan: ClosePolicy = CLOSE_POLICIES[cause]
     if (plan.claim !== "released after the close") {
@@ -123,7 +123,7 @@ export class FinalStates {
   }
 
   /** Runs `exit` for an instance under the lock of its name, once no other operation has that lock. */
-  exitWhenFree(process: LocalProcess, cause: ExitCause, mayCommit = false): Effect.Effect<void> {
+  exitWhenFree(process: LocalProcess, cause: CloseCause, mayCommit = false): Effect.Effect<void> {
     const { nameLocks, parts: { processes } } = this.#core
     const { name, sworm } = process
     return Effect.suspend(() => {
@@ -137,7 +137,7 @@ export class FinalStates {
    * Closes an instance immediately, without a commit and without the name's lock. The caller must call `exit`
    * afterwards, which removes the instance.
    */
-  close(process: LocalProcess, cause: ExitCause, move?: Departure): Effect.Effect<void> {
+  close(process: LocalProcess, cause: CloseCause, move?: Departure): Effect.Effect<void> {
     this.#recordFinalState(process, CLOSE_POLICIES[cause], move)
     return this.#core.closingProcesses.closeInForeground(process, CLOSE_POLICIES[cause].reason)
   }

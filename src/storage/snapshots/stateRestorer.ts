@@ -37,6 +37,7 @@ import {
 } from "../../protocol/rules/rows.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import { backUpUndecodable } from "./backUpUndecodable.ts"
+import { DedupPruner } from "./dedupPruner.ts"
 import { isClusterWhole } from "./formerHolders.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { StoreRequestFailure } from "./storeRequests.ts"
@@ -45,7 +46,6 @@ import { awaitShared } from "../../util/awaitShared.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
 import { NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import { highestLifeNumber, isTransactional } from "../../protocol/rules/lives.ts"
-import { FormerCallers } from "./pruneDedupTable.ts"
 import { erase } from "./rowDeletion.ts"
 import {
   decodeInstanceImage,
@@ -153,7 +153,7 @@ const DAMAGED_STATE_ADVICE = "It is kept: run a program that can read it, or res
 /** Finds and restores the state with which a process starts after a failover, a wake or a restart of the cluster. */
 export class StateRestorer {
   readonly #core: Core
-  readonly #formerCallers: FormerCallers
+  readonly #dedupPruner: DedupPruner
   readonly #collector: SnapshotCollector
   readonly #sharing: StoreSharing
   readonly #rows: RowStore | undefined
@@ -165,7 +165,7 @@ export class StateRestorer {
 
   constructor(core: Core, collector: SnapshotCollector, sharing: StoreSharing, rows: RowStore | undefined) {
     this.#core = core
-    this.#formerCallers = new FormerCallers(core.parts)
+    this.#dedupPruner = new DedupPruner(core.parts)
     this.#collector = collector
     this.#sharing = sharing
     this.#rows = rows
@@ -502,7 +502,7 @@ export class StateRestorer {
       after,
       merged: usableSnapshots.flatMap(finalClaimOf),
       dedupTables: [...new Set([...usableSnapshots, ...includedSnapshots])].map((candidate) => ({
-        table: () => this.#formerCallers.tableOf(candidate),
+        table: () => this.#dedupPruner.tableOf(candidate),
         includesResponses: includedSnapshots.includes(candidate)
       })),
       skipped: undecodable?.undecodable

@@ -5,7 +5,13 @@ import * as SnapshotStore from "../../SnapshotStore.ts"
 import type { SharedStore, StoreError } from "../../membership/strict/sharedStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import type { Machine } from "./Machine.ts"
-import { type StoreArrival, type StoreCondition, type StoreKind, StoreLinks, type StoreScope } from "./StoreLinks.ts"
+import {
+  type StoreArrival,
+  type StoreCondition,
+  StoreConnections,
+  type StoreKind,
+  type StoreScope
+} from "./StoreConnections.ts"
 import { StrictStore } from "./StrictStore.ts"
 import type { Timeline } from "./Timeline.ts"
 import {
@@ -71,7 +77,7 @@ const callDatabaseMethod = (database: SimulatedDatabase, method: string, args: R
 
 /** The stores that the nodes of a `World` share. */
 export class Stores {
-  readonly #links: StoreLinks
+  readonly #links: StoreConnections
   readonly #timeline: Timeline
   #database = makeDatabase()
   readonly #strict: StrictStore
@@ -80,7 +86,7 @@ export class Stores {
   constructor(timeline: Timeline, seed: number, hasTransactions = false) {
     this.#timeline = timeline
     this.#hasTransactions = hasTransactions
-    this.#links = new StoreLinks(timeline, seed)
+    this.#links = new StoreConnections(timeline, seed)
     this.#strict = new StrictStore(timeline)
   }
 

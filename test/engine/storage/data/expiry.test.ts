@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { type Process, SnapshotStore } from "@sworm/sworm"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
-import { FormerCallers } from "../../../../src/storage/snapshots/pruneDedupTable.ts"
+import { DedupPruner } from "../../../../src/storage/snapshots/dedupPruner.ts"
 import { GROUPED, itemKeys, ONE, openDepot, plainProgram, upTo } from "./shelves.ts"
 
 const same = assert.deepStrictEqual
@@ -105,7 +105,7 @@ describe("the deduplication record of a former caller", () => {
       member: (id: string) => statuses[id] && { status: statuses[id] },
       isGone: () => statuses["caller"] !== "alive"
     }
-    const callers = new FormerCallers({ members: members as never, nowMs: () => nowMs, wallMs: () => 0 })
+    const callers = new DedupPruner({ members: members as never, nowMs: () => nowMs, wallMs: () => 0 })
     return ({ age = 0, at = 0, number = 1, timeout = 0 }) => {
       nowMs = at * 60_000
       const handled = [[["1/caller", number, timeout * 60_000, [0]]], [["1/caller", number, 1]], [["1/caller", number]]]

@@ -13,7 +13,7 @@ import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 const MAX_TRACKED_CALLERS = 2000
 
 /** Decodes a snapshot's deduplication table, without the entries of callers that left the cluster long ago. */
-export class FormerCallers {
+export class DedupPruner {
   readonly #parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">
   /**
    * For each caller that isn't a member: its highest sequence number, and when this node first saw that number. The
