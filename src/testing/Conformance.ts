@@ -11,7 +11,7 @@ import { cases as daemons } from "./conformance/daemons.ts"
 import { cases as deletions } from "./conformance/deletions.ts"
 import { cases as durableNames } from "./conformance/durableNames.ts"
 import { cases as exclusiveResources } from "./conformance/exclusiveResources.ts"
-import { cases as existingNames } from "./conformance/existsAndList.ts"
+import { cases as existsAndList } from "./conformance/existsAndList.ts"
 import { cases as failures } from "./conformance/failures.ts"
 import { cases as groups } from "./conformance/groups.ts"
 import type { ConformanceCase } from "./conformance/Harness.ts"
@@ -33,7 +33,7 @@ import { cases as registration } from "./conformance/registration.ts"
 import { cases as restarts } from "./conformance/restarts.ts"
 import { cases as shutdowns } from "./conformance/shutdowns.ts"
 import { cases as starts } from "./conformance/starts.ts"
-import { cases as absentMembers } from "./conformance/stoppedGroupMembers.ts"
+import { cases as stoppedGroupMembers } from "./conformance/stoppedGroupMembers.ts"
 import { cases as storedNames } from "./conformance/storedNames.ts"
 import { cases as streaming } from "./conformance/streaming.ts"
 import { cases as stress } from "./conformance/stress.ts"
@@ -93,6 +93,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ...durableNames,
   ...idleNames,
   ...storedNames,
-  ...existingNames,
-  ...absentMembers
+  ...existsAndList,
+  ...stoppedGroupMembers
 ]

@@ -21,7 +21,7 @@ export {
   storm,
   type StormOptions
 } from "./simulation/Script.ts"
-export type { StoreArrival, StoreCondition, StoreKind, StoreScope } from "./simulation/StoreConnections.ts"
+export type { StoreArrival, StoreCondition, StoreKind, StoreScope } from "./simulation/StoreNetwork.ts"
 export { type NodeStores, Stores } from "./simulation/Stores.ts"
 export { Timeline } from "./simulation/Timeline.ts"
 export { Trace } from "./simulation/Trace.ts"

@@ -2,7 +2,7 @@
  * Defines the script of a simulation, which says when each fault and request happens. A script is plain data that is
  * generated from a seed, so it can be shortened and replayed.
  */
-import type { StoreCondition, StoreScope } from "./StoreConnections.ts"
+import type { StoreCondition, StoreScope } from "./StoreNetwork.ts"
 import { FAIR, type World } from "./World.ts"
 import type { Weather } from "../../VirtualNetwork.ts"
 

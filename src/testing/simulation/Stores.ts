@@ -8,10 +8,10 @@ import type { Machine } from "./Machine.ts"
 import {
   type StoreArrival,
   type StoreCondition,
-  StoreConnections,
   type StoreKind,
+  StoreNetwork,
   type StoreScope
-} from "./StoreConnections.ts"
+} from "./StoreNetwork.ts"
 import { StrictStore } from "./StrictStore.ts"
 import type { Timeline } from "./Timeline.ts"
 import {
@@ -77,7 +77,7 @@ const callDatabaseMethod = (database: SimulatedDatabase, method: string, args: R
 
 /** The stores that the nodes of a `World` share. */
 export class Stores {
-  readonly #links: StoreConnections
+  readonly #links: StoreNetwork
   readonly #timeline: Timeline
   #database = makeDatabase()
   readonly #strict: StrictStore
@@ -86,7 +86,7 @@ export class Stores {
   constructor(timeline: Timeline, seed: number, hasTransactions = false) {
     this.#timeline = timeline
     this.#hasTransactions = hasTransactions
-    this.#links = new StoreConnections(timeline, seed)
+    this.#links = new StoreNetwork(timeline, seed)
     this.#strict = new StrictStore(timeline)
   }
 

@@ -34,7 +34,7 @@ export { AUDIT_MS } from "../../../src/storage/names/audit.ts"
 export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/sendRouter.ts"
 export { SKIP_REPLICA_MS as FULL_REPLICA_MS } from "../../../src/storage/snapshots/replication.ts"
 export { REPLICA_TIMEOUT_MS } from "../../../src/storage/snapshots/snapshotSender.ts"
-export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreConnections.ts"
+export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreNetwork.ts"
 export { CHANGE_OUTSIDE_TURN_DELAY_MS, CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS, MAX_PAUSE_MS }
 
 // ---- the options of the nodes, which are those of `Setup`

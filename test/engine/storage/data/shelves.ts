@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Collection, type Memory, Process, Sends, SnapshotStore, Sworm, type Versions } from "@sworm/sworm"
 import { isFullPage } from "../../../../src/model/rows/pages.ts"
 import { ITEMS, transactionsOf } from "../../../../src/model/rows/transactions.ts"
-import type { StoreArrival } from "../../../../src/testing/simulation/StoreConnections.ts"
+import type { StoreArrival } from "../../../../src/testing/simulation/StoreNetwork.ts"
 import { type NodeSettings, TestCluster } from "../../testCluster.ts"
 import { steer } from "../../support.ts"
 

@@ -63,7 +63,7 @@ const HEALTHY_DELAY = { minMs: 0.5, maxMs: 5 }
 export const SILENCE_MS = 10_000
 
 /** Carries requests from simulated nodes to the stores, with the configured delays, failures and throughput. */
-export class StoreConnections {
+export class StoreNetwork {
   readonly listeners: Set<(arrival: StoreArrival) => void> = new Set()
   readonly #timeline: Timeline
   readonly #random: () => number
