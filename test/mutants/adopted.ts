@@ -11,7 +11,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "after a split, the later adoption wins without replace",
     rule: "R7",
     edits: edit("src/protocol/rules/decide.ts", "local.replaces === true", 'ownClaim.mode === "adopted"'),
-    test: ["test/engine/registry/replaceAdoption.long.test.ts", "without replace"]
+    test: ["test/engine/registry/replaceAdoption.long.test.ts", "adopt a name without `replace`"]
   },
   {
     id: "adopted-replaced-returns",
@@ -46,28 +46,28 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "an adopt that has timed out goes on, and gets the name",
     rule: "R1",
     edits: edit(adopting, "adoption.begin()", "Effect.uninterruptible(adoption.begin())"),
-    test: [scopes, "has timed out at any moment"]
+    test: [scopes, "of that `adopt` is still open"]
   },
   {
     id: "adopted-failed-stays",
     what: "an adopt that fails leaves its claim",
     rule: "R1",
     edits: edit(adopting, "const tombstone = claim &&", "const tombstone = !hasBegun ? undefined : claim &&"),
-    test: [scopes, "has timed out at any moment"]
+    test: [scopes, "of that `adopt` is still open"]
   },
   {
     id: "adopted-late-claim",
     what: "a late request claims a name that nothing waits for",
     rule: "R1",
     edits: edit("src/registry/start.ts", "?.accept(reg) === true", "?.accept(reg) !== false"),
-    test: [scopes, "has timed out at any moment"]
+    test: [scopes, "of that `adopt` is still open"]
   },
   {
     id: "adopted-takes-earlier",
     what: "an adoption takes the registration of the one before",
     rule: "R1",
     edits: edit(adopting, "reg !== this.#requestedId", "reg === undefined"),
-    test: [scopes, "closes at any moment of its adopt"]
+    test: [scopes, "closes at any step of its `adopt`"]
   },
   {
     id: "adopted-refused-by-closed",
@@ -78,7 +78,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
       "currentEpoch === undefined || currentEpoch > epoch",
       "currentEpoch !== undefined && currentEpoch > epoch"
     ),
-    test: [scopes, "because of a closed scope"]
+    test: [scopes, "can be adopted again after its old"]
   },
   {
     id: "adopted-ends-with-process",
@@ -96,14 +96,14 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
       `    if (core.names.entry(sworm, name)?.claim?.mode === "adopted") return\n`,
       ""
     ),
-    test: [scopes, "leaves the stored record and state"]
+    test: [scopes, "durable process with the same name"]
   },
   {
     id: "adopted-erases-row",
     what: "an adopted name that dies with its node erases the state of its name",
     rule: "R4",
     edits: edit("src/storage/snapshots/rowDeletion.ts", ` && claim.mode !== "adopted"`, ""),
-    test: [scopes, "leaves the stored record and state"]
+    test: [scopes, "durable process with the same name"]
   },
   {
     id: "adopted-ends-with-next",
@@ -121,7 +121,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "a second loss of the lease drops the groups of an adopted name",
     rule: "R4",
     edits: edit(adopting, 'if (this.#status === "holding") this.#lostClaim', "this.#lostClaim"),
-    test: [scopes, "the lease is lost again"]
+    test: [scopes, "again before the name is restored"]
   },
   {
     id: "adopted-stays-above",

@@ -150,7 +150,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a handler begins in the async context of whoever ran before it",
     rule: "no context of another request",
     edits: edit("src/process/handlers.ts", "envelope.isDirect === true", "envelope !== null"),
-    test: ["test/engine/process/asyncContext.portable.test.ts", "that is used from"]
+    test: ["test/engine/process/asyncContext.portable.test.ts", "the code of a process"]
   },
   {
     id: "send-in-callers-context",
@@ -161,7 +161,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
       "isDirect = this.message.isStoredSendsMessage !== true",
       "isDirect = true"
     ),
-    test: ["test/engine/process/asyncContext.portable.test.ts", "that is used from"]
+    test: ["test/engine/process/asyncContext.portable.test.ts", "the code of a process"]
   },
   {
     id: "open-call-settled",
@@ -175,7 +175,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a turn stores the error of a sworm that has closed before its own",
     rule: "shutdown",
     edits: edit(closingSworms, "return Deferred.await(release)", "return Effect.void"),
-    test: [closingOrder, "has caused it"]
+    test: [closingOrder, "turn was started"]
   },
   {
     id: "closed-sworm-deadline-in-shutdown",

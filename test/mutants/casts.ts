@@ -41,7 +41,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
       "  return earliestSinceMs + REORDER_WAIT_MS",
       "  return earliestSinceMs + REORDER_WAIT_MS * Infinity"
     ),
-    test: [tests, "[H22] wait half a second for a lost one, which is counted"]
+    test: [tests, "wait half a second for a missing earlier cast"]
   },
   {
     id: "casts-here-unnumbered",
@@ -100,7 +100,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     what: "casts that arrived too early don't move with their process",
     rule: "H22",
     edits: edit(mover, ", dispatch.casts.takeOutOfOrder(process))", ", [])"),
-    test: [tests, "[H22] a cast that arrived too early moves along, and is handled after the one before it"]
+    test: [tests, "a cast that arrived out of order moves with the process, and is handled after its predecessor"]
   },
   {
     id: "gaps-given-up-in-moves",
@@ -111,7 +111,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
       'status === "prepared" || this.#nextPartDeadlineMs',
       'status === "prepared" && this.#nextPartDeadlineMs'
     ),
-    test: [tests, "[H22] a direct cast waits for all parts of the forwarded mailbox while they arrive"]
+    test: [tests, "sent directly to the new node waits until the whole forwarded mailbox has arrived"]
   },
   {
     id: "casts-not-sent-back",
@@ -122,7 +122,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
       "    if (!isUndeliveredCallError(error)) return\n",
       "    if (isUndeliveredCallError(error)) return\n"
     ),
-    test: [tests, "a move that is cancelled returns the casts that have reached its target"]
+    test: [tests, "the casts that have reached the target node go back to the process"]
   },
   {
     id: "cast-life-not-minded",

@@ -17,7 +17,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     what: "a freeze cancels the scheduled snapshot of an earlier change",
     rule,
     edits: edit("src/supervisor/processOwner.ts", "if (!process.isFrozen) snapshotQueue", "snapshotQueue"),
-    test: [tests, "keeps its deadline"]
+    test: [tests, "shutdown waits for a finalizer"]
   },
   {
     id: "no-last-commit",
@@ -38,13 +38,13 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     what: "a process leaves memory while its stop hook runs",
     rule,
     edits: edit("src/storage/names/sleep.ts", " && hasClosed", ""),
-    test: [tests, "is stored before a sleep"]
+    test: [tests, "the stop hook is"]
   },
   {
     id: "loose-change-unreported",
     what: "a process is closed with an unstored change, and nothing is logged",
     rule,
     edits: edit("src/process/atomic.ts", "this.history.hasChangeOutsideTurn || losesStop", "losesStop"),
-    test: [tests, "during an outage"]
+    test: [tests, "is logged as lost if its node"]
   }
 ]

@@ -136,7 +136,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     ],
     test: [
       "test/engine/registry/onceOnly.test.ts",
-      "[R4] a process that is started again has its own epoch from the beginning, and `init` gets it"
+      "a restarted process has its new epoch from the start, and `init` sees that epoch"
     ]
   },
   {
@@ -260,7 +260,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a member counts as unreachable before it has had time to answer",
     rule: "H20",
     edits: edit(fence, "joinedMs.get(id)! < cutoffMs", "true"),
-    test: ["test/engine/node/placement/joins.long.test.ts", "keeps a state"]
+    test: ["test/engine/node/placement/joins.long.test.ts", "a process keeps its state when nodes join"]
   },
   {
     id: "newcomer-never-counts",
@@ -352,21 +352,21 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "convergence?.isSuperseded(section) === true",
       "convergence === undefined"
     ),
-    test: ["test/engine/storage/names/replacedNodes.test.ts", "responds on all nodes even if it sleeps early"]
+    test: ["test/engine/storage/names/replacedNodes.test.ts", "all nodes even if it falls asleep too early"]
   },
   {
     id: "long-wait-silent",
     what: "released names that wait for a minute are left out of the log",
     rule: "R4",
     edits: edit("src/supervisor/reconciler.ts", "      this.longWaitLog.track(slot)\n", ""),
-    test: ["test/engine/supervisor/longWaitLog.test.ts", "for a quorum are counted in the log"]
+    test: ["test/engine/supervisor/longWaitLog.test.ts", "without a quorum are counted in"]
   },
   {
     id: "sole-copy-locked-out",
     what: "the only copy stays below the token of a fenced value",
     rule: "H5",
     edits: edit("src/supervisor/staleTokenRecovery.ts", "Math.max(stored.epoch + 1, ", "Math.max(0, "),
-    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "writes after a failover and a restart of all nodes"]
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "can write after a failover and a restart of all nodes"]
   },
   {
     id: "overtakes-in-split",
@@ -387,7 +387,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a refused copy raises its epoch above that of a later cluster",
     rule: "H5",
     edits: edit("src/supervisor/staleTokenRecovery.ts", " && isFromThisOrEarlierCluster(core, stored)", ""),
-    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "of the earlier of two clusters"]
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "that belongs to the older of two"]
   },
   {
     id: "overtakes-unread",

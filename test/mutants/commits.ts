@@ -13,7 +13,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
       "epoch: version,",
       "epoch: this.#change.snapshot.epoch * 1000 + version,"
     ),
-    test: [rules, "whatever its epoch"]
+    test: [rules, "one that its instance has read"]
   },
   {
     id: "order-not-committed",
@@ -31,7 +31,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
       "Effect.map(settled, (outcome) => outcome === STORED)",
       "Effect.as(settled, true)"
     ),
-    test: [rules, "an outdated instance can't delete"]
+    test: [rules, "a process is not deleted if the `run`"]
   },
   {
     id: "own-commit-unknown",
@@ -52,7 +52,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     what: "a node goes on announcing a ticket that its store has lost",
     rule: "commits: 3",
     edits: edit("src/storage/snapshots/storeSharing.ts", "return this.#draw()", "return Effect.void"),
-    test: ["test/engine/storage/snapshots/lostTickets.test.ts", "store marker with a new lease"]
+    test: ["test/engine/storage/snapshots/lostTickets.test.ts", "its lost marker in the store"]
   },
   {
     id: "missing-row-ends",
@@ -63,7 +63,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
       "const hasChangeByOtherInstance =",
       "if (row === undefined) outdated.deletedElsewhere(process)\nconst hasChangeByOtherInstance ="
     ),
-    test: [rules, "deletion, not by a missing row"]
+    test: [rules, "the store records its deletion"]
   },
   {
     id: "lower-epoch-goes-first",

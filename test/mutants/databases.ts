@@ -64,7 +64,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a wake never reads its record again",
     rule: "stores",
     edits: edit("src/storage/names/waker.ts", "wasVacant?.() === true", "wasVacant !== undefined"),
-    test: ["test/engine/storage/names/strictWakes.test.ts", "has its record read again when it wakes"]
+    test: ["test/engine/storage/names/strictWakes.test.ts", "is read from the store again at the next wake"]
   },
   {
     id: "lost-owner-not-swept",
@@ -87,7 +87,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/membership/strict/sections.ts", "isTransactional(entry?.claim) ? before : ", ""),
     test: [
       "test/engine/storage/lives/lostTurns.test.ts",
-      "a returning node discards a first timer that the database has lost"
+      "a returning node discards a process's first timer that the database has lost"
     ]
   },
   {

@@ -33,7 +33,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     what: "a name is released before the earlier writes about it have arrived",
     rule: "etcd",
     edits: edit(names, "    if (!record.isNew && mirror.appliedRevision < revision) return\n", ""),
-    test: [restated, "isn't released before all earlier writes about it have arrived"]
+    test: [restated, "until all earlier writes for that name have reached the store"]
   },
   {
     id: "etcd-refused-forgets",
@@ -44,7 +44,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       `mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined`,
       "mode === undefined ? before?.claim : undefined"
     ),
-    test: [restated, "keeps this node's earlier claim until a higher claim exists"]
+    test: [restated, "keeps its earlier entry until a newer one exists"]
   },
   {
     id: "etcd-taken-for-nothing",
@@ -55,7 +55,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       "    for (const name of this.#acquiredNames) if (!isBusy(name)) this.#dropAcquisition(name)\n",
       ""
     ),
-    test: [restated, "is released if nobody starts it any more"]
+    test: [restated, "is going to start its process any more"]
   },
   {
     id: "etcd-late-answer-frees",
@@ -66,7 +66,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       "if (!acquisition.isWanted) return this.#freeIfUnused(key)",
       "if (!acquisition.isWanted) return this.release(sworm, name)"
     ),
-    test: [restated, "for a start that has timed out is released if it arrives"]
+    test: [restated, "start has timed out before the reservation is confirmed"]
   },
   {
     id: "etcd-looked-at-singly",

@@ -11,21 +11,21 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     what: "a host without an index trusts its check of an earlier lease",
     rule,
     edits: edit("src/storage/indexes/indexManager.ts", "authority?.holds() === false", "authority === null"),
-    test: [UNSEEN, "got its lease back"]
+    test: [UNSEEN, "the index has regained its lease"]
   },
   {
     id: "index-built-blindly",
     what: "a host builds an index without knowing the present members",
     rule,
     edits: edit("src/storage/indexes/hostedIndex.ts", "if (catchUp)", "if (false)"),
-    test: [UNSEEN, "who has joined"]
+    test: [UNSEEN, "list of members may be outdated"]
   },
   {
     id: "index-entry-dropped",
     what: "a host removes the entry of an index that it lacks, and leaves the build valid",
     rule,
     edits: edit("src/storage/indexes/indexManager.ts", "this.#hasIndexFor(sworm, entry)", "true"),
-    test: [UNSEEN, "unknown host removes an entry"]
+    test: [UNSEEN, "haven't seen removes an entry"]
   },
   {
     id: "stateless-name-unindexed",
@@ -64,7 +64,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     what: "a program without an index leaves its build valid",
     rule,
     edits: edit("src/storage/indexes/indexManager.ts", "if (!this.#hasIndexFor(sworm, prefix))", "if (false)"),
-    test: [TESTS, "has run alone"]
+    test: [TESTS, "a program without the index ran"]
   },
   {
     id: "index-beside-lacking-host",

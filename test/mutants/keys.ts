@@ -32,7 +32,7 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     what: "answers that come from another node are kept for ten minutes, whatever their type says",
     rule: "H21",
     edits: edit("src/process/image/formats.ts", "type?.options.rememberKeysMs", "undefined"),
-    test: [tests, "keeps responses for that long"]
+    test: [tests, "keeps responses for the configured time"]
   },
   {
     id: "spilled-keys-expire-early",

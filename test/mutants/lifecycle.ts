@@ -37,7 +37,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     what: "a handler answers although a rollback has removed the change of its fork",
     rule,
     edits: edit("src/process/processImage.ts", "author === cause || author.onRolledBack(version)", "void 0"),
-    test: [halfDone, "the change of its fork"]
+    test: [halfDone, "a fiber that the handler forked"]
   },
   {
     id: "hook-cast-waits",

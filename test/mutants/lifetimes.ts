@@ -12,7 +12,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "init keeps the services of a local caller",
     rule: "own services",
     edits: edit("src/process/processCode.ts", "withOwnServices(inContext(", "Effect.provideContext(inContext("),
-    test: [ownServices, "reach acquire, init and its forks"]
+    test: [ownServices, "are provided to acquire"]
   },
   {
     id: "finalizer-gets-readers-services",
@@ -26,7 +26,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "the execution of run after a failed move doesn't wait for the previous one",
     rule: "one run at a time",
     edits: edit("src/process/runHookExecutor.ts", "const MIN_WAIT_MS = 60_000", "const MIN_WAIT_MS = 0"),
-    test: [oneRun, "waits for the previous `run` while handlers serve"]
+    test: [oneRun, "waits for the previous `run` to end"]
   },
   {
     id: "run-scope-stays-open",
@@ -44,7 +44,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "a merge waits without a limit for a run that doesn't end",
     rule: "one run at a time",
     edits: edit("src/process/lifecycle.ts", "code.stopRunBriefly()", "code.stopRun()"),
-    test: [oneRun, "keeps the state and warns"]
+    test: [oneRun, "keeps the state and logs a warning"]
   },
   {
     id: "move-outruns-finalizer",
@@ -72,7 +72,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "an instance without a hook or a finalizer closes before init has succeeded",
     rule: "order of a move",
     edits: edit("src/handoff/targetRequests.ts", "process.lifecycle.hasCleanup", "true"),
-    test: [stopBeforeInit, "disturbs nothing if init fails"]
+    test: [stopBeforeInit, "is no stop hook or finalizer"]
   },
   {
     id: "state-before-init",
@@ -83,14 +83,14 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       "if (handoff !== undefined) process.image.start(handoff)",
       "process.image.start(handoff ?? { state: undefined })"
     ),
-    test: [`${folder}/awaitingInit.long.test.ts`, "shows its followers the state of init"]
+    test: [`${folder}/awaitingInit.long.test.ts`, "that init returns as their first value"]
   },
   {
     id: "conflict-before-init",
     what: "a superseded instance whose deferred init has not returned reports a lost state",
     rule: "order of a move",
     edits: edit("src/supervisor/conflictResolver.ts", "type.hasState && !image.awaitsInit", "type.hasState"),
-    test: [`${folder}/awaitingInit.long.test.ts`, "reports no loss if that instance is superseded"]
+    test: [`${folder}/awaitingInit.long.test.ts`, "reports no lost state if that instance loses"]
   },
   {
     id: "merge-before-init",
@@ -104,7 +104,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "a deferred init replaces an operator's correction",
     rule: "order of a move",
     edits: edit("src/services/inspection/stateCorrections.ts", "process.deferredStart !== undefined", "false"),
-    test: [`${folder}/awaitingInit.long.test.ts`, "rejects an operator's correction"]
+    test: [`${folder}/awaitingInit.long.test.ts`, "rejects an operator's state correction"]
   },
   {
     id: "move-costs-name",
@@ -129,7 +129,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "the commit of a stream's finalizer waits for the move that has ended the stream",
     rule: "streams",
     edits: edit("src/process/explicitCommits.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
-    test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once at"]
+    test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once when a move or"]
   },
   {
     id: "last-commit-once",
@@ -140,6 +140,6 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       "Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)",
       "Effect.timeoutOption(commit, COMMIT_MS)"
     ),
-    test: ["test/engine/process/places/changesOutsideTurns.test.ts", "if the store returns in time"]
+    test: ["test/engine/process/places/changesOutsideTurns.test.ts", "recovers from an outage in time"]
   }
 ]

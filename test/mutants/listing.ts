@@ -53,7 +53,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "a name that goes to cold storage as it arrives is not listed",
     rule: "lists",
     edits: edit(directory, " || sortedNames.has(sworm) ?", " ?"),
-    test: ["test/engine/node/directory/coldLists.long.test.ts", "since the last list"]
+    test: ["test/engine/node/directory/coldLists.long.test.ts", "since the previous listing"]
   },
   {
     id: "order-kept-forever",
@@ -74,14 +74,14 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "every page waits for the same silent host",
     rule: "lists",
     edits: edit(storeHosts, "this.#preferredHosts.set(body.sworm, idAt(attempt + 1))", ""),
-    test: [silentHosts, "waits for the silent host only once"]
+    test: [silentHosts, "asks the next host for a list of processes"]
   },
   {
     id: "exists-needs-registrar",
     what: "on a strict backend, exists fails while the registrar of the name is silent",
     rule: "lists",
     edits: edit("src/registry/lookups.ts", "onFailure: withoutRegistrar", "onFailure: () => tryAgain"),
-    test: [silentHosts, "need the registrar of a name"]
+    test: [silentHosts, "node that coordinates that name"]
   },
   {
     id: "sleeper-denied",
@@ -95,7 +95,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "multicall has no result for the members that it can't list",
     rule: "groups",
     edits: edit(groupMessages, "if (whyIncomplete === undefined) return []", "return []"),
-    test: ["test/engine/storage/names/groups.test.ts", "that multicall can't list"]
+    test: ["test/engine/storage/names/groups.test.ts", "the results of the known members"]
   },
   {
     id: "waiting-member-left-out",
@@ -123,7 +123,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "the home of a due name depends on a waker that can't reach the database",
     rule: "timers",
     edits: edit(dueNames, "{ isHome: pending.isHome }", "{}"),
-    test: [overdue, "if no other host reaches the database"]
+    test: [overdue, "fire on the only host that reaches the database"]
   },
   {
     id: "new-share-passed-over",

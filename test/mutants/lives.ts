@@ -18,14 +18,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a handler's change of its name waits for the move that waits for the handler",
     rule: "H28",
     edits: edit("src/process/lifecycle.ts", 'this.step === "handlers" || ', ""),
-    test: ["test/engine/handoff/ownChanges.long.test.ts", "waits for it"]
+    test: ["test/engine/handoff/ownChanges.long.test.ts", "succeeds although it is about"]
   },
   {
     id: "finalizer-waits-for-move",
     what: "a change by a finalizer of run waits for the move that waits for the finalizer",
     rule: "H28",
     edits: edit("src/process/lifecycle.ts", ' || this.step === "run"', ""),
-    test: ["test/engine/handoff/ownChanges.long.test.ts", "waits for it"]
+    test: ["test/engine/handoff/ownChanges.long.test.ts", "succeeds although it is about"]
   },
   {
     id: "own-end-waits-for-move",
@@ -53,14 +53,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a new claim inherits the deadline of one that was taken away",
     rule: "H28",
     edits: edit("src/registry/leases.ts", "leaseMsOf(previousClaim) === undefined || ", "previousClaim && "),
-    test: ["test/engine/registry/leases.test.ts", "had released the claim"]
+    test: ["test/engine/registry/leases.test.ts", "had released the registry entry"]
   },
   {
     id: "late-alias-for-next-life",
     what: "a registrar that was frozen gives an alias to the name's next life",
     rule: "H28",
     edits: edit("src/registry/registrar.ts", "request.maxLife", "undefined"),
-    test: ["test/engine/storage/lives/lateChanges.test.ts", "a registrar that was suspended"]
+    test: ["test/engine/storage/lives/lateChanges.test.ts", "coordinating node that was suspended"]
   },
   {
     id: "start-outlives-lease",
@@ -78,7 +78,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "withLife(baseClaim.registrations, baseClaim.epoch)",
       "withLife(baseClaim.registrations, 1)"
     ),
-    test: [rules, "of a name has a higher number"]
+    test: [rules, "gets a higher sequence number"]
   },
   {
     id: "life-beside-earlier-host",
@@ -128,14 +128,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a copy writes its state over an end that has erased its entries",
     rule: "H26",
     edits: edit("src/storage/commit/rowWriter.ts", "if (isErased &&", "if (false &&"),
-    test: [lateErasures, "its deleted collection entries"]
+    test: [lateErasures, "a state never remains in the store"]
   },
   {
     id: "read-of-lost-commit",
     what: "a state is shown with the entries of a store that has gone back",
     rule: "stores",
     edits: edit("src/process/processCollections.ts", "isBefore({ id }, head)", "false"),
-    test: ["test/engine/storage/lives/lostTurns.test.ts", "has lost before the next commit"]
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "has lost a collection entry"]
   },
   {
     id: "state-outlives-first-turns",
@@ -149,7 +149,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move stores its state over a row that has gone back",
     rule: "stores",
     edits: edit("src/model/rows/rowCursor.ts", "moved?.version ?? 0", "0"),
-    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "the target of a move detects the loss"]
+    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "process moves detects the lost writes"]
   },
   {
     id: "refused-sleep-loops",
@@ -163,7 +163,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "the monitor of an alias misses the end of its sleeping process",
     rule: "lives",
     edits: edit("src/node/directory/watches.ts", "process?.name !== slot.name && ", ""),
-    test: ["test/engine/registry/removedAliases.test.ts", "is unregistered during the sleep"]
+    test: ["test/engine/registry/removedAliases.test.ts", "while the process sleeps"]
   },
   {
     id: "life-ends-without-record",
@@ -177,7 +177,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "`unregister` succeeds with a life that had ended before",
     rule: "lives: 3",
     edits: edit("src/registry/deletions.ts", 'outcome === "over" ? null', "false ? null"),
-    test: [rules, "not the one that its node knows"]
+    test: [rules, "outdated one that its node knows"]
   },
   {
     id: "strict-end-unconditional",
@@ -190,14 +190,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     ),
     lives: true,
     seeds: [70],
-    test: [lateEnds, "in `run` erases no data"]
+    test: [lateEnds, "deletes no data of the next instance"]
   },
   {
     id: "lives-meet",
     what: "the claim of a later life doesn't end that of an earlier one",
     rule: "lives: 4",
     edits: edit("src/protocol/rules/claims.ts", "liveClaims.some((life) => outlives(life, claim))", "false"),
-    test: [rules, "whose tombstone is lost"]
+    test: [rules, "a name ends the earlier process"]
   },
   {
     id: "forgotten-life-returns",
@@ -211,14 +211,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "after a refusal a copy replaces the row of its life",
     rule: "lives: 5",
     edits: edit("src/storage/commit/conflictResolution.ts", 'isReset ? "replace" : "take"', '"replace"'),
-    test: [lateEnds, "while another clears a collection"]
+    test: [lateEnds, "loads the newer stored state"]
   },
   {
     id: "reset-undoes-stop",
     what: "`reset` revives a process whose `stop` waits for its sends",
     rule: "lives: 5",
     edits: edit("src/process/processImage.ts", " && !preservesStop", ""),
-    test: [rules, "reset doesn't undo a stop"]
+    test: [rules, "reset doesn't revive a stopped"]
   },
   {
     id: "reset-forgets-senders",
@@ -232,7 +232,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a copy takes a row with a cleared collection for the one that it knows",
     rule: "commits: 2",
     edits: edit("src/storage/commit/conflictResolution.ts", " + collectionsOf(type.declared).size", ""),
-    test: [lateEnds, "while another clears a collection"]
+    test: [lateEnds, "loads the newer stored state"]
   },
   {
     id: "expiry-ends-all",
@@ -264,7 +264,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "|| !isTransactional(ownClaim))",
       "|| !isTransactional(ownClaim) || isClusterWhole(members))"
     ),
-    test: ["test/engine/storage/lives/ensuring.long.test.ts", "on a node that it never saw"]
+    test: ["test/engine/storage/lives/ensuring.long.test.ts", "on a node that this node never saw"]
   },
   {
     id: "order-drops-answer",
@@ -275,14 +275,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "this.#lastStoredResponses?.includes(answer)",
       "answer === undefined"
     ),
-    test: ["test/engine/storage/lives/waitingResponses.test.ts", "while a join was stored"]
+    test: ["test/engine/storage/lives/waitingResponses.test.ts", "a group membership to be stored"]
   },
   {
     id: "old-alias-followed",
     what: "a call follows the alias of an ended life, which its registrar still has",
     rule: "lives",
     edits: edit("src/registry/lookups.ts", " && isOutdated(location)", " && false"),
-    test: ["test/engine/storage/lives/aliases.test.ts", "its registrar has outdated data"]
+    test: ["test/engine/storage/lives/aliases.test.ts", "reaches no process"]
   },
   {
     id: "repetition-follows-alias",
@@ -307,14 +307,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a follower whose stream can't be opened gets the value of earlier ones",
     rule: "lives",
     edits: edit("src/process/views/followedViews.ts", "opening, Exit.fail(error)", "opening, Exit.void"),
-    test: ["test/engine/process/views/following.test.ts", "without an outdated value"]
+    test: ["test/engine/process/views/following.test.ts", "fails, and emits no outdated value"]
   },
   {
     id: "ended-name-seems-asleep",
     what: "a monitor takes back a final event",
     rule: "lives",
     edits: edit("src/node/directory/watches.ts", "last?.isFinal === false", "true"),
-    test: ["test/engine/registry/removedAliases.test.ts", "is unregistered"]
+    test: ["test/engine/registry/removedAliases.test.ts", "final Down after an unregister"]
   },
   {
     id: "failed-end-drops-answer",
@@ -328,14 +328,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a reset stores the end that an outdated copy has decided",
     rule: "lives",
     edits: edit("src/process/lifecycle.ts", "process.selfDeletion.isUnconfirmed", "process.selfDeletion.isCommitting"),
-    test: [lateEnds, "the stop of an outdated instance"]
+    test: [lateEnds, "outdated instance has called `stop`"]
   },
   {
     id: "old-look-up-shared",
     what: "a caller takes the answer of a look-up that began before its call",
     rule: "lives",
     edits: edit("src/storage/names/waker.ts", 'woken !== "absent" || hasWaited', "true"),
-    test: [rules, "doesn't share a look-up"]
+    test: [rules, "before the name was registered"]
   },
   {
     id: "deletion-not-frozen",

@@ -215,7 +215,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     edits: edit("adapters/gossip/membership/redialing.ts", "      runRedialLoop(id, redial(id))\n", ""),
     test: [
       "test/engine/membership/afterPartition.long.test.ts",
-      "of a few seconds, all nodes immediately form one cluster again"
+      "that lasted a few seconds, all nodes immediately form one cluster again"
     ]
   },
   {

@@ -24,7 +24,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     seeds: [],
     test: [
       "test/engine/handoff/gracefulLeave.test.ts",
-      "ends immediately if many changes of another node arrive meanwhile"
+      "delay although many registry updates of another node are arriving"
     ]
   },
   {
@@ -337,7 +337,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId",
       ""
     ),
-    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "has the changes of the other side"]
+    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "made on the side that took it over"]
   },
   {
     id: "groups-not-merged",
@@ -358,7 +358,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a deserted sworm closes a prepared copy, which alone has the last changes",
     rule: "R6, H20",
     edits: edit("src/handoff/stopProcesses.ts", "shouldAwaitMoveSources && process", "false && process"),
-    test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "keeps its last change"]
+    test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "the process keeps its last state"]
   },
   {
     id: "arrival-outlasts-quorum",
@@ -379,14 +379,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the parked state of a target whose live claim was never stored is not fetched",
     rule: "R6",
     edits: edit("src/storage/snapshots/snapshotCollector.ts", "view.claims.filter(isSameLineage)", "[lastClaim]"),
-    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no state change of the moving process"]
   },
   {
     id: "parked-below-claim",
     what: "the state of a source that could not resume counts as older than its claim",
     rule: "R6",
     edits: edit("src/storage/snapshots/finalStates.ts", "Math.max(epoch, process.epoch)", "process.epoch"),
-    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no state change of the moving process"]
   },
   {
     id: "parked-state-outdated",
@@ -421,28 +421,28 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a target that has served erases its prepared claim when it returns",
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", " && !this.#namesServingEarly.has(key)", ""),
-    test: ["test/engine/handoff/outageInMove.long.test.ts", "returns during a failover"]
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "failover to a node that then dies"]
   },
   {
     id: "snapshot-before-move-wins",
     what: "a periodic snapshot is preferred to the later state of an unfinished move",
     rule: "R6",
     edits: edit("src/storage/snapshots/finalSnapshots.ts", "epoch >= moved.epoch", "true"),
-    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no state change of the moving process"]
   },
   {
     id: "moved-state-stays",
     what: "the state of a finished move stays in the store if its source dies",
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", "[entry, ...moveStateDeletions, ", "[entry, "),
-    test: ["test/engine/handoff/outageInMove.long.test.ts", "does not come back"]
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "if the old node is killed during a move"]
   },
   {
     id: "moved-state-merged-again",
     what: "a process that continues an unfinished move merges a snapshot from before an earlier move",
     rule: "R6",
     edits: edit("src/storage/snapshots/finalSnapshots.ts", "withMergedStates(ancestors, ", "withMergedStates([], "),
-    test: ["test/engine/handoff/storedMoves.test.ts", "from before an earlier move"]
+    test: ["test/engine/handoff/storedMoves.test.ts", "stored before an earlier move"]
   },
   {
     id: "silent-target-asked-again",
@@ -491,7 +491,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the stored answers of a move stay after the end of their name",
     rule: "R6",
     edits: edit("src/membership/strict/nameRules.ts", ", layout.answers(name)]", "]"),
-    test: ["test/engine/handoff/storedMoves.test.ts", "and responses of its stored move"]
+    test: ["test/engine/handoff/storedMoves.test.ts", "that were stored for its move"]
   },
   {
     id: "quorum-drops-states",
@@ -516,7 +516,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a parked state lacks what a stream has changed during an interrupted handler",
     rule: "H20",
     edits: edit("src/process/processCode.ts", "if (type.hasState) image.watchState()", ""),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "a stream has made"]
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "the interruption of that handler"]
   },
   {
     id: "parked-claim-erased",
@@ -530,14 +530,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a prepared instance without a quorum drops the only state, although its source leaves",
     rule: "R6, H20",
     edits: edit("src/storage/snapshots/finalStates.ts", "? leavingSourceOf(", "&& false ? leavingSourceOf("),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "while its source leaves"]
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "never loses the state silently"]
   },
   {
     id: "replaced-state-unreported",
     what: "nothing reports a parked state whose successor has been deleted",
     rule: "reports",
     edits: edit("src/storage/snapshots/finalStates.ts", "!wasFetched && view.deletedEpoch !== epoch", "false"),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "a state that the other side has replaced"]
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "a state that the other side of a partition"]
   },
   {
     id: "drain-remembers-rejections",

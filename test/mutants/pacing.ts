@@ -27,7 +27,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/registry/lookups.ts", "this.#core.awaitedNames.note(sworm, name)", ""),
     test: [
       "test/engine/storage/names/wakeLimiter.long.test.ts",
-      "start first if a caller on another node waits for them"
+      "a process for which a caller on another node is waiting"
     ]
   },
   {
@@ -41,7 +41,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/storage/names/dueNames.long.test.ts",
-      "are retried after the scan for due timers has passed them"
+      "are retried after a failed wake, although the scan for due"
     ]
   },
   {
@@ -56,7 +56,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "names whose waking hangs keep their places",
     rule: "pacing",
     edits: edit("src/storage/names/wakeLimiter.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
-    test: ["test/engine/storage/names/dueNames.long.test.ts", "wait for those whose records can't be read in time"]
+    test: ["test/engine/storage/names/dueNames.long.test.ts", "processes whose name records can't be read in time"]
   },
   {
     id: "publish-tries-once",
@@ -88,7 +88,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit("src/storage/names/nameLister.ts", "this.#core.parts.directory.claimedIn(sworm, group)", "[]")
     ],
-    test: ["test/engine/storage/names/groups.test.ts", "reaches a member that wakes while the store is listed"]
+    test: ["test/engine/storage/names/groups.test.ts", "that wakes while the members are read from the store"]
   },
   {
     id: "released-member-left-out",
@@ -123,7 +123,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "nothing says that no node has the type of a name",
     rule: "durable names",
     edits: edit("src/node/placement/missingTypes.ts", "type === undefined || hosts.of", "true || hosts.of"),
-    test: ["test/engine/storage/names/unreadable.test.ts", "whose type no node has reports that type"]
+    test: ["test/engine/storage/names/unreadable.test.ts", "whose type no node defines loses no data"]
   },
   {
     id: "unreadable-alias-absent",
@@ -148,7 +148,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "a claim that equals the recent record counts as written",
     rule: "durable names",
     edits: edit("src/storage/names/nameWriter.ts", "!isChanged && !isRead", "false"),
-    test: ["test/engine/storage/names/recentRecords.test.ts", "is still compared with the store's"]
+    test: ["test/engine/storage/names/recentRecords.test.ts", "compared with the record in the store"]
   },
   {
     id: "recent-record-ended",

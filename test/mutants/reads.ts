@@ -32,7 +32,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "a handler with Reads answers with its fallback while the store is away",
     rule,
     edits: edit("src/process/collectionReaders.ts", "Effect.tap(Deferred.await(reader)),", ""),
-    test: [TESTS, "even if the code catches the error"]
+    test: [TESTS, "fails the call with StoreUnavailable"]
   },
   {
     id: "outage-crashes-turn",
@@ -43,35 +43,35 @@ export const readMutants: ReadonlyArray<Mutant> = [
       "if (this.error !== undefined) return true",
       "if (this.error !== undefined) return !Exit.hasDies(exit)"
     ),
-    test: [TESTS, "even if the code catches the error"]
+    test: [TESTS, "fails the call with StoreUnavailable"]
   },
   {
     id: "reads-swept-generation",
     what: "a read accepts the answer of a commit that has cleared its collection",
     rule,
     edits: edit("src/process/processCollections.ts", " && hasSameGeneration(this.generations)", ""),
-    test: [TESTS, "before a slow read"]
+    test: [TESTS, "entries were removed is repeated"]
   },
   {
     id: "commits-starve-read",
     what: "commits overtake a repeated read again",
     rule,
     edits: edit("src/process/commitLock.ts", "this.#gate!.whenOpen(exclusiveCommit)", "exclusiveCommit"),
-    test: [TESTS, "repeatedly is still complete in each read"]
+    test: [TESTS, "still returns a complete set of entries"]
   },
   {
     id: "interrupted-commit-frees-lock",
     what: "a waiting commit that is interrupted takes the place of the running one with it",
     rule,
     edits: edit("src/process/commitLock.ts", "filter((other) => other !== place)", "slice(2)"),
-    test: ["test/engine/util/fiberless.test.ts", "stays held"]
+    test: ["test/engine/util/fiberless.test.ts", "waits for the lock is interrupted"]
   },
   {
     id: "scan-ignores-clear",
     what: "a scan ends early when its collection is cleared",
     rule,
     edits: edit("src/storage/snapshots/storeScan.ts", "id !== head!.id", "false"),
-    test: [TESTS, "fails States.entries"]
+    test: [TESTS, "a running States.entries fails"]
   },
   {
     id: "scan-ends-at-full-page",
@@ -92,6 +92,6 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "the requests of one page read different commits",
     rule,
     edits: edit("src/process/processCollections.ts", "earlierPages.id !== id", "false"),
-    test: [LARGE, "sees a single commit"]
+    test: [LARGE, "sees a consistent version of the entries"]
   }
 ]

@@ -127,7 +127,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "this.#replicatedVersion = others.length === 0 ? Infinity : 0",
       "this.#replicatedVersion = others.length >= 0 ? Infinity : 0"
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "an acknowledged change"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "an acknowledged request"]
   },
   {
     id: "unregister-without-tomb",
@@ -215,7 +215,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       '?.status === "alive" ? tryAgain : Effect.void',
       '?.status === "alive" ? Effect.void : Effect.void'
     ),
-    test: ["test/engine/registry/freedNames.test.ts", "although the connection to it breaks"]
+    test: ["test/engine/registry/freedNames.test.ts", "for the node that coordinates the name"]
   },
   {
     id: "failure-survives-unregister",
@@ -226,14 +226,14 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "Math.max(highestEpoch, failure.epoch) + 1",
       "Math.max(highestEpoch, failure.epoch)"
     ),
-    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "drops the record and the stored state"]
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "of the failure and the stored state"]
   },
   {
     id: "failed-state-kept",
     what: "unregister leaves the snapshot of a failed process",
     rule: "R2",
     edits: edit("src/services/listeners.ts", "if (mayHaveSnapshots) rowEraser", "if (false) rowEraser"),
-    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "drops the record and the stored state"]
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "of the failure and the stored state"]
   },
   {
     id: "returning-node-restores-failure",

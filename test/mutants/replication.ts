@@ -251,7 +251,10 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       'this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(agedCount) })\n',
       ""
     ),
-    test: ["test/engine/registry/deletedNames.long.test.ts", "leaves tombstones that are dropped one after the other"]
+    test: [
+      "test/engine/registry/deletedNames.long.test.ts",
+      "leaves deletion records that are dropped one after the other"
+    ]
   },
   {
     id: "return-not-below",
@@ -296,7 +299,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/supervisor/rejoin.ts", "      publishDeletions(core, knownNames)\n", ""),
     test: [
       "test/engine/registry/tombstoneLimit.long.test.ts",
-      "leaves no process with an epoch below those that it has used"
+      "finds no process with a lower epoch than those that it has used itself"
     ]
   },
   {
@@ -370,7 +373,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/tombstoneLimit.long.test.ts",
-      "rejoins together with a node that has joined it meanwhile"
+      "so does a new node that joined its side of the partition"
     ]
   },
   {

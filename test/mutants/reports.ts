@@ -32,7 +32,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "warnings that were held back are not counted",
     rule: "reports",
     edits: edit("src/util/log.ts", "lines.count + 1", "lines.count"),
-    test: ["test/engine/supervisor/reports.test.ts", "are counted, even if no other follows"]
+    test: ["test/engine/supervisor/reports.test.ts", "the log even if no further line follows"]
   },
   {
     id: "paused-cast-silent",
@@ -88,7 +88,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "the history shows the death of a node as a move",
     rule: "reports",
     edits: edit("src/node/directory/history.ts", "endReason, fate })", "endReason })"),
-    test: ["test/engine/supervisor/reports.test.ts", "the history has timers"]
+    test: ["test/engine/supervisor/reports.test.ts", "the history of a process shows its timers"]
   },
   {
     id: "problems-not-requested",
@@ -99,7 +99,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
       "ownCondition(engine, withProblems),",
       "ownCondition(engine, false),"
     ),
-    test: ["test/engine/process/turns/operating.test.ts", "is reported by another node"]
+    test: ["test/engine/process/turns/operating.test.ts", "until `restart` fires it again"]
   },
   {
     id: "unreadable-unreported",

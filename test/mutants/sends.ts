@@ -136,7 +136,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a send with args doesn't start its receiver",
     rule: "sends: once",
     edits: edit(lane, "const mayStart = send.start !== undefined &&", "const mayStart = send.start === null &&"),
-    test: [sends, "starts its receiver"]
+    test: [sends, "can start its receiver"]
   },
   {
     id: "send-half-handled",
@@ -178,7 +178,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a delivery never waits long enough for a mailbox that calls keep busy",
     rule: "sends: return",
     edits: edit(lane, "return this.overdueMessage !== undefined", "return false"),
-    test: ["test/engine/storage/sends/backlog.test.ts", "has a backlog"]
+    test: ["test/engine/storage/sends/backlog.test.ts", "a send is delivered and returned"]
   },
   {
     id: "send-dies-unseen",
@@ -210,7 +210,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "an outdated copy says that it is done with a send",
     rule: "sends: fencing",
     edits: edit("src/storage/sends/outbox.ts", "if (!this.#hasMadeSend(ledger, query))", "if (false)"),
-    test: [repeated, "done only after a conditional write"]
+    test: [repeated, "tells a receiver that another instance's"]
   },
   {
     id: "send-refused-unfenced",
@@ -235,7 +235,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a send is stored before its name is marked",
     rule: "sends: marks",
     edits: edit("src/storage/commit/recordWriter.ts", " || isInUse(taken.image.ledger)", ""),
-    test: [repeated, "shows that it has pending sends"]
+    test: [repeated, "process as having pending sends"]
   },
   {
     id: "send-not-due",
@@ -256,7 +256,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a record keeps the mark that its claim has lost",
     rule: "sends: marks",
     edits: edit("src/storage/names/nameWriter.ts", "Rules.hasPreservedMark(after, pending.write)", "false"),
-    test: [ends, "clears the marker on the next node"]
+    test: [ends, "clears the flag on the next node"]
   },
   {
     id: "send-first-ledger",
@@ -302,21 +302,21 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a send has any size",
     rule: "sends: bounds",
     edits: edit("src/storage/sends/payloads.ts", "if (bytes > MAX_SEND_BYTES)", "if (bytes < 0)"),
-    test: [bounds, "of one send is limited"]
+    test: [bounds, "for one send is 256 KiB"]
   },
   {
     id: "send-senders-unbounded",
     what: "a receiver remembers any number of senders",
     rule: "sends: bounds",
     edits: edit(receiving, ">= Rules.MAX_SENDERS)", ">= Infinity)"),
-    test: [bounds, "until it has dropped some of them"]
+    test: [bounds, "has stopped tracking some of them"]
   },
   {
     id: "send-overload-answered",
     what: "a keyed call whose turn had no room is remembered as answered",
     rule: "sends: bounds",
     edits: edit("src/process/idempotentCalls.ts", " || turn?.error !== undefined", ""),
-    test: [bounds, "handler continues after the error"]
+    test: [bounds, "key whose handler ignores the error"]
   },
   {
     id: "send-full-as-death",
@@ -422,28 +422,28 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a rollback brings back a send whose receipt is stored",
     rule: "sends: deletion",
     edits: edit("src/process/processImage.ts", "    this.process.rolledBack()\n", ""),
-    test: [busy, "send pending again by a rollback"]
+    test: [busy, "again when the turn is rolled back"]
   },
   {
     id: "receipt-forgotten-during-turn",
     what: "a receipt is forgotten while a rollback could restore its send",
     rule: "sends: deletion",
     edits: edit(outbox, 'if (typeof writer !== "string") collect(writer.checkpoint.image.ledger)', ""),
-    test: [busy, "send pending again by a rollback"]
+    test: [busy, "again when the turn is rolled back"]
   },
   {
     id: "busy-sender-unproven",
     what: "a busy sender answers for the sends of another copy without a write",
     rule: "sends: deletion",
     edits: edit(outbox, "const needsProof = !this.#hasMadeSend(stored(), query)", "const needsProof = false"),
-    test: [busy, "only after a write"]
+    test: [busy, "an earlier instance is finished"]
   },
   {
     id: "stored-refusal-ignored",
     what: "a send is delivered again although its refusal is stored",
     rule: "sends: deletion",
     edits: edit(lane, "if (refusal !== undefined) return this.#returnToSender(first, refusal, instanceId)", ""),
-    test: [busy, "is returned once after a kill"]
+    test: [busy, "wait for the `returned` hook"]
   },
   {
     id: "deletion-cycle-waits",

@@ -28,7 +28,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a start gives the watch of a busy store no more time",
     rule: "pacing",
     edits: edit("src/membership/strict/authority.ts", "3 * (leaseClock.now().monotonicMs - sinceMs)", "0"),
-    test: ["test/engine/load/busyStore.long.test.ts", "is as slow as the transactions"]
+    test: ["test/engine/load/busyStore.long.test.ts", "are as slow as its transactions"]
   },
   {
     id: "queued-write-repeated",
@@ -99,7 +99,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "wakes pile up while each single request is quick enough",
     rule: "pacing",
     edits: edit("src/util/storeQueue.ts", "upcomingRequests > this.#peakStarts &&", "false &&"),
-    test: ["test/engine/load/storeQueue.test.ts", "wakes pile up"]
+    test: ["test/engine/load/storeQueue.test.ts", "rejects calls only if wakes take longer"]
   },
   {
     id: "jitter-sheds",
@@ -162,7 +162,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a read is given up in a queue that moves",
     rule: "pacing",
     edits: edit("src/node/adaptiveTimeout.ts", "record === undefined && isLong", "false"),
-    test: ["test/engine/load/busySleepers.long.test.ts", "reads of a burst"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "again during a burst of calls"]
   },
   {
     id: "sleeps-fill-store",

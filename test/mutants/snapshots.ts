@@ -108,7 +108,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "the source of a move drops the state before the target serves",
     rule: "R6",
     edits: edit("src/handoff/source.ts", "withState ? packImage(", "false ? packImage("),
-    test: ["test/engine/handoff/lossAtEachStep.test.ts", "its target"]
+    test: ["test/engine/handoff/lossAtEachStep.test.ts", "is lost at any step of a move"]
   },
   {
     id: "debts-not-settled",
@@ -118,7 +118,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       { file: "src/supervisor/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
       { file: "src/storage/snapshots/heldReplicas.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
     ],
-    test: ["test/engine/storage/snapshots/faults.long.test.ts", "returns"]
+    test: ["test/engine/storage/snapshots/faults.long.test.ts", "supplies"]
   },
   {
     id: "nothing-found-is-all",
@@ -138,7 +138,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/storage/snapshots/faults.long.test.ts",
-      "returns the state even if it was declared dead at the time of the request"
+      "for a failover even if it was declared dead when the state was requested"
     ]
   },
   {
@@ -164,7 +164,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
     rule: "H23",
     edits: edit("src/process/lifecycle.ts", "snapshots.isFirstWriteDue", "false"),
-    test: [ancestry, "more moves than a snapshot lists"]
+    test: [ancestry, "than a snapshot's history records"]
   },
   {
     id: "move-drops-ancestry",
@@ -185,7 +185,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a failover prefers an outdated copy's snapshot to the stored one",
     rule: "H23",
     edits: edit(recall, "? withStoredSnapshotFirst(usableSnapshots, stored)", "? usableSnapshots"),
-    test: [catchUp, "finds an outdated snapshot above the stored one"]
+    test: [catchUp, "snapshot that ranks higher than the stored one"]
   },
   {
     id: "answers-without-state",

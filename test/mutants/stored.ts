@@ -22,7 +22,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a refused alias takes the timers back",
     rule: "timers",
     edits: edit("src/membership/strict/sections.ts", "{ timers: extras?.timers ?? [] }", "{}"),
-    test: ["test/engine/storage/lives/rejectedAliases.test.ts", "leaves the timers"]
+    test: ["test/engine/storage/lives/rejectedAliases.test.ts", "doesn't change the timers of its process"]
   },
   {
     id: "row-timers-hide-refusal",
@@ -57,7 +57,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a commit leaves the remembered entries as they were",
     rule: "collections",
     edits: edit("src/storage/commit/rowWriter.ts", "committed.head, items)", "committed.head, [])"),
-    test: ["test/engine/storage/data/remembered.test.ts", "share their writes"]
+    test: ["test/engine/storage/data/remembered.test.ts", "it be stored by group commits"]
   },
   {
     id: "remembered-entry-goes-back",
@@ -71,7 +71,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a node that has restarted behind a partition counts as its earlier run, which has left",
     rule: "rule 1",
     edits: edit("src/storage/snapshots/formerHolders.ts", "?? -Infinity) < bootOf(section)", "?? -Infinity) < 0"),
-    test: [secondCluster, "if the first cluster has overtaken it"]
+    test: [secondCluster, "conditional writes"]
   },
   {
     id: "marker-not-inherited",
@@ -85,7 +85,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "the late end of a registration removes the state of the next one",
     rule: "rule 1",
     edits: edit("src/storage/names/storedDeletions.ts", "return record?.claim === undefined ?", "return true ?"),
-    test: [registeredAgain, "fails its earlier registration over"]
+    test: [registeredAgain, "if the other side restarts the earlier"]
   },
   {
     id: "late-expiry-in-backend",
@@ -131,7 +131,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "!isRowDeletedByTombstones(stored, view) || isLineageClaimed(candidate)",
       "candidate.epoch > view.deletedEpoch"
     ),
-    test: [registeredAgain, "fails its earlier registration over"]
+    test: [registeredAgain, "if the other side restarts the earlier"]
   },
   {
     id: "ended-copy-overwrites",
@@ -149,7 +149,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a repeated registration returns before its record is stored",
     rule: "rule 1",
     edits: edit("src/registry/register.ts", "pending.attempts++ === 0", "pending.attempts++ >= 0"),
-    test: [secondCluster, "returns only when its record is stored"]
+    test: [secondCluster, "returns only once it is stored"]
   },
   {
     id: "damaged-file-missing",
@@ -225,14 +225,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "this.#core.closingProcesses.hold(pending.sworm, pending.name, ",
       "this.#core.parts.fork("
     ),
-    test: [ended, "deletes no data of the next registration"]
+    test: [ended, "a slow removal of its state deletes no"]
   },
   {
     id: "removal-not-retried",
     what: "a state stays if the store is away when its name ends",
     rule: "R2",
     edits: edit("src/storage/commit/rowEraser.ts", "if (!isErased) this.#scheduleRetry(nextAttempt, pauseMs)", ""),
-    test: [ended, "is removed when the store is back"]
+    test: [ended, "during a store outage"]
   },
   {
     id: "ended-state-inherited",
@@ -254,7 +254,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "for (const timer of timers)",
       "for (const timer of timers.slice(0, 0))"
     ),
-    test: [reported, "reports a timer that it drops"]
+    test: [reported, "reports each dropped timer once"]
   },
   {
     id: "unreachable-called-lost",

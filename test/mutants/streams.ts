@@ -20,21 +20,21 @@ export const streamMutants: ReadonlyArray<Mutant> = [
       'if (this.#pendingChanges !== "none") this.#pendingChanges = "discarded"',
       ""
     ),
-    test: [streams, "discards its changes"]
+    test: [streams, "and makes no more changes"]
   },
   {
     id: "stream-denies-change",
     what: "the error of a stream says that it has changed nothing, after a stored change",
     rule: "changes of a stream",
     edits: edit("src/process/streamWriter.ts", "isMisleading && isChanged", "false"),
-    test: [streams, "without saying that it has changed nothing"]
+    test: [streams, "and doesn't claim that nothing has changed"]
   },
   {
     id: "stream-stop-waits",
     what: "calls are acknowledged after a stream's stop, which then deletes their changes",
     rule: "changes of a stream",
     edits: edit("src/process/mailbox.ts", "isFirst\n      ? 0\n      :", "isFirst ? -1 :"),
-    test: [streams, "can stop the process ahead of queued calls"]
+    test: [streams, "can stop the process before queued calls"]
   },
   {
     id: "stream-commit-waits",
@@ -48,7 +48,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "the finalizers of a stream that has failed are ignored",
     rule: "changes of a stream",
     edits: edit("src/process/streamWriter.ts", "this.hasEffect && isUninterruptible()", "false"),
-    test: [streams, "its finalizer cleans up"]
+    test: [streams, "stream's earlier change was stored"]
   },
   {
     id: "undo-drops-earlier-stream",
@@ -66,7 +66,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "a move takes a stream's change of the state along, without its entries",
     rule: "changes of a stream",
     edits: edit("src/handoff/packProcess.ts", "isPending(process.image.parts.lastWrite)", "false"),
-    test: [streams, "don't move without its entries"]
+    test: [streams, "while the store is unavailable"]
   },
   {
     id: "stream-outruns-move",
@@ -87,6 +87,6 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "a stream shows a change that was made after the last snapshot of a shutdown",
     rule: "changes of a stream",
     edits: edit("src/process/lifecycle.ts", "this.noteFinalImage()", ""),
-    test: ["test/engine/handoff/lateStreamChanges.test.ts", "the last node stops"]
+    test: ["test/engine/handoff/lateStreamChanges.test.ts", "the shutdown of the last node"]
   }
 ]

@@ -34,7 +34,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "a registration reads the stored state before its node owns the name",
     rule: "sleep",
     edits: edit("src/registry/start.ts", "authority === undefined || directory.isClaimed(sworm, name)", "true"),
-    test: [tests, "has its state read only by its owner"]
+    test: [tests, "has its state read only by the node"]
   },
   {
     id: "first-response-before-claim",
@@ -45,7 +45,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "Effect.flatMap(register, (isRegistered) => {",
       "Effect.flatMap(Effect.raceFirst(register, Effect.as(Fiber.await(fiber), true)), (isRegistered) => {"
     ),
-    test: [firstCalls, "gets its response only when the claim is stored"]
+    test: [firstCalls, "only once the registry entry is stored as well"]
   },
   {
     id: "committed-turn-denied",
@@ -77,21 +77,21 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "call.register === undefined ? undefined : message.type",
       "message.type"
     ),
-    test: [firstCalls, "for a plain call"]
+    test: [firstCalls, "for a call without `ensure`"]
   },
   {
     id: "alias-stays-reserved",
     what: "a call by an alias keeps the alias as a name while its process wakes",
     rule: "sleep",
     edits: edit("src/storage/names/waker.ts", "found.name !== name || found.claim", "found.claim"),
-    test: [firstCalls, "frees an alias"]
+    test: [firstCalls, "that turns out to be an alias"]
   },
   {
     id: "reservation-swept",
     what: "the sweep frees a name during its look-up",
     rule: "sleep",
     edits: edit("src/services/listeners.ts", " || waker.isLookingUp(sworm, name)", ""),
-    test: [firstCalls, "keeps the name during a slow look-up"]
+    test: [firstCalls, "keeps the name reserved during a slow look-up"]
   },
   {
     id: "running-name-acquired",
@@ -102,7 +102,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "name)) return comingResult\n    const outcome",
       "name) && false) return comingResult\n    const outcome"
     ),
-    test: [firstCalls, "doesn't acquire its name again"]
+    test: [firstCalls, "doesn't reserve its name again"]
   },
   {
     id: "first-turn-locked",
@@ -113,7 +113,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "isLife === true) return started",
       "isLife === true) return this.#awaitAcceptance(started)"
     ),
-    test: [firstCalls, "waiting for the claim first"]
+    test: [firstCalls, "before the registry entry is stored"]
   },
   {
     id: "ends-refuse-starts",
@@ -138,7 +138,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "the tombstone of an earlier registration frees a name that waits for a node",
     rule: "sleep",
     edits: edit("src/membership/strict/sections.ts", " || !includesAll(registrations, claim.registrations)", ""),
-    test: ["test/engine/membership/strict/lateTombstones.test.ts", "free a name whose holder"]
+    test: ["test/engine/membership/strict/lateTombstones.test.ts", "doesn't free a name that is registered"]
   },
   {
     id: "epochs-end-early",
@@ -152,21 +152,21 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "a node takes a sleeping name that another is to run",
     rule: "sleep",
     edits: edit("src/storage/names/waker.ts", "if (target === node.id ||", "if (true ||"),
-    test: [wakes, "takes two transactions"]
+    test: [wakes, "costs two transactions on its home node"]
   },
   {
     id: "failed-wake-frees-name",
     what: "the backend forgets a woken name whose process has not started",
     rule: "sleep",
     edits: edit("src/supervisor/takeover.ts", "from?.successor !== node.section", "true"),
-    test: [wakes, "is released immediately if it can't start"]
+    test: [wakes, "has its name released immediately if it can't start"]
   },
   {
     id: "woken-name-absent",
     what: "a linearizable look-up misses a name whose claim is on its way",
     rule: "sleep",
     edits: edit("src/services/registry.ts", ".ref)) return RETRY", ".ref)) return { ref, guarantee: 'linearizable' }"),
-    test: [wakes, "look-up before its claim is stored"]
+    test: [wakes, "before its registry entry is stored"]
   },
   {
     id: "erasures-share-version",
@@ -177,7 +177,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "return [key, version, undefined]",
       "return [key, to, undefined]"
     ),
-    test: ["test/engine/membership/strict/storeMirror.test.ts", "erased together with others"]
+    test: ["test/engine/membership/strict/storeMirror.test.ts", "was first deleted in a batch"]
   },
   {
     id: "option-not-asked",
@@ -188,7 +188,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "options.letsSleep !== false",
       "true"
     ),
-    test: [tests, "on one member, all processes wake"]
+    test: [tests, "on one node, all processes wake"]
   },
   {
     id: "foreign-end-unstored",
@@ -209,6 +209,6 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "a strict backend starts a name from a claim that is older than its record",
     rule: "sleep",
     edits: edit("src/storage/names/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
-    test: [tests, "starts no process from an outdated claim"]
+    test: [tests, "process from an outdated registry entry"]
   }
 ]

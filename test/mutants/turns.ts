@@ -36,7 +36,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "a.atMs === b.atMs && isSameMessage(a, b)",
       "a.atMs === b.atMs && userTimerId(a) === userTimerId(b)"
     ),
-    test: ["test/engine/process/turns/replacedTimers.test.ts", "for the same time"]
+    test: ["test/engine/process/turns/replacedTimers.test.ts", "a timer with the same due time"]
   },
   {
     id: "init-misses-timers",
@@ -54,7 +54,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "`dueAt` in a read shows the changes of a running turn",
     rule: "rule 3",
     edits: edit("src/process/timers/timerScheduler.ts", "isReadOnly ?", "false ?"),
-    test: ["test/engine/process/turns/readTimers.test.ts", "the stored timers while a turn"]
+    test: ["test/engine/process/turns/readTimers.test.ts", "sees only the stored timers"]
   },
   {
     id: "cron-waits-past-run",
@@ -118,7 +118,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "an interrupted turn keeps its changes",
     rule: "rule 2",
     edits: edit("src/process/handlers.ts", "process.image.rollBack(turn!)", ""),
-    test: [atomic, "a keyed retry takes effect once"]
+    test: [atomic, "idempotency key takes effect once"]
   },
   {
     id: "caller-overtakes-reentrant",
@@ -132,7 +132,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a reentrant call commits half of an interrupted one",
     rule: "rule 2",
     edits: edit("src/process/waitGraph.ts", ".length > this.#outgoingCalls", ".length < 0"),
-    test: [undone, "is not committed by its retry"]
+    test: [undone, "committed when it is retried"]
   },
   {
     id: "orphan-holds-caller",
@@ -146,7 +146,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a reentrant call is cancelled although its caller still waits",
     rule: "rule 2",
     edits: edit("src/process/waitGraph.ts", " || other.endsWith(UNINTERRUPTIBLE)", ""),
-    test: [undone, "handler that can't be interrupted"]
+    test: [undone, "if its handler is uninterruptible"]
   },
   {
     id: "wait-outlives-handler",
@@ -160,7 +160,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
         "this.#outgoingCalls--"
       )
     ],
-    test: [undone, "nothing of a later message"]
+    test: [undone, "the changes of a later message"]
   },
   {
     id: "gate-extends-timeout",
@@ -192,7 +192,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a key runs again after an error that doesn't encode",
     rule: "rule 2",
     edits: edit("src/process/idempotentCalls.ts", "reason.error instanceof CallError ?", "true ?"),
-    test: [undone, "with an error that doesn't encode"]
+    test: [undone, "with an error that can't be encoded"]
   },
   {
     id: "first-turn-stays",
@@ -203,7 +203,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "(!isSaved || history.stored === undefined)",
       "(history.turns.length > 0)"
     ),
-    test: [undone, "if it is interrupted"]
+    test: [undone, "if the turn is interrupted"]
   },
   {
     id: "refused-first-turn-stays",
@@ -267,7 +267,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
     edits: edit("src/storage/commit/rowWriter.ts", "outdated.onRowWriteRejected(process, row)", ""),
-    test: ["test/engine/process/turns/outdated.long.test.ts", "loads the other's stored state if the other's node"]
+    test: ["test/engine/process/turns/outdated.long.test.ts", "loads the state that the other instance has stored"]
   },
   {
     id: "unstored-merged",
@@ -281,7 +281,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a message reads a state that is not stored",
     rule: "rule 3",
     edits: edit("src/process/handlers.ts", "return process.snapshots!.isStored && (", "return ("),
-    test: [atomic, "waits while the state that its process has started from"]
+    test: [atomic, "waits until the initial state of its process is stored"]
   },
   {
     id: "record-too-late",
@@ -354,7 +354,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "init replaces a timer that is overdue",
     rule: "rule 4",
     edits: edit("src/protocol/rules/timers.ts", "before.atMs <= wallMs &&", "false &&"),
-    test: [timers, "gets an overdue message once"]
+    test: [timers, "gets the message of an overdue timer once"]
   },
   {
     id: "merge-revives-timer",
@@ -386,14 +386,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "isOrphan && !isAlreadyIncluded",
       "isOrphan && !hasResolveConflict && !isAlreadyIncluded"
     ),
-    test: [outdated, "an instance that moves to where"]
+    test: [outdated, "an outdated instance that moves"]
   },
   {
     id: "replica-answers-early",
     what: "a call is answered from a replica's snapshot before the store has that",
     rule: "rule 3",
     edits: edit("src/messaging/calls/delivery.ts", "if (this.#heldResponses.defers(caller, seq)) return", ""),
-    test: ["test/engine/process/turns/atomic.long.test.ts", "is not sent before the store has the change"]
+    test: ["test/engine/process/turns/atomic.long.test.ts", "only once the store has the call's change"]
   },
   {
     id: "outdated-for-ever",
@@ -448,7 +448,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a copy takes a later snapshot of its node for its own",
     rule: "rule 5",
     edits: edit("src/storage/commit/conflictResolution.ts", "|| isReset", "|| isReset || row.holder === node.section"),
-    test: [outdated, "an instance that moves to where"]
+    test: [outdated, "an outdated instance that moves"]
   },
   {
     id: "late-record-ends-name",
@@ -466,7 +466,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
         '{ _tag: "End", registrations: [reg], epoch: claim.epoch, reason: "Unregistered" }'
       )
     ],
-    test: ["test/engine/storage/names/lateStore.test.ts", "that a caller has received stays"]
+    test: ["test/engine/storage/names/lateStore.test.ts", "storing its registration timed out"]
   },
   {
     id: "denies-without-lease",
@@ -480,14 +480,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a process that has restarted gets the timers of an image that it lacks",
     rule: "timers",
     edits: edit("src/process/atomic.ts", ": stored?.image.timerState\n    })", ": this.parts.timerState })"),
-    test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer of `run`"]
+    test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer that `run` has set"]
   },
   {
     id: "merges-unacknowledged",
     what: "a turn that the store never had is merged with its repetition",
     rule: "timers",
     edits: edit("src/storage/commit/rowWriter.ts", "after !== snapshot.after", "false"),
-    test: ["test/engine/process/turns/abandonedCommits.test.ts", "that only a replica has received"]
+    test: ["test/engine/process/turns/abandonedCommits.test.ts", "a turn that reached a replica but not the store"]
   },
   {
     id: "replaced-row-counts-as-merged",
@@ -515,14 +515,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a clean stop drops the changes of a stream's finalizer",
     rule: "rule 2",
     edits: edit("src/process/streamWriter.ts", ' && lifecycle.step !== "streams"', ""),
-    test: ["test/engine/process/turns/streamFinalizers.test.ts", "without changes survives a failed move"]
+    test: ["test/engine/process/turns/streamFinalizers.test.ts", "that changes nothing survives a failed move"]
   },
   {
     id: "stop-in-move-answered-early",
     what: "a call that runs stop while a move begins is answered before its name is free",
     rule: "commits",
     edits: edit("src/process/replies.ts", "if (!process.isDraining) return", "if (false) return"),
-    test: ["test/engine/storage/lives/stopInMove.test.ts", "move returns with the name free"]
+    test: ["test/engine/storage/lives/stopInMove.test.ts", "returns only once the name is free"]
   },
   {
     id: "reentrant-change-in-place-stays",
@@ -533,7 +533,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "mayReplaceObjects && ",
       "mayReplaceObjects && this.history.turns.length < 2 && "
     ),
-    test: ["test/engine/process/turns/rollbacks.test.ts", "commits nothing if"]
+    test: ["test/engine/process/turns/rollbacks.test.ts", "commits none of its changes"]
   },
   {
     id: "order-waits-for-first-turn",

@@ -21,6 +21,6 @@ export const unmetMutants: ReadonlyArray<Mutant> = [
       "text === undefined ? undefined : requirement.sinceMs ?? nowMs()",
       "requirement.sinceMs ?? nowMs()"
     ),
-    test: [tests, "warn once when too few nodes have hosted the type for a minute"]
+    test: [tests, "warn once when too few nodes have hosted a process type for a minute"]
   }
 ]

@@ -70,7 +70,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
       "Stream.unwrap(Effect.as(checkAccess, ",
       "Stream.unwrap(Effect.as(Effect.void, "
     ),
-    test: [guarded, "admits each follower"]
+    test: [guarded, "checks each follower by its own headers"]
   },
   {
     id: "view-guarded-once",

@@ -47,7 +47,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "entries leave the state although their part is not stored",
     rule: "logs",
     edits: edit("src/storage/snapshots/rowStore.ts", "hasParts: isDone", "hasParts: true"),
-    test: [ownTurns, "keeps its entries in the state while parts"]
+    test: [ownTurns, "the state while its segments can't be stored"]
   },
   {
     id: "commit-in-handler",

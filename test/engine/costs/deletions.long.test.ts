@@ -22,7 +22,7 @@ describe.each(backends)("on the %s backend", (backend) => {
   }
 
   it.each([false, true])(
-    "a deletion takes one request, and doesn't reread a recent record (with a dead node: %s)",
+    "deleting a process takes one store request, and doesn't reread a cached name record (with a dead node: %s)",
     async (hasDeadNode) => {
       const [few, many] = [await costOfEach(100, hasDeadNode), await costOfEach(1000, hasDeadNode)]
       for (const { records, requests } of [few, many]) {

@@ -59,10 +59,13 @@ const writesPerProcess = async (backend: string, { event, run }: typeof CASES[nu
 }
 
 describe.each(backends)("on the %s backend", { timeout: TIMEOUT_MS }, (backend) => {
-  it.each(CASES)("$what takes no more writes for each of ten times as many processes", async (testCase) => {
-    const few = await writesPerProcess(backend, testCase, FEW)
-    const many = await writesPerProcess(backend, testCase, 10 * FEW)
-    for (const { commits } of [few, many]) assert.isAtMost(commits, testCase.commits)
-    assert.isAtMost(many.all, few.all)
-  })
+  it.each(CASES)(
+    "the number of writes per process stays the same with ten times as many processes (scenario: $what)",
+    async (testCase) => {
+      const few = await writesPerProcess(backend, testCase, FEW)
+      const many = await writesPerProcess(backend, testCase, 10 * FEW)
+      for (const { commits } of [few, many]) assert.isAtMost(commits, testCase.commits)
+      assert.isAtMost(many.all, few.all)
+    }
+  )
 })

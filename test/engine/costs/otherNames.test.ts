@@ -116,9 +116,9 @@ const cases: Record<string, (names: ReadonlyArray<string>) => () => void> = {
   }
 }
 
-describe("among ten times as many names", () => {
+describe("with ten times as many other names in the registry", () => {
   for (const [what, setUp] of Object.entries(cases)) {
-    it(`${what} takes the same number of steps`, () => {
+    it(`an operation takes the same number of steps: ${what}`, () => {
       const stepsAmong = (length: number): number => stepsOf(setUp(Array.from({ length }, (_, at) => `name-${at}`)))
       assert.strictEqual(stepsAmong(3000), stepsAmong(300))
     })

@@ -10,4 +10,7 @@ it.each([
   ["a batch or less stays together", "b1 c1", ["b1 c1"]],
   ["batches go to one node each, the first that is full first", "b1 c1 c2 b2 b3 b4", ["c1 c2", "b1 b2", "b3 b4"]],
   ["what is left over keeps its order", "d1 b1 c1 b2 e1", ["b1 b2", "d1 c1", "e1"]]
-])("%s", (_, items, batches) => assert.deepStrictEqual(split(items), batches))
+])(
+  "moves are divided into batches by their target node: %s",
+  (_, items, batches) => assert.deepStrictEqual(split(items), batches)
+)

@@ -52,12 +52,12 @@ const loseTarget = async (cluster: TestCluster<Things>): Promise<void> => {
 describe.each([
   ["placed by name", steer],
   ["with a quorum", Placement.quorum(3, steer)]
-])("[H7] %s: after a cancelled move and the loss of the next target", (_, placement) => {
+])("[H7] after one move is cancelled and the target node of the next move is lost (%s)", (_, placement) => {
   it.each([
     ["the node that takes over waits for the late instance", true, false],
     ["the node that takes over learns of the late instance in time", false, false],
     ["the late instance learns of the running one", false, true]
-  ])("%s: the process continues from the state that its source has kept", async (_, isHeard, isTaken) => {
+  ])("the process continues from the state that its old node has kept (%s)", async (_, isHeard, isTaken) => {
     const stage = new Stage()
     const init = ({ handoff }: { readonly handoff: number | undefined }) =>
       handoff === undefined ? Effect.void : stage.pass("init")

@@ -109,10 +109,10 @@ const start = async (partsOf: (id: string) => ReadonlyArray<Part>, ids = ["a"], 
 
 const outcomes = Effect.flatMap(cart, (cart) => cart.Outcomes())
 
-describe("a turn that calls a sworm which closes first", () => {
+describe("during a shutdown, a turn that calls a sworm whose layer closes before its own", () => {
   const causes = ["timer", "send", "uninterruptible timer"] as const
 
-  it.each(causes)("is retried if a %s has caused it", async (by) => {
+  it.each(causes)("is retried (the turn was started by a %s)", async (by) => {
     const { pass, restart, run } = await start(() => [bank, shop])
     await run("a", Effect.flatMap(cart, (cart) => cart.Begin({ by })))
     await pass(500)
@@ -120,7 +120,7 @@ describe("a turn that calls a sworm which closes first", () => {
     assert.deepStrictEqual(await run("a", outcomes), ["paid"])
   })
 
-  it.each(causes)("doesn't delay the move of its process if a %s has caused it", async (by) => {
+  it.each(causes)("doesn't delay the move of its process (the turn was started by a %s)", async (by) => {
     const { pass, restart, run } = await start((id) => id === "a" ? [bank, shop] : [shop], ["a", "b"])
     await run("a", Effect.flatMap(cart, (cart) => cart.Begin({ by })))
     await pass(500)
@@ -148,7 +148,7 @@ describe("a turn that calls a sworm which closes first", () => {
   })
 })
 
-describe("if only the callee's sworm closes", () => {
+describe("if only the layer of the called sworm closes", () => {
   /** Hosts the bank on node "a" in a scope of its own. */
   const startApart = async (ids: Array<string>) => {
     const made = await start((id) => id === "a" ? [shop] : [bank], ids)
@@ -160,7 +160,7 @@ describe("if only the callee's sworm closes", () => {
     return { ...made, close: Scope.close(scope, Exit.void), timed }
   }
 
-  it("the call of a turn fails at its deadline, and the call of a client immediately", async () => {
+  it("a call from a handler fails at its deadline, and a call from a client fails immediately", async () => {
     const { close, run, timed } = await startApart(["a"])
     const ofClient = outcomeOf(Effect.flatMap(Bank, (bank) => bank.client(Account, "bo").Charge()))
     await run("a", Effect.flatMap(Bank, (bank) => bank.register("bo", Account, {})))
@@ -186,7 +186,7 @@ describe("if only the callee's sworm closes", () => {
   })
 })
 
-describe("a workflow whose step calls a sworm which closes first", () => {
+describe("during a shutdown, a workflow whose step calls a sworm that closes before the workflow", () => {
   const Charges = DurableQueue.make({
     name: "Charges",
     payload: {},
@@ -212,7 +212,7 @@ describe("a workflow whose step calls a sworm which closes first", () => {
       Order.toLayer(() => Effect.orDie(DurableQueue.process(Charges, {}))),
       DurableQueue.worker(Charges, () => charge)
     ]]
-  ])("retries %s, and doesn't delay the shutdown", async (_, parts) => {
+  ])("retries the step, and doesn't delay the shutdown (step: %s)", async (_, parts) => {
     const { pass, restart, run, world } = await start(() => parts)
     await run("a", Order.execute(KEY, { discard: true }))
     await pass(500)
@@ -234,7 +234,7 @@ describe("a workflow whose step calls a sworm which closes first", () => {
     assert.deepStrictEqual(refunds, ["paid"])
   })
 
-  it("retries an activity that calls long after the close, within finishWithin", async () => {
+  it("retries an activity that makes its call long after the sworm has closed, but within finishWithin", async () => {
     let delayMs = 60_000
     const late = ordering(Effect.suspend(() => Effect.delay(charge, delayMs)))
     const { pass, restart, run } = await start(() => [bank, late], ["a"], 120_000)

@@ -103,7 +103,7 @@ describe("a cordoned node", () => {
     assert.strictEqual(await register(cluster, "b", "one@c"), "a")
   }, TIMEOUT_MS)
 
-  it("gets nothing from a sticky placement, and gives nothing away because of its load", async () => {
+  it("gets no processes from a sticky placement, and moves none away because of its load", async () => {
     const cluster = clusterOf({ placement: Placement.leastLoaded, redistribution: "active" })
     await cluster.form("a")
     for (let i = 0; i < 6; i++) await register(cluster, "a", `thing-${i}`)

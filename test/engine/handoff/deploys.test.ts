@@ -75,7 +75,7 @@ it("a deploy moves processes about twice if old nodes stop first, and less often
 describe.each([
   ["without a partition strategy", (placement: Placement.Placement) => placement],
   ["with keepMajority", Placement.keepMajority]
-])("a deploy %s moves each process once", (_, withStrategy) => {
+])("a deploy (%s) moves each process only once", (_, withStrategy) => {
   it("if all new nodes start together, and all old nodes stop together", async () => {
     const { countMoves, start, stop } = await startCluster(withStrategy(Placement.rendezvous))
     await start(...NEW)

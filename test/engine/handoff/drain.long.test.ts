@@ -31,9 +31,9 @@ const uncordon = (id: string) => (): Effect.Effect<void, unknown, Memory.Service
 
 const counts = ({ failed, left, moved }: Handoff.DrainProgress) => ({ failed, left, moved })
 
-describe("drain", () => {
+describe("draining a node", () => {
   for (const [title, asked] of [["of this node", "c"], ["of another node", "a"]] as const) {
-    it(`${title} moves every process away with its state, reports that, and keeps the node empty`, async () => {
+    it(`moves every process away with its state, reports the moves, and keeps the node empty (${title})`, async () => {
       const stage = new Stage()
       const cluster = clusterOf({}, stage)
       await cluster.form("a", "b", "c")
@@ -56,7 +56,7 @@ describe("drain", () => {
     }, TIMEOUT_MS)
   }
 
-  it("of two nodes concurrently moves nothing from one to the other", async () => {
+  it("moves no process to another node that is being drained at the same time", async () => {
     const cluster = clusterOf({ placement: Placement.rendezvous })
     await cluster.form("a", "b", "c", "d")
     for (let i = 0; i < 60; i++) await register(cluster, "a", `thing-${i}`)
@@ -66,7 +66,7 @@ describe("drain", () => {
     assert.strictEqual(cluster.running("a", "d").length, 60)
   }, TIMEOUT_MS)
 
-  it("of the only node ends immediately, keeps all processes running, and reports why", async () => {
+  it("ends immediately if there is no other node, keeps all processes running, and reports why", async () => {
     const cluster = clusterOf()
     await cluster.form("a")
     for (const name of ["one", "two"]) await register(cluster, "a", name)
@@ -81,24 +81,28 @@ describe("drain", () => {
     assert.strictEqual(await cluster.get("a", (things) => things.client(Thing, "one").Get()), 1)
   }, TIMEOUT_MS)
 
-  it("leaves processes that no other node may have, that fit nowhere, or that refuse to move", async () => {
-    for (
-      const [options, detail] of [
-        [{ placement: Placement.pin(() => "b") }, "placement accepts no other node for it"],
-        [{ maxChildren: 1 }, '"a" has no room for it'],
-        [{ stays: true }, "its process type answered ignore"]
-      ] as const
-    ) {
-      const cluster = clusterOf({ ...options, redistribution: "passive" })
-      await cluster.form("a", "b")
-      if ("maxChildren" in options) await register(cluster, "a", "full@a")
-      await register(cluster, "a", "one@b")
-      const last = await final(cluster, "a", { node: "b" })
-      assert.deepStrictEqual(counts(last), { failed: 1, left: 1, moved: 0 })
-      assert.deepStrictEqual(last.stays, [{ sworm: "Things", name: "one@b", detail }])
-      assert.include(cluster.running("b"), "one@b on b")
-    }
-  }, TIMEOUT_MS)
+  it(
+    "leaves a process in place if no other node is allowed or has room, or if the process refuses to move",
+    async () => {
+      for (
+        const [options, detail] of [
+          [{ placement: Placement.pin(() => "b") }, "placement accepts no other node for it"],
+          [{ maxChildren: 1 }, '"a" has no room for it'],
+          [{ stays: true }, "its process type answered ignore"]
+        ] as const
+      ) {
+        const cluster = clusterOf({ ...options, redistribution: "passive" })
+        await cluster.form("a", "b")
+        if ("maxChildren" in options) await register(cluster, "a", "full@a")
+        await register(cluster, "a", "one@b")
+        const last = await final(cluster, "a", { node: "b" })
+        assert.deepStrictEqual(counts(last), { failed: 1, left: 1, moved: 0 })
+        assert.deepStrictEqual(last.stays, [{ sworm: "Things", name: "one@b", detail }])
+        assert.include(cluster.running("b"), "one@b on b")
+      }
+    },
+    TIMEOUT_MS
+  )
 
   it("ends at its deadline, and a process that is busy for longer keeps running", async () => {
     const stage = new Stage()
@@ -165,7 +169,7 @@ describe("drain", () => {
     await cluster.always("it never left", () => stage.count("stop Moved") === 0, 1000)
   }, TIMEOUT_MS)
 
-  it("of a node that dies meanwhile, or is unknown, fails with Unavailable", async () => {
+  it("fails with Unavailable if the node is unknown or dies during the drain", async () => {
     const stage = new Stage()
     const cluster = clusterOf({}, stage)
     await cluster.form("a", "b")

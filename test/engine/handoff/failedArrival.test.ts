@@ -51,20 +51,20 @@ const moveToB = async (isStrict: boolean, fails: (node: string) => boolean, isSo
 describe.each([true, false])(
   "a process with a back-off that fails to start after a move (strict backend: %s)",
   (isStrict) => {
-    it("is up once it has moved back", async () => {
+    it("runs again once it has moved back to its old node", async () => {
       const { cluster, get, statuses } = await moveToB(isStrict, (node) => node === "b")
       expect([await get(), cluster.whereis("a", NAME)]).toEqual([1, "a"])
       expect(await statuses()).toEqual(["running", "running", "Up"])
     })
 
-    it("is up once it has started on the target, because its source rejects it", async () => {
+    it("runs again on the target node if its old node refuses to take it back", async () => {
       let attempts = 0
       const { cluster, get, statuses } = await moveToB(isStrict, () => attempts++ === 0, true)
       expect([await get(), cluster.whereis("a", NAME), attempts]).toEqual([1, "b", 2])
       expect(await statuses()).toEqual(["running", "running", "Up"])
     })
 
-    it("is down while it starts on no node", async () => {
+    it("stays down as long as no node can start it", async () => {
       const { cluster, statuses } = await moveToB(isStrict, () => true)
       await cluster.pass(5000)
       expect(await statuses()).toEqual(["down", "restarting", "Down"])

@@ -68,16 +68,19 @@ const FAULTS: ReadonlyArray<readonly [title: string, isStrict: boolean, fault: F
 ]
 
 describe.each([300, 3000])("a node that leaves with %i processes", (count) => {
-  it.each(FAULTS)("loses no state if its target %s (strict backend: %s)", async (_, isStrict, fault) => {
-    const { cluster, increment } = await startJobs(isStrict, count)
-    fault(cluster.world)
-    await cluster.leave("a")
-    await cluster.pass(60_000)
-    expect(await increment("a")).toEqual([2])
-  })
+  it.each(FAULTS)(
+    "loses no state if the target node of the moves has a fault (the target %s, strict backend: %s)",
+    async (_, isStrict, fault) => {
+      const { cluster, increment } = await startJobs(isStrict, count)
+      fault(cluster.world)
+      await cluster.leave("a")
+      await cluster.pass(60_000)
+      expect(await increment("a")).toEqual([2])
+    }
+  )
 })
 
-it("a leaving node tries a silent target again if the other node is full", async () => {
+it("a leaving node tries an unresponsive target node again if the other node is full", async () => {
   const { cluster, increment } = await startJobs(true, 3)
   await increment("c")
   await cluster.pass(10_000)
@@ -88,7 +91,7 @@ it("a leaving node tries a silent target again if the other node is full", async
 })
 
 it.each<Setup>([{ hookMs: 3000 }, { handoffTimeout: 15_000 }])(
-  "a leaving node has time for a second target with %j",
+  "a leaving node moves its processes to a second node if init hangs on the first one (options: %j)",
   async (setup) => {
     const { cluster, increment } = await startJobs(true, 3, { ...setup, initOnB: Effect.never })
     await cluster.leave("a")
@@ -96,7 +99,7 @@ it.each<Setup>([{ hookMs: 3000 }, { handoffTimeout: 15_000 }])(
   }
 )
 
-it("a leaving node tries the last other node if its target is declared dead during the offer", async () => {
+it("a leaving node hands its processes to the remaining node if the first target is declared dead during the move", async () => {
   const { cluster, increment } = await startJobs(true, 3, { hookMs: 100, leaseTtl: 5000, silenceTimeoutMs: 30_000 })
   cutOffFromStore(cluster.world)
   cluster.world.network.partition(["a"], ["b"])

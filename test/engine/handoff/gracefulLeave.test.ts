@@ -16,17 +16,21 @@ describe("a node that leaves", () => {
     assert.isBelow(cluster.nowMs - since, 20_000)
   })
 
-  it("ends immediately if many changes of another node arrive meanwhile", { timeout: TIMEOUT_MS }, async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
-    await cluster.form("a", "b")
-    // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them
-    const many = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}@b`, args: { start: 0 } }))
-    cluster.world.hold("a", true)
-    cluster.begin("b", (things) => things.registerAll(Thing, many))
-    await cluster.until("b has started its share", () => cluster.names("b").length > 256)
-    cluster.world.hold("a", false)
-    const since = cluster.nowMs
-    await cluster.leave("a")
-    assert.isBelow(cluster.nowMs - since, 1000)
-  })
+  it(
+    "shuts down without delay although many registry updates of another node are arriving",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const cluster = new TestCluster(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
+      await cluster.form("a", "b")
+      // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them
+      const many = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}@b`, args: { start: 0 } }))
+      cluster.world.hold("a", true)
+      cluster.begin("b", (things) => things.registerAll(Thing, many))
+      await cluster.until("b has started its share", () => cluster.names("b").length > 256)
+      cluster.world.hold("a", false)
+      const since = cluster.nowMs
+      await cluster.leave("a")
+      assert.isBelow(cluster.nowMs - since, 1000)
+    }
+  )
 })

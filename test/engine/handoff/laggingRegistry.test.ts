@@ -4,19 +4,23 @@ import { Exit } from "effect"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 import { TestCluster } from "../testCluster.ts"
 
-it.each(["a", "c"])("moves a process to %s although the asking node still sees it on its former host", async (to) => {
-  const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
-  await cluster.form("a", "b", "c")
-  await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-  await cluster.until("c knows the name", () => cluster.whereis("c", "one@a") === "a")
-  cluster.world.network.partition(["c"], ["a", "b"])
-  await cluster.ended(cluster.moving("one@a", "b", "a"))
-  assert.strictEqual(cluster.whereis("c", "one@a"), "a")
+it.each(["a", "c"])(
+  "a move to node %s succeeds although the requesting node still sees the process on its former host",
+  async (to) => {
+    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    await cluster.until("c knows the name", () => cluster.whereis("c", "one@a") === "a")
+    cluster.world.network.partition(["c"], ["a", "b"])
+    await cluster.ended(cluster.moving("one@a", "b", "a"))
+    assert.strictEqual(cluster.whereis("c", "one@a"), "a")
 
-  const move = cluster.moving("one@a", to, "c")
-  await cluster.pass(10)
-  cluster.world.network.heal()
-  const moved = await cluster.ended(move)
-  assert.isTrue(Exit.isSuccess(moved), String(moved))
-  assert.deepStrictEqual(cluster.running(), [`one@a on ${to}`])
-}, TIMEOUT_MS)
+    const move = cluster.moving("one@a", to, "c")
+    await cluster.pass(10)
+    cluster.world.network.heal()
+    const moved = await cluster.ended(move)
+    assert.isTrue(Exit.isSuccess(moved), String(moved))
+    assert.deepStrictEqual(cluster.running(), [`one@a on ${to}`])
+  },
+  TIMEOUT_MS
+)

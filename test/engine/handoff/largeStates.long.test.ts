@@ -162,7 +162,7 @@ describe("a state above maxStateBytes", () => {
   const settings = { maxStateBytes: 2 * MIB }
 
   it.each(["a", "b"])(
-    "fails a move that is requested on %s, which is reported, and the process continues",
+    "makes a move fail, which is reported, and the process keeps running (move requested on node %s)",
     async (asked) => {
       const cluster = clusterOf({ settings })
       await cluster.form("a", "b")
@@ -203,7 +203,7 @@ describe("a state above maxStateBytes", () => {
     assert.strictEqual(await sum(cluster, "b", "two@a"), kept)
   }, TIMEOUT_MS)
 
-  it("isn't moved by a drain either", async () => {
+  it("keeps its process on the node during a drain", async () => {
     const cluster = clusterOf({ settings })
     await cluster.form("a", "b")
     await grown(cluster, 2 * MIB + 1)

@@ -19,27 +19,32 @@ const CONDITIONS: Record<string, Simulation.StoreCondition> = {
 const setups = ["gossip", "strict"].flatMap((backend) => [false, true].map((merges) => ({ backend, merges })))
 const cases = ["move", "leave"].flatMap((event) => Object.keys(CONDITIONS).map((condition) => [event, condition]))
 
-describe.each(setups)("the last change of `run`: $backend, merges: $merges", { timeout: TIMEOUT_MS }, (setup) => {
-  it.each(cases)("is applied exactly once after a %s if the source's store %s", async (event, condition) => {
-    let [runs, conflicts] = [0, 0]
-    const strict = () => setup.backend === "strict" ? {} : undefined
-    const settings = { shutdownTimeout: undefined }
-    const cluster = await clusterOf(["a", "b", "c"], { transactions: true, strict, settings }, {
-      placement: steer,
-      names: "durable",
-      merges: setup.merges,
-      resolved: () => conflicts++,
-      run: ({ state }) =>
-        runs++ > 0 ? Effect.void : Effect.ensuring(Effect.never, Ref.update(state, (ops) => [...ops, "last"]))
-    })
-    await cluster.get("a", register(Once, NAME))
-    await cluster.get("a", add(Once, NAME, "before"))
-    cluster.world.stores.change(CONDITIONS[condition], { node: "b", store: "snapshots" })
-    if (event === "leave") await cluster.leave("b")
-    else assert.strictEqual((await cluster.ended(cluster.moving(NAME, "a", "b")))._tag, "Success")
-    cluster.world.stores.heal()
-    await cluster.get("a", add(Once, NAME, "after"))
-    await cluster.pass(SETTLE_MS)
-    assert.deepStrictEqual([await cluster.get("a", get(Once, NAME)), conflicts], [["before", "last", "after"], 0])
-  })
+describe.each(setups)("the last state change that the `run` hook makes (backend: $backend, merges: $merges)", {
+  timeout: TIMEOUT_MS
+}, (setup) => {
+  it.each(cases)(
+    "is applied exactly once when the process changes nodes (by a %s, while the old node's store %s)",
+    async (event, condition) => {
+      let [runs, conflicts] = [0, 0]
+      const strict = () => setup.backend === "strict" ? {} : undefined
+      const settings = { shutdownTimeout: undefined }
+      const cluster = await clusterOf(["a", "b", "c"], { transactions: true, strict, settings }, {
+        placement: steer,
+        names: "durable",
+        merges: setup.merges,
+        resolved: () => conflicts++,
+        run: ({ state }) =>
+          runs++ > 0 ? Effect.void : Effect.ensuring(Effect.never, Ref.update(state, (ops) => [...ops, "last"]))
+      })
+      await cluster.get("a", register(Once, NAME))
+      await cluster.get("a", add(Once, NAME, "before"))
+      cluster.world.stores.change(CONDITIONS[condition], { node: "b", store: "snapshots" })
+      if (event === "leave") await cluster.leave("b")
+      else assert.strictEqual((await cluster.ended(cluster.moving(NAME, "a", "b")))._tag, "Success")
+      cluster.world.stores.heal()
+      await cluster.get("a", add(Once, NAME, "after"))
+      await cluster.pass(SETTLE_MS)
+      assert.deepStrictEqual([await cluster.get("a", get(Once, NAME)), conflicts], [["before", "last", "after"], 0])
+    }
+  )
 })

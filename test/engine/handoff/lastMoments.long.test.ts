@@ -52,7 +52,7 @@ const open = async (nodes: ReadonlyArray<string>, { callTimeout, init, run, stop
   return { cluster, registerOnA }
 }
 
-it("a linked process never runs twice if new nodes form another side after a quorum has ended", async () => {
+it("a linked process never runs twice if its side of a partition loses the quorum and new nodes form another one", async () => {
   const running: Array<string> = []
   const run: Setup["run"] = (_, name) =>
     Effect.acquireUseRelease(
@@ -74,7 +74,7 @@ it("a linked process never runs twice if new nodes form another side after a quo
   expect(running).toHaveLength(names.length)
 })
 
-it("a leaving node hands a change over while its store doesn't answer the write of that change", async () => {
+it("a leaving node hands a state change to the next node although the write of that change to the store hangs", async () => {
   const trigger = Latch.makeUnsafe()
   const run: Setup["run"] = (state) => trigger.whenOpen(Effect.andThen(trigger.close, Ref.set(state, 10)))
   const { cluster, registerOnA } = await open(["a", "b"], { durable: true, run })
@@ -91,24 +91,27 @@ it("a leaving node hands a change over while its store doesn't answer the write 
 it.each([
   ["is called", 1],
   ["is deleted", 0]
-])("a process that starts while the last node leaves, and %s, causes %i reports of a loss", async (next, count) => {
-  const { cluster } = await open(["a"], { durable: false, init: () => Effect.sleep(1010) })
-  const events: Array<string> = []
-  await cluster.get("a", (jobs) =>
-    Effect.gen(function* () {
-      yield* Effect.forkDetach(Stream.runForEach(jobs.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
-      yield* Effect.forkDetach(Effect.gen(function* () {
-        yield* jobs.register("x", Job, {})
-        yield* next === "is called" ? jobs.client(Job, "x").Increment() : jobs.unregister("x")
-        events.push(next)
+])(
+  "a process that starts while the last node leaves is reported only if it loses state (it %s, reports: %i)",
+  async (next, count) => {
+    const { cluster } = await open(["a"], { durable: false, init: () => Effect.sleep(1010) })
+    const events: Array<string> = []
+    await cluster.get("a", (jobs) =>
+      Effect.gen(function* () {
+        yield* Effect.forkDetach(Stream.runForEach(jobs.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
+        yield* Effect.forkDetach(Effect.gen(function* () {
+          yield* jobs.register("x", Job, {})
+          yield* next === "is called" ? jobs.client(Job, "x").Increment() : jobs.unregister("x")
+          events.push(next)
+        }))
       }))
-    }))
-  await cluster.pass(200)
-  const leaving = cluster.world.leave("a")
-  await cluster.until("a has left", () => leaving?.exit !== undefined)
-  expect(events).toContain(next)
-  expect(events.filter((event) => event === "StateLost")).toHaveLength(count)
-})
+    await cluster.pass(200)
+    const leaving = cluster.world.leave("a")
+    await cluster.until("a has left", () => leaving?.exit !== undefined)
+    expect(events).toContain(next)
+    expect(events.filter((event) => event === "StateLost")).toHaveLength(count)
+  }
+)
 
 it("the caller of a linked process gets OutcomeUnknown if a shutdown interrupts the handler", async () => {
   const { cluster, registerOnA } = await open(["a"], { durable: true, stopMs: 2000 })
@@ -129,7 +132,7 @@ it("the caller of a linked process gets OutcomeUnknown if a shutdown interrupts 
 })
 
 it.each([0, 10, 30])(
-  "no turn commits after a rejected call when two nodes leave %i ms apart and end the quorum",
+  "when two nodes leave %i ms apart and the quorum is lost, a process commits no turn after it has rejected a call",
   async (gapMs) => {
     const work: Setup["work"] = (state) => Effect.andThen(Ref.set(state, 100), callUntilRefused)
     const { cluster, registerOnA } = await open(["a", "b", "c"], {
@@ -227,7 +230,7 @@ it.each([2000, 5000])(
   }
 )
 
-it("a change survives if the target of its move begins to leave during init", async () => {
+it("a state change survives if the process moves to a node that begins to leave during init", async () => {
   let starts = 0
   const init = () => Effect.sleep(++starts === 2 ? 1010 : 0)
   const run: Setup["run"] = (state) => Effect.onInterrupt(Effect.never, () => Ref.set(state, 100))

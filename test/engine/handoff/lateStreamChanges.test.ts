@@ -58,23 +58,29 @@ const beginCounting = async (isStrict: boolean, step: number, beginHandoff?: Beg
   return { cluster, get, reading, shown }
 }
 
-describe.each([true, false])("a stream, strict backend: %s,", (isStrict) => {
-  it.each(["the process moves", "its node leaves"])("shows only changes that are kept when %s", async (event) => {
-    const { cluster, get, reading, shown } = await beginCounting(isStrict, 1)
-    if (event === "the process moves") await cluster.ended(cluster.moving(NAME, "b", "a"))
-    else await cluster.leave("a")
-    expect(await get("b")).toBe(shown.at(-1))
-    expect(reading.exit?._tag).toBe("Failure")
-  })
+describe.each([true, false])("a streamed response that changes the state (strict backend: %s)", (isStrict) => {
+  it.each(["the process moves", "its node leaves"])(
+    "emits only changes that survive the move of its process (%s)",
+    async (event) => {
+      const { cluster, get, reading, shown } = await beginCounting(isStrict, 1)
+      if (event === "the process moves") await cluster.ended(cluster.moving(NAME, "b", "a"))
+      else await cluster.leave("a")
+      expect(await get("b")).toBe(shown.at(-1))
+      expect(reading.exit?._tag).toBe("Failure")
+    }
+  )
 
   it.each<[string, BeginHandoff]>([
     ["first", ({ state }) => Effect.tap(Effect.map(Ref.get(state), Handoff.resume), Effect.sleep(200))],
     ["last", ({ state }) => Effect.delay(Effect.map(Ref.get(state), Handoff.resume), 200)]
-  ])("shows exactly the changes that are kept if a slow beginHandoff reads the state %s", async (_, beginHandoff) => {
-    const { cluster, get, shown } = await beginCounting(isStrict, 1, beginHandoff)
-    await cluster.ended(cluster.moving(NAME, "b", "a"))
-    expect(await get("b")).toBe(shown.at(-1))
-  })
+  ])(
+    "emits exactly the changes that survive the move if a slow beginHandoff reads the state (%s)",
+    async (_, beginHandoff) => {
+      const { cluster, get, shown } = await beginCounting(isStrict, 1, beginHandoff)
+      await cluster.ended(cluster.moving(NAME, "b", "a"))
+      expect(await get("b")).toBe(shown.at(-1))
+    }
+  )
 
   it("continues as soon as beginHandoff has rejected the move", async () => {
     const { cluster, shown } = await beginCounting(isStrict, 1, () => Effect.delay(Effect.succeed(Handoff.ignore), 215))
@@ -86,7 +92,7 @@ describe.each([true, false])("a stream, strict backend: %s,", (isStrict) => {
     expect(shown.length).toBe(atFreeze + 1)
   })
 
-  it("shows only changes that are kept when the last node stops", async () => {
+  it("emits only changes that survive the shutdown of the last node", async () => {
     const { cluster, get, shown } = await beginCounting(isStrict, 1)
     await cluster.leave("b")
     await cluster.leave("a")
@@ -94,18 +100,21 @@ describe.each([true, false])("a stream, strict backend: %s,", (isStrict) => {
     expect(await get("c")).toBe(shown.at(-1))
   })
 
-  it.each([["pauses", 1], ["that changes nothing continues", 0]])("%s during a move that fails", async (_, step) => {
-    const { cluster, shown } = await beginCounting(isStrict, step)
-    cluster.world.network.partition(["a"], ["b"])
-    const move = cluster.moving(NAME, "b", "a")
-    await cluster.pass(100)
-    const atFreeze = shown.length
-    await cluster.pass(100)
-    expect(shown.length === atFreeze).toBe(step > 0)
+  it.each([["pauses", 1], ["that changes nothing continues", 0]])(
+    "pauses during a failing move only if it makes changes (a stream %s)",
+    async (_, step) => {
+      const { cluster, shown } = await beginCounting(isStrict, step)
+      cluster.world.network.partition(["a"], ["b"])
+      const move = cluster.moving(NAME, "b", "a")
+      await cluster.pass(100)
+      const atFreeze = shown.length
+      await cluster.pass(100)
+      expect(shown.length === atFreeze).toBe(step > 0)
 
-    expect((await cluster.ended(move))._tag).toBe("Failure")
-    const atResume = shown.length
-    await cluster.until("the stream continues", () => shown.length > atResume + 2)
-    expect(shown).toEqual(shown.map((_, index) => (index + 1) * step))
-  })
+      expect((await cluster.ended(move))._tag).toBe("Failure")
+      const atResume = shown.length
+      await cluster.until("the stream continues", () => shown.length > atResume + 2)
+      expect(shown).toEqual(shown.map((_, index) => (index + 1) * step))
+    }
+  )
 })

@@ -54,9 +54,12 @@ describe.each([["a strict store", true], ["gossip", false]])("on %s", { timeout:
     ["a target whose source is silent", "b", "peer"],
     ["a target whose store is silent", "b", "store"],
     ["a target that reaches nobody", "b", "peer and store"]
-  ])("%s closes in time", async (_, id, silent) => {
-    let afterMs = 0
-    while (!await closeAfter(afterMs, id, silent, isStrict)) afterMs += STEP_MS
-    assert.isAbove(afterMs, 2 * STEP_MS, "the move has taken several steps")
-  })
+  ])(
+    "a node shuts down in time during a move although its peer or store doesn't respond (%s)",
+    async (_, id, silent) => {
+      let afterMs = 0
+      while (!await closeAfter(afterMs, id, silent, isStrict)) afterMs += STEP_MS
+      assert.isAbove(afterMs, 2 * STEP_MS, "the move has taken several steps")
+    }
+  )
 })

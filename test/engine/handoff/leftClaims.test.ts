@@ -9,8 +9,8 @@ import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../suppo
 const keysOn = (cluster: TestCluster<Things>, id: string): number =>
   cluster.look(id, Effect.map(Effect.flatMap(Registry.Registry, ({ tables }) => tables), ({ keys }) => keys), 0)
 
-describe("a released claim", () => {
-  it("[H10] is kept until all nodes have the claim of the process's next node", { timeout: TIMEOUT_MS }, async () => {
+describe("the old node's registry entry for a process that has moved", () => {
+  it("[H10] is kept until all nodes have the entry of the new node", { timeout: TIMEOUT_MS }, async () => {
     // slow to think anybody dead: then c's own keys are still there
     const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
       settings: { preset: "wan" }
@@ -30,7 +30,7 @@ describe("a released claim", () => {
 })
 
 describe("[H20] the new instance on the target of a move", () => {
-  it("serves only when its source has certainly stopped", { timeout: TIMEOUT_MS }, async () => {
+  it("handles messages only once the old instance has certainly stopped", { timeout: TIMEOUT_MS }, async () => {
     let resumed = 0
     for (let cutMs = 1; cutMs <= 12; cutMs++) {
       const placement = Placement.keepMajority(steer)

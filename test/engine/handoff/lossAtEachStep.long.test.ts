@@ -6,15 +6,18 @@ import { check, journey, Kept, Plain, STEPS_MS } from "./journeys.ts"
 
 const withSource = [["its source", ["source"]], ["both", ["source", "target"]]] as const
 
-describe("[D6] a move with the loss of", { timeout: 4 * TIMEOUT_MS }, () => {
+describe("[D6] if nodes are lost at any step of a move", { timeout: 4 * TIMEOUT_MS }, () => {
   it.each([["its target", ["target"]], ...withSource] as const)(
-    "%s loses nothing at any step if each call is stored",
+    "a process that stores each call loses nothing (the move loses %s)",
     async (_, lost) => {
       for (const afterMs of STEPS_MS) check(await journey(Kept, lost, afterMs), true)
     }
   )
 
-  it.each(withSource)("%s leaves one running instance at any step if nothing is stored", async (_, lost) => {
-    for (const afterMs of STEPS_MS) check(await journey(Plain, lost, afterMs), false)
-  })
+  it.each(withSource)(
+    "a process that stores nothing ends up with one running instance (the move loses %s)",
+    async (_, lost) => {
+      for (const afterMs of STEPS_MS) check(await journey(Plain, lost, afterMs), false)
+    }
+  )
 })

@@ -8,11 +8,14 @@ import { TIMEOUT_MS } from "../support.ts"
 import { check, type Client, journey, Journeys, Kept, layer, Plain, STEPS_MS } from "./journeys.ts"
 
 describe("[D6] a move under load", { timeout: TIMEOUT_MS }, () => {
-  it.each([["Kept", Kept], ["Plain", Plain]] as const)("of a %s loses nothing if no node fails", async (_, type) => {
-    const journeyed = await journey(type, [], 60_000)
-    check(journeyed, true)
-    assert.isBelow(journeyed.movedMs!, STEPS_MS.at(-1)!, "the steps below cover all of it")
-  })
+  it.each([["Kept", Kept], ["Plain", Plain]] as const)(
+    "loses nothing if no node fails (process type: %s)",
+    async (_, type) => {
+      const journeyed = await journey(type, [], 60_000)
+      check(journeyed, true)
+      assert.isBelow(journeyed.movedMs!, STEPS_MS.at(-1)!, "the steps below cover all of it")
+    }
+  )
 })
 
 describe("[D6] a move whose caller is interrupted", { timeout: TIMEOUT_MS }, () => {
@@ -43,8 +46,8 @@ describe("[D6] a move whose caller is interrupted", { timeout: TIMEOUT_MS }, () 
   })
 })
 
-describe("[D6] a move with the loss of its target", { timeout: 4 * TIMEOUT_MS }, () => {
-  it("leaves one running instance at any step if nothing is stored", async () => {
+describe("[D6] if the target node is lost at any step of a move", { timeout: 4 * TIMEOUT_MS }, () => {
+  it("a process that stores nothing ends up with one running instance", async () => {
     for (const afterMs of STEPS_MS) {
       const journeyed = await journey(Plain, ["target"], afterMs)
       // a target that is lost when it serves took the state with it

@@ -35,7 +35,7 @@ const errorOf = (exit: Exit.Exit<unknown, unknown>): SwormError.HandoffError | u
 }
 
 describe("[R6] many processes that move concurrently", () => {
-  it("leave a node in few frames, each with its state", async () => {
+  it("are transferred with their states in a small number of network frames", async () => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     const names = namesOf(1000)
     await cluster.form("a", "b", "c")
@@ -99,7 +99,7 @@ describe("[R6] many processes that move concurrently", () => {
     assert.deepStrictEqual(await statesOn(cluster, "a", names), [1])
   }, TIMEOUT_MS)
 
-  it.each([5, 15, 25, 35, 45])("run once each if the target dies after %i ms", async (millis) => {
+  it.each([5, 15, 25, 35, 45])("each end up with one instance if the target dies after %i ms", async (millis) => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed: millis,
       weather: { delay: { minMs: 1, maxMs: 10 } }
@@ -125,7 +125,7 @@ describe("[R6] many processes that move concurrently", () => {
     }
   }, TIMEOUT_MS)
 
-  it.each([5, 15, 25, 35, 45])("run once each if the source dies after %i ms", async (millis) => {
+  it.each([5, 15, 25, 35, 45])("each end up with one instance if the source dies after %i ms", async (millis) => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed: millis,
       weather: { delay: { minMs: 1, maxMs: 10 } }

@@ -60,51 +60,57 @@ const SETUPS: ReadonlyArray<readonly [string, Setup]> = [
   ["with stored snapshots", { snapshot, durable: true }]
 ]
 
-describe.each(["for all nodes", "for the source", "for the target"])("an outage %s", (victims) => {
-  it.each(SETUPS)("loses no change of a process %s", async (_, setup) => {
-    for (const afterMs of MOMENTS) {
-      const { cluster, increment, source, target } = await beginMove(setup)
-      await cluster.pass(afterMs)
-      const scope = victims === "for all nodes" ? {} : { node: victims === "for the source" ? source : target }
-      cluster.world.stores.change({ away: "refusing" }, scope)
-      const nextCounts = Effect.runSync(Effect.match(await increment(), {
-        onSuccess: () => [5],
-        onFailure: ({ mayHaveRun }) => mayHaveRun ? [4, 5] : [4]
-      }))
-      await cluster.pass(30_000)
-      cluster.world.stores.heal()
-      await cluster.pass(15_000)
-      expect.soft(nextCounts, `after ${afterMs} ms`).toContain(Effect.runSync(await increment()))
-    }
-  })
-})
+describe.each(["for all nodes", "for the source", "for the target"])(
+  "a database outage during a move (%s)",
+  (victims) => {
+    it.each(SETUPS)("loses no state change of the moving process (%s)", async (_, setup) => {
+      for (const afterMs of MOMENTS) {
+        const { cluster, increment, source, target } = await beginMove(setup)
+        await cluster.pass(afterMs)
+        const scope = victims === "for all nodes" ? {} : { node: victims === "for the source" ? source : target }
+        cluster.world.stores.change({ away: "refusing" }, scope)
+        const nextCounts = Effect.runSync(Effect.match(await increment(), {
+          onSuccess: () => [5],
+          onFailure: ({ mayHaveRun }) => mayHaveRun ? [4, 5] : [4]
+        }))
+        await cluster.pass(30_000)
+        cluster.world.stores.heal()
+        await cluster.pass(15_000)
+        expect.soft(nextCounts, `after ${afterMs} ms`).toContain(Effect.runSync(await increment()))
+      }
+    })
+  }
+)
 
 describe.each([
   ["the source", false],
   ["the source and the target", true]
-])("the old state on a move's source is not merged into the newer one if %s return late", (_, isTargetLate) => {
-  it.each([["reachable", false], ["cut off", true]])("and the source is %s meanwhile", async (_, isCutOff) => {
-    for (const afterMs of MOMENTS) {
-      const { cluster, increment, source, target } = await beginMove({ snapshot: { every: 60_000 } })
-      const { network, stores } = cluster.world
-      const third = ["a", "b", "c"].find((id) => id !== source && id !== target)!
-      await cluster.pass(afterMs)
-      stores.change({ away: "refusing" })
-      await cluster.pass(20_000)
-      stores.heal()
-      for (const node of isTargetLate ? [source, target] : [source]) stores.change({ away: "refusing" }, { node })
-      if (isCutOff) network.partition([source], [target, third])
-      await cluster.pass(15_000)
-      const count = Effect.runSync(await increment(third))
-      stores.heal()
-      network.heal()
-      await cluster.pass(15_000)
-      expect.soft(await increment(), `after ${afterMs} ms`).toEqual(Exit.succeed(count + 1))
+])("if nodes reconnect late after a database outage during a move (%s)", (_, isTargetLate) => {
+  it.each([["reachable", false], ["cut off", true]])(
+    "the old node's outdated state is not merged into the newer state (the old node is %s meanwhile)",
+    async (_, isCutOff) => {
+      for (const afterMs of MOMENTS) {
+        const { cluster, increment, source, target } = await beginMove({ snapshot: { every: 60_000 } })
+        const { network, stores } = cluster.world
+        const third = ["a", "b", "c"].find((id) => id !== source && id !== target)!
+        await cluster.pass(afterMs)
+        stores.change({ away: "refusing" })
+        await cluster.pass(20_000)
+        stores.heal()
+        for (const node of isTargetLate ? [source, target] : [source]) stores.change({ away: "refusing" }, { node })
+        if (isCutOff) network.partition([source], [target, third])
+        await cluster.pass(15_000)
+        const count = Effect.runSync(await increment(third))
+        stores.heal()
+        network.heal()
+        await cluster.pass(15_000)
+        expect.soft(await increment(), `after ${afterMs} ms`).toEqual(Exit.succeed(count + 1))
+      }
     }
-  })
+  )
 })
 
-it("the changes of a target survive if it returns during a failover whose node then dies", async () => {
+it("changes made on a move's target node survive if it reconnects during a failover to a node that then dies", async () => {
   let interruptedFailovers = 0
   for (const afterMs of MOMENTS) {
     let isInitHanging = false
@@ -132,7 +138,7 @@ it("the changes of a target survive if it returns during a failover whose node t
   expect(interruptedFailovers).toBeGreaterThan(0)
 })
 
-it("the state of a move whose source was killed does not come back after all nodes have left", async () => {
+it("if the old node is killed during a move, the transferred state does not reappear after all nodes have left", async () => {
   for (const afterMs of MOMENTS) {
     const { cluster, increment, source, target } = await beginMove({})
     await cluster.pass(afterMs)

@@ -58,35 +58,38 @@ const rows = [
   ["updateMetadata", "run", "succeeds"]
 ] as const
 
-describe.each(["strict", "gossip"])("on %s, a process changes its own registration", (backend) => {
-  it.each(["move", "shutdown"])("while a %s waits for it", async (kind) => {
-    const cluster = await clusterOf(backend, ParcelLayer)
-    const { node: holder } = await cluster.get("a", (parcels) => parcels.register("box", Parcel, {}))
-    await cluster.get("a", (parcels) => parcels.alias("old code", "box"))
-    await cluster.get("a", (parcels) => parcels.join("announced", "box"))
-    await cluster.get("a", (parcels) => parcels.join(`on ${holder}`, "box"))
-    const other = holder === "a" ? "b" : "a"
-    const details = async () => {
-      await cluster.get(other, (parcels) => parcels.whereis("box", "owner"))
-      const { groups, metadata, names, ref } = Option.getOrThrow(await cluster.get(other, (all) => all.entry("box")))
-      return { groups, metadata, names, node: ref.node }
+describe.each(["strict", "gossip"])("on the %s backend, a process that changes its own registration", (backend) => {
+  it.each(["move", "shutdown"])(
+    "succeeds although it is about to be handed to another node (by a %s)",
+    async (kind) => {
+      const cluster = await clusterOf(backend, ParcelLayer)
+      const { node: holder } = await cluster.get("a", (parcels) => parcels.register("box", Parcel, {}))
+      await cluster.get("a", (parcels) => parcels.alias("old code", "box"))
+      await cluster.get("a", (parcels) => parcels.join("announced", "box"))
+      await cluster.get("a", (parcels) => parcels.join(`on ${holder}`, "box"))
+      const other = holder === "a" ? "b" : "a"
+      const details = async () => {
+        await cluster.get(other, (parcels) => parcels.whereis("box", "owner"))
+        const { groups, metadata, names, ref } = Option.getOrThrow(await cluster.get(other, (all) => all.entry("box")))
+        return { groups, metadata, names, node: ref.node }
+      }
+
+      const call = cluster.begin(other, (parcels) => parcels.client(Parcel, "box").Relabel())
+      await cluster.pass(100)
+      const move = kind === "move" ? cluster.moving("box", other, holder) : cluster.world.leave(holder)!
+      await cluster.pass(2000)
+      assert.deepStrictEqual([call.exit?._tag, move.exit?._tag], ["Success", "Success"])
+      const expected = { groups: ["waiting"], metadata: 2, names: ["box", "new code"], node: other }
+      assert.deepStrictEqual(await details(), expected)
+
+      for (const id of ["a", "b"]) cluster.world.crash(id)
+      await cluster.pass(10_000)
+      await cluster.form(other)
+      assert.deepStrictEqual(await details(), expected)
     }
+  )
 
-    const call = cluster.begin(other, (parcels) => parcels.client(Parcel, "box").Relabel())
-    await cluster.pass(100)
-    const move = kind === "move" ? cluster.moving("box", other, holder) : cluster.world.leave(holder)!
-    await cluster.pass(2000)
-    assert.deepStrictEqual([call.exit?._tag, move.exit?._tag], ["Success", "Success"])
-    const expected = { groups: ["waiting"], metadata: 2, names: ["box", "new code"], node: other }
-    assert.deepStrictEqual(await details(), expected)
-
-    for (const id of ["a", "b"]) cluster.world.crash(id)
-    await cluster.pass(10_000)
-    await cluster.form(other)
-    assert.deepStrictEqual(await details(), expected)
-  })
-
-  it("in the stop hook of its deletion, and gets NotRegistered", async () => {
+  it("gets NotRegistered if it does so in the stop hook while it is being deleted", async () => {
     const errors: Array<string> = []
     const note = ({ _tag }: { readonly _tag: string }) => Effect.sync(() => void errors.push(_tag))
     const cleanup = Effect.andThen(Effect.catch(operations.leave, note), Effect.catch(operations.unregister, note))
@@ -105,8 +108,8 @@ describe.each(["strict", "gossip"])("on %s, a process changes its own registrati
     assert.deepStrictEqual(errors, Array(4).fill("NotRegistered"))
   })
 
-  describe.each(["move", "shutdown"])("and delays no %s", (kind) => {
-    it.each(rows)("%s in %s %s", async (operation, place, expected) => {
+  describe.each(["move", "shutdown"])("during a handoff (by a %s)", (kind) => {
+    it.each(rows)("doesn't delay the handoff (%s in %s %s)", async (operation, place, expected) => {
       const outcomes = new Set<string>()
       const change: Effect.Effect<unknown, Error, Parcels> = operations[operation]
       const at = (here: typeof place): Effect.Effect<void, never, Parcels> =>

@@ -39,16 +39,19 @@ const open = async (isStrict: boolean, quorum: number) => {
   return { cluster, endQuorumInMove, fourth, runs, source, target }
 }
 
-it.each([false, true])("a moved process stops if a member has died earlier (strict: %s)", async (isStrict) => {
-  const { cluster, endQuorumInMove, fourth, runs } = await open(isStrict, 3)
-  cluster.world.crash(fourth)
-  await cluster.pass(30_000)
-  await endQuorumInMove()
-  await cluster.pass(10_000)
-  expect(runs.active).toBe(0)
-})
+it.each([false, true])(
+  "a process stops if the quorum is lost during its move, even if another node has died earlier (strict: %s)",
+  async (isStrict) => {
+    const { cluster, endQuorumInMove, fourth, runs } = await open(isStrict, 3)
+    cluster.world.crash(fourth)
+    await cluster.pass(30_000)
+    await endQuorumInMove()
+    await cluster.pass(10_000)
+    expect(runs.active).toBe(0)
+  }
+)
 
-it("a moved process stops if a member is suspected when the move ends", async () => {
+it("a process stops if the quorum is lost during its move, even if another node is suspected when the move ends", async () => {
   const { cluster, endQuorumInMove, fourth, runs, target } = await open(false, 4)
   await endQuorumInMove()
   await cluster.pass(1500)
@@ -60,14 +63,17 @@ it("a moved process stops if a member is suspected when the move ends", async ()
   expect(runs.active).toBe(0)
 })
 
-it.each([false, true])("a target leaves promptly after its source has restarted (strict: %s)", async (isStrict) => {
-  const { cluster, endQuorumInMove, source, target } = await open(isStrict, 4)
-  await endQuorumInMove()
-  await cluster.pass(200)
-  cluster.world.crash(source)
-  cluster.start(source)
-  await cluster.pass(25_000)
-  const sinceMs = cluster.nowMs
-  await cluster.ended(cluster.world.leave(target)!)
-  expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
-})
+it.each([false, true])(
+  "if the quorum is lost during a move and the old node restarts, the target node can leave promptly (strict: %s)",
+  async (isStrict) => {
+    const { cluster, endQuorumInMove, source, target } = await open(isStrict, 4)
+    await endQuorumInMove()
+    await cluster.pass(200)
+    cluster.world.crash(source)
+    cluster.start(source)
+    await cluster.pass(25_000)
+    const sinceMs = cluster.nowMs
+    await cluster.ended(cluster.world.leave(target)!)
+    expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
+  }
+)

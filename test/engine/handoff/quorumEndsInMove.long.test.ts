@@ -51,12 +51,12 @@ const open = async (isStrict: boolean, options: Setup, quorum = 2) => {
 }
 
 describe.each([[false, 0], [false, 1], [true, 0], [true, 1]] as const)(
-  "the quorum ends during a move (strict: %s, second node: %i)",
+  "if the quorum is lost during a move (strict: %s, second node: %i)",
   (isStrict, second) => {
     it.each<Setup>([
       { durable: true },
       { durable: true, snapshot: { every: "1 hour" } }
-    ])("a process with %j keeps its last change", async (options) => {
+    ])("the process keeps its last state change (options: %j)", async (options) => {
       const { cluster, increment, stopTwo } = await open(isStrict, options)
       await cluster.form(...await stopTwo(second))
       expect(await increment()).toBe(101)
@@ -81,7 +81,7 @@ describe.each([[false, 0], [false, 1], [true, 0], [true, 1]] as const)(
 )
 
 it.each([false, true])(
-  "a moved process stops soon if a third node has ended the quorum (strict: %s)",
+  "a process that has just moved stops soon if the loss of a third node has ended the quorum (strict: %s)",
   async (isStrict) => {
     const { cluster, increment, source, stops } = await open(isStrict, { durable: true }, 3)
     const [target, third] = NODES.filter((id) => id !== source)

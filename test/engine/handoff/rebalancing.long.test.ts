@@ -150,7 +150,7 @@ it("redistributeAfter: a node that joins and leaves within that time gets no pro
   assert.isAtLeast(cluster.nowMs - since, 4900)
 }, TIMEOUT_MS)
 
-it("nothing moves between pause and resume, on this node or another", async () => {
+it("no process is rebalanced between `pause` and `resume`, on this node or another", async () => {
   for (const [asked, node] of [["a", undefined], ["c", "a"]] as const) {
     const cluster = clusterOf()
     await cluster.form("a", "c")
@@ -186,15 +186,19 @@ describe("a node that hosts nothing of a sworm", () => {
     await cluster.pass(1000)
   }
 
-  it("joins and leaves without causing a placement check, whereas a host gets its share", async () => {
-    const { picks, cluster } = await counting(steer)
-    await joinWeb(cluster)
-    await cluster.leave("web")
-    await cluster.pass(1000)
-    assert.strictEqual(picks(), 0)
-    cluster.start("c")
-    await cluster.until("all are there", () => cluster.running("c").length === 20)
-  }, TIMEOUT_MS)
+  it(
+    "joins and leaves without starting a rebalancing, whereas a joining host gets its share of the processes",
+    async () => {
+      const { picks, cluster } = await counting(steer)
+      await joinWeb(cluster)
+      await cluster.leave("web")
+      await cluster.pass(1000)
+      assert.strictEqual(picks(), 0)
+      cluster.start("c")
+      await cluster.until("all are there", () => cluster.running("c").length === 20)
+    },
+    TIMEOUT_MS
+  )
 
   it("doesn't keep `resume` from rebalancing", async () => {
     let home = "a"
@@ -206,7 +210,7 @@ describe("a node that hosts nothing of a sworm", () => {
   }, TIMEOUT_MS)
 })
 
-describe("changed labels", () => {
+describe("changed labels of a node", () => {
   const setLabels = (cluster: TestCluster<Things>, asked: string, labels: Readonly<Record<string, string>>) =>
     cluster.ask(asked, () => Effect.flatMap(Membership.Membership, (membership) => membership.setLabels(labels)))
 

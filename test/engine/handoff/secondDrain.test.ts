@@ -7,7 +7,7 @@ import { TestCluster } from "../testCluster.ts"
 const Room = Process.make("Room", { state: Schema.Int, protocol: [] })
 class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], maxChildren: 1, placement: steer }) {}
 
-it("a second drain tries a node again that has rejected a move, although another node is only full", async () => {
+it("a second drain retries a node that has rejected an earlier move, while the other node is full", async () => {
   let isBroken = true
   const cluster = new TestCluster((id) => {
     const init = () => id === "b" && isBroken ? Effect.die("no route to the service") : Effect.succeed(0)

@@ -27,7 +27,7 @@ const swormOf = (id: string, durable: boolean, stop: Effect.Effect<void> = Effec
 
 describe.each(["strict", "gossip"] as const)("a node with several sworms, on %s,", (backend) => {
   it.each(["busy handlers", "hanging hooks", "hanging hooks, alone", "a silent store"])(
-    "stops within 30 seconds with %s",
+    "shuts down within 30 seconds even if its processes or its store hang (%s)",
     async (fault) => {
       const stop = fault.startsWith("hanging") ? Effect.never : Effect.void
       const slow = Array.from({ length: 7 }, (_, at) => swormOf(`Slow${at}`, true, stop))
@@ -49,7 +49,7 @@ describe.each(["strict", "gossip"] as const)("a node with several sworms, on %s,
     }
   )
 
-  it("has its full shutdownTimeout long after it has stopped hosting some of them", async () => {
+  it("still gets its full shutdownTimeout if it stopped hosting some of the sworms long before", async () => {
     const last = swormOf("Last", false)
     const { leave, pass, run, start, world } = durableWorld(last.layer, backend)
     await start("a")

@@ -48,14 +48,14 @@ it("after a kill during a move, the next instance restores the stored state and 
   expect([await add("second"), await add("first"), await storedKeys()]).toEqual([2, 1, 0])
 })
 
-it("deleting the process also deletes the state and responses of its stored move", async () => {
+it("deleting a process also deletes the state and responses that were stored for its move", async () => {
   const { cluster, storedKeys } = await killInMove(false)
   expect(await storedKeys()).toBe(2)
   await cluster.get("c", (jobs) => jobs.unregister(NAME))
   expect(await storedKeys()).toBe(0)
 })
 
-it("the next instance doesn't merge a snapshot from before an earlier move", async () => {
+it("a new instance doesn't merge an outdated snapshot that was stored before an earlier move", async () => {
   const snapshot = { every: 500, replicas: 4 }
   const Replicated = Process.make("Replicated", { state: Schema.Int, protocol: [Add], snapshot })
   class Counters extends Sworm.Service<Counters>()("Counters", {

@@ -77,7 +77,10 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
     assert.isBelow(offered.length, 8)
   })
 
-  it.each(["b", "a"])("runs each process once if %s is lost, at each step", async (lost) => {
-    for (let afterMs = 0; afterMs <= 24; afterMs += 2) await leaving(lost, afterMs)
-  })
+  it.each(["b", "a"])(
+    "leaves one instance of each process if a node is lost at any step of the handoff (lost: %s)",
+    async (lost) => {
+      for (let afterMs = 0; afterMs <= 24; afterMs += 2) await leaving(lost, afterMs)
+    }
+  )
 })

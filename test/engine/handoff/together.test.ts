@@ -62,7 +62,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
     assert.strictEqual(lateCopy(cluster, names[1]!, 2)?._tag, "Settled")
   })
 
-  it("immediately resumes rejected processes, whether or not the others have moved", async () => {
+  it("immediately resumes the processes that the target node rejects, whether or not the others have moved", async () => {
     const names = NAMES.filter((name) => name.endsWith("@a"))
     const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, Infinity) })
     await cluster.form("a", "b")

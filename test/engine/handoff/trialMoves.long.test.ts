@@ -85,22 +85,25 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     ["fails after `acquire`", fails, { refresher: "acquire" }],
     ["fails slowly", (node, name) => Effect.delay(fails(node, name), 3000), {}],
     ["hangs", hangs, {}]
-  ])("while `init` %s everywhere, one process is down and the node is not ready", async (_, load, options) => {
-    const { app, cluster, countDown, isReady, untilMoved, untilUnready } = await addNode(load, options)
-    await untilUnready()
-    await cluster.always("the node is not ready", () => isReady() === false, 2.5 * MINUTE)
-    expect([await countDown(), app.closed.size]).toEqual([1, 1])
-    // The first trial may still be paused when the next trial lets the others move.
-    const [trial] = app.closed
-    let hasRestarted = false
-    app.load = (_, name) => Effect.sync(() => void (hasRestarted ||= name === trial))
-    const deadlineMs = cluster.nowMs + 2.5 * MINUTE
-    await cluster.until("the trial has restarted", () => hasRestarted, deadlineMs - cluster.nowMs)
-    await untilMoved(SIZE - 1, deadlineMs - cluster.nowMs)
-    expect([await countDown(), isReady()]).toEqual([0, true])
-  })
+  ])(
+    "if `init` can't succeed on any node (it %s), only one process goes down, and the new node is not ready",
+    async (_, load, options) => {
+      const { app, cluster, countDown, isReady, untilMoved, untilUnready } = await addNode(load, options)
+      await untilUnready()
+      await cluster.always("the node is not ready", () => isReady() === false, 2.5 * MINUTE)
+      expect([await countDown(), app.closed.size]).toEqual([1, 1])
+      // The first trial may still be paused when the next trial lets the others move.
+      const [trial] = app.closed
+      let hasRestarted = false
+      app.load = (_, name) => Effect.sync(() => void (hasRestarted ||= name === trial))
+      const deadlineMs = cluster.nowMs + 2.5 * MINUTE
+      await cluster.until("the trial has restarted", () => hasRestarted, deadlineMs - cluster.nowMs)
+      await untilMoved(SIZE - 1, deadlineMs - cluster.nowMs)
+      expect([await countDown(), isReady()]).toEqual([0, true])
+    }
+  )
 
-  it("a process that refreshes in `run` is never down, and moves after the outage", async () => {
+  it("a process that refreshes its data in `run` stays available during an outage, and moves afterwards", async () => {
     const { app, countDown, untilMoved, untilUnready } = await addNode(fails, { refresher: "run" })
     await untilUnready()
     expect(await countDown()).toBe(0)
@@ -109,7 +112,7 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
   })
 
   it.each([["fails", fails], ["hangs", hangs]])(
-    "if `init` %s only there, the node is not ready and no call fails",
+    "if `init` can't succeed on the new node (it %s), that node is not ready and no call fails",
     async (_, load) => {
       const { cluster, countDown, isReady, untilUnready } = await addNode(onNewNode(load))
       await untilUnready()
@@ -118,7 +121,7 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     }
   )
 
-  it("if the only process fails, the node stays ready", async () => {
+  it("if the only process fails to start, the new node stays ready", async () => {
     const { app, cluster, isReady } = await addNode(fails, { size: 1 })
     await cluster.always("the node is ready", () => isReady() !== false, UNREADY_WITHIN_MS)
     expect(app.closed.size).toBe(1)
@@ -128,15 +131,18 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     ["first", "on the new node", 0, 5000],
     ["first", "everywhere", 0, 4 * MINUTE],
     ["second", "everywhere", 1, 5000]
-  ])("if only the %s process fails %s, the others move", async (_, where, position, withinMs) => {
-    const tried = new Set<string>()
-    const load: Load = (node, name) => [...tried.add(name)][position] === name ? fails(node, name) : Effect.void
-    const { isReady, untilMoved } = await addNode(where === "everywhere" ? load : onNewNode(load))
-    await untilMoved(SIZE - 1, withinMs)
-    expect(isReady()).toBe(true)
-  })
+  ])(
+    "if a single process fails to start, the others still move (the %s one fails %s)",
+    async (_, where, position, withinMs) => {
+      const tried = new Set<string>()
+      const load: Load = (node, name) => [...tried.add(name)][position] === name ? fails(node, name) : Effect.void
+      const { isReady, untilMoved } = await addNode(where === "everywhere" ? load : onNewNode(load))
+      await untilMoved(SIZE - 1, withinMs)
+      expect(isReady()).toBe(true)
+    }
+  )
 
-  it("if the trial move hangs and can't be interrupted, the others move", async () => {
+  it("if the first move, which tests the new node, hangs and can't be interrupted, the other processes still move", async () => {
     const device = Latch.makeUnsafe()
     let trial: string | undefined
     const connect: Load = (_, name) => (trial ??= name) === name ? Effect.uninterruptible(device.await) : Effect.void
@@ -146,7 +152,7 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
   })
 
   it.each([["starting", hangs], ["down", fails]])(
-    "if the process of the trial move is deleted while it is %s, the others move",
+    "if the process that is moved first as a test is deleted (while it is %s), the others still move",
     async (_, load) => {
       const { app, cluster, untilMoved, untilUnready } = await addNode(load)
       await untilUnready()
@@ -169,13 +175,13 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     await untilMoved(SIZE, 20_000)
   })
 
-  it("if `init` is slow only there, the second trial move succeeds", async () => {
+  it("if `init` is slow only on the new node, the second attempt to move a process there succeeds", async () => {
     const { isReady, untilMoved } = await addNode(onNewNode(takes(25_000)))
     await untilMoved(SIZE - 1, 2 * MINUTE)
     expect(isReady()).toBe(true)
   })
 
-  it("`Handoff.move` and a leaving node don't wait for a trial move", async () => {
+  it("`Handoff.move` and a leaving node don't wait for the first move, which tests the new node", async () => {
     const { app, cluster, untilMoved } = await addNode(takes(15_000), { firstLoad: takes(15_000) })
     await cluster.untilLasting("the trial starts", () => app.closed.size === 1, 500)
     const name = cluster.names("a").find((name) => !app.closed.has(name))!
@@ -184,25 +190,34 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     await untilMoved(SIZE, 1000)
   })
 
-  it.each([20, 200])("%i healthy processes move in two rounds, with one postponed offer", async (size) => {
-    const { app, countDown, untilMoved } = await addNode(takes(100), { size })
-    await untilMoved(size, 2000)
-    expect([await countDown(), app.runs]).toEqual([0, 2 * size + 1])
-  })
+  it.each([20, 200])(
+    "%i healthy processes move in two rounds, and the new node postpones only one move request",
+    async (size) => {
+      const { app, countDown, untilMoved } = await addNode(takes(100), { size })
+      await untilMoved(size, 2000)
+      expect([await countDown(), app.runs]).toEqual([0, 2 * size + 1])
+    }
+  )
 
-  it.each([20, 200])("during an outage, each round interrupts one of %i processes", async (size) => {
-    const { app, cluster } = await addNode(fails, { size })
-    // The rounds begin after 0, 1, 3, 7, 15 and 31 seconds.
-    await cluster.always("at most six runs have restarted", () => app.runs <= size + 6, 50_000)
-    expect(app.closed.size).toBe(1)
-  })
+  it.each([20, 200])(
+    "during an outage, each attempt to rebalance interrupts only one of %i processes",
+    async (size) => {
+      const { app, cluster } = await addNode(fails, { size })
+      // The rounds begin after 0, 1, 3, 7, 15 and 31 seconds.
+      await cluster.always("at most six runs have restarted", () => app.runs <= size + 6, 50_000)
+      expect(app.closed.size).toBe(1)
+    }
+  )
 
   it.each([
     [{ redistributeAfter: 2 * MINUTE }, 4000],
     [{ movesPerSecond: 1 }, (SIZE + 2) * 1000]
-  ])("with %o, the postponed processes don't wait twice", async (settings, withinMs) => {
-    const { untilMoved } = await addNode(takes(1500), { settings })
-    await untilMoved(1, 3 * MINUTE)
-    await untilMoved(SIZE, withinMs)
-  })
+  ])(
+    "processes whose moves were postponed don't wait for the rebalancing delay a second time (%o)",
+    async (settings, withinMs) => {
+      const { untilMoved } = await addNode(takes(1500), { settings })
+      await untilMoved(1, 3 * MINUTE)
+      await untilMoved(SIZE, withinMs)
+    }
+  )
 })

@@ -126,7 +126,7 @@ describe("[R4] a state that the next node of its process can't read", { timeout:
     await cluster.until("it is said that it runs", () => !cluster.why("new2", name).includes("plan"))
   })
 
-  it("is kept by other nodes even if that takes a while", async () => {
+  it("is kept by other nodes even if transferring it to them takes a while", async () => {
     const weather = { delay: { minMs: 100, maxMs: 100 } }
     const cluster = clusterOf({ weather, settings: { shutdownTimeout: "20 seconds" } })
     await cluster.form("old1")

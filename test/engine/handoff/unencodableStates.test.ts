@@ -14,7 +14,7 @@ const spoilt = async (cluster: Versions, kind: Kind): Promise<void> => {
 }
 
 describe("a state that doesn't fit its schema", { timeout: TIMEOUT_MS }, () => {
-  it("is lost with its node, and an event says which and why", async () => {
+  it("is lost with its node, and an event says which state was lost and why", async () => {
     const cluster = clusterOf()
     await cluster.form("old1", "old2")
     const { machine } = cluster.world.nodes.get("old1")!
@@ -39,7 +39,7 @@ describe("a state that doesn't fit its schema", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await state(cluster, "old2", NAME, "Guest"), `{"visits":1}`)
   })
 
-  it("isn't encoded for a warning if the last node is out of memory", async () => {
+  it("isn't encoded just to log a warning if the last node is out of memory", async () => {
     let usedBytes = 0
     const cluster = clusterOf({ memory: () => () => [{ of: "heap", usedBytes, limitBytes: 2 ** 30 }] })
     await cluster.form("old1")

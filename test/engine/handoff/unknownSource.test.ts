@@ -42,7 +42,9 @@ const form = async (options: TestClusterOptions) => {
   return { cluster, stage, hasClosed: (): boolean => stage.count("stop Superseded") === 1 }
 }
 
-describe("a superseded instance on a move's target that lacks the source's claim", { timeout: TIMEOUT_MS }, () => {
+describe("an outdated instance on a move's target node, which lacks the old node's registry entry,", {
+  timeout: TIMEOUT_MS
+}, () => {
   it("closes after `handoffTimeout`, and no sooner", async () => {
     const { cluster, hasClosed, stage } = await form({ settings: { handoffTimeout: HANDOFF_MS } })
     const preparedMs = await leavePrepared(cluster, stage)
@@ -53,7 +55,7 @@ describe("a superseded instance on a move's target that lacks the source's claim
     assert.deepStrictEqual(cluster.running(), [`${NAME} on ${HOLDER}`])
   })
 
-  it("closes immediately on a strict backend, where that claim must have been erased", async () => {
+  it("closes immediately on a strict backend, where a missing entry must have been deleted", async () => {
     const { cluster, hasClosed, stage } = await form({ strict: () => ({}) })
     await cluster.get(SOURCE, (things) => things.register(NAME, Thing, { start: 3 }))
     const offered = cluster.moving(NAME, LATE, SOURCE)

@@ -105,7 +105,7 @@ it("[H21] a resent call to a name that no longer exists fails as possibly execut
   assert.strictEqual((error as { readonly reason?: string }).reason, "OutcomeUnknown")
 }, TIMEOUT_MS)
 
-it("a move request returns to its callers if the requesting node leaves", async () => {
+it("the callers of a move don't hang if the requesting node leaves during the move", async () => {
   const stage = new Stage()
   const init = ({ handoff }: { readonly handoff: number | undefined }) =>
     handoff === undefined ? Effect.void : stage.pass("init")

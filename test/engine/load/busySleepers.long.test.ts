@@ -37,7 +37,7 @@ describe("an overloaded store with sleeping processes", { timeout: TIMEOUT_MS },
     assert.notMatch(plant.log, /fail|lease/)
   })
 
-  it("lets a node's slow watch catch up while further requests arrive", async () => {
+  it("lets a node that lags behind the store's updates catch up while further requests arrive", async () => {
     const { names, plant } = await start("ab", 8, 1000)
     const located = (name: string) => Effect.flatMap(Durables, (all) => all.whereis(name))
     const places = await plant.get(Effect.forEach(names, located))
@@ -50,7 +50,7 @@ describe("an overloaded store with sleeping processes", { timeout: TIMEOUT_MS },
     assert.lengthOf(await plant.get(Effect.flatMap(Durables, (all) => all.members("group-30")), "b"), 1)
   })
 
-  it("doesn't repeat the reads of a burst", async () => {
+  it("doesn't get the same reads again during a burst of calls", async () => {
     const { names, plant, rows } = await start("a", 40, IDLE_MS + 2000)
     for (const store of ["names", "snapshots"] as const) {
       plant.world.stores.change({ capacity: { requests: 8 } }, { store })

@@ -32,7 +32,7 @@ describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
   it.each<[string, (name: string) => ReturnType<Request>]>([
     ["calls to new names", add],
     ["registrations", (name) => Effect.flatMap(Durables, (all) => all.register(name, Stored, {}))]
-  ])("rejects %s before any process starts for them", async (_, start) => {
+  ])("makes the node reject requests for new processes before it starts any of them (%s)", async (_, start) => {
     const plant = await Plant.open("strict", "ab")
     plant.world.stores.change({ capacity: { requests: 20 } })
     await offer(plant, 8, 30, (n) => start(`early-${n}`))
@@ -44,7 +44,7 @@ describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
     assert.isAbove(answered, 20)
   })
 
-  it("lets a process start although the watch is as slow as the transactions", async () => {
+  it("still lets a process start if its change notifications are as slow as its transactions", async () => {
     const plant = await Plant.open("strict", "a")
     plant.world.stores.change({ capacity: { requests: 0.45 } }, { store: "strict" })
     assert.strictEqual(await plant.get(add("one")), 1)
@@ -64,8 +64,8 @@ describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("quick calls behind slow ones are answered", { timeout: TIMEOUT_MS }, () => {
-  it.each(["mailbox", "node"])("in the queue of a %s", async (queue) => {
+describe("quick calls that are queued behind slow ones", { timeout: TIMEOUT_MS }, () => {
+  it.each(["mailbox", "node"])("are answered, not rejected as overload (in the queue of a %s)", async (queue) => {
     const plant = await Plant.open("gossip", "a")
     const names = namesOf(12).map((name) => queue === "node" ? name : "one")
     await plant.get(Effect.forEach(names, addStored))

@@ -34,7 +34,7 @@ const paused = async (backend: Backend): Promise<Plant> => {
 
 describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   it.each([[1, true], [12, false]])(
-    "if %i processes fail to start on a new node, its readiness is %s",
+    "a new node is ready unless many processes fail to start on it (failing: %i, ready: %s)",
     async (size, isReady) => {
       const plant = await Plant.open(backend, "a")
       await plant.get(Effect.forEach(namesOf(size), addPlain))
@@ -61,7 +61,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   })
 
   it.each(["stays", "leaves"])(
-    "paused processes that start nowhere keep their states if their node %s",
+    "paused processes that no node can start keep their states when their node goes away (it %s)",
     async (how) => {
       const plant = await paused(backend)
       let starts = 0

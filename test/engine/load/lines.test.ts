@@ -10,22 +10,25 @@ it.each([
   [[1, 2], ["2 apart", "1 apart"]],
   [Array(16).fill(1), Array(8).fill("1 1")],
   [Array(9).fill(Infinity), Array(9).fill("Infinity apart")]
-])("processes suspected of killing nodes, with the ranks %j, run in the rounds %j", (ranks, expected) => {
-  const line = new SuspectQueue()
-  const running = new Map<Suspect, string>()
-  for (const rank of [Infinity, ...ranks]) {
-    const suspect: Suspect = { begin: (isApart) => void running.set(suspect, `${rank}${isApart ? " apart" : ""}`) }
-    line.join(suspect, rank)
+])(
+  "processes that are suspected of killing nodes take turns to run, by their rank (ranks: %j, rounds: %j)",
+  (ranks, expected) => {
+    const line = new SuspectQueue()
+    const running = new Map<Suspect, string>()
+    for (const rank of [Infinity, ...ranks]) {
+      const suspect: Suspect = { begin: (isApart) => void running.set(suspect, `${rank}${isApart ? " apart" : ""}`) }
+      line.join(suspect, rank)
+    }
+    const rounds: Array<string> = []
+    while (running.size > 0) {
+      rounds.push([...running.values()].join(" "))
+      for (const suspect of [...running.keys()]) if (running.delete(suspect)) line.leave(suspect)
+    }
+    assert.deepStrictEqual(rounds.slice(1), expected)
   }
-  const rounds: Array<string> = []
-  while (running.size > 0) {
-    rounds.push([...running.values()].join(" "))
-    for (const suspect of [...running.keys()]) if (running.delete(suspect)) line.leave(suspect)
-  }
-  assert.deepStrictEqual(rounds.slice(1), expected)
-})
+)
 
-describe("a growing backlog that serves a call in 10 ms", () => {
+describe("a growing queue of calls that take 10 ms each", () => {
   const after = (ms: number): Backlog => {
     const backlog = new Backlog(0)
     for (let now = 10; now <= ms; now += 10) backlog.recordServed(1, now, now)
@@ -33,7 +36,7 @@ describe("a growing backlog that serves a call in 10 ms", () => {
   }
 
   it.each([[300, 600, false], [1100, 600, true], [1100, 400, false]])(
-    "after %i ms, with %i calls waiting, rejects the next call: %s",
+    "rejects a call depending on the queue's age and length (after %i ms, %i waiting, rejected: %s)",
     (ms, size, is) => assert.strictEqual(after(ms).shouldReject(size, 5000, false, ms), is)
   )
 
@@ -43,11 +46,14 @@ describe("a growing backlog that serves a call in 10 ms", () => {
     ["a handler's call", 200, 5000, true, 1100, false],
     ["a patient call", 2000, 30_000, false, 1100, false],
     ["a much later call", 200, 5000, false, 9000, false]
-  ])("decides anew whether to admit %s after a rejection", (_, size, timeoutMs, isNested, nowMs, isRefused) => {
-    const backlog = after(1100)
-    backlog.shouldReject(600, 5000, false, 1100)
-    assert.strictEqual(backlog.shouldReject(size, timeoutMs, isNested, nowMs), isRefused)
-  })
+  ])(
+    "admits or rejects each call by its own timeout and origin after it has rejected one (%s)",
+    (_, size, timeoutMs, isNested, nowMs, isRefused) => {
+      const backlog = after(1100)
+      backlog.shouldReject(600, 5000, false, 1100)
+      assert.strictEqual(backlog.shouldReject(size, timeoutMs, isNested, nowMs), isRefused)
+    }
+  )
 })
 
 itVirtual(

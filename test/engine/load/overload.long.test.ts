@@ -24,8 +24,8 @@ const handlers: Readonly<Record<string, Plant["onAdd"]>> = {
   "computes after a wait": (machine) => Effect.delay(computes(50)(machine), 1)
 }
 
-describe("calls of 50 ms", { timeout: TIMEOUT_MS }, () => {
-  it.each(Object.keys(handlers))("succeed if 90 arrive together, and the handler %s", async (kind) => {
+describe("calls whose handler takes 50 ms", { timeout: TIMEOUT_MS }, () => {
+  it.each(Object.keys(handlers))("all succeed if 90 arrive together (the handler %s)", async (kind) => {
     const plant = await Plant.open("strict", "ab")
     await plant.get(addPlain("hot"))
     plant.onAdd = handlers[kind]!
@@ -34,7 +34,7 @@ describe("calls of 50 ms", { timeout: TIMEOUT_MS }, () => {
   })
 
   it.each([["waits", 1, "ab"], ["computes", 1, "ab"], ["computes", 50, "a"], ["computes after a wait", 50, "a"]])(
-    "are answered or rejected at three times the capacity: the handler %s, %i names, nodes %s",
+    "are either answered or rejected at three times the node's capacity (the handler %s, %i names, nodes %s)",
     async (kind, count, ids) => {
       const plant = await Plant.open("strict", ids)
       const names = namesOf(count)
@@ -59,7 +59,7 @@ describe("calls of 50 ms", { timeout: TIMEOUT_MS }, () => {
     }
   )
 
-  it("don't wait under runSync", async () => {
+  it("are handled without waiting if they are made with runSync", async () => {
     const plant = await Plant.open("gossip", "a")
     await plant.get(addPlain("one"))
     plant.onAdd = computes(50)
@@ -68,8 +68,8 @@ describe("calls of 50 ms", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("a node keeps its lease", { timeout: TIMEOUT_MS }, () => {
-  it.each(["timers", "sends", "casts"] as const)("and drops no work during 10 seconds of %s", async (kind) => {
+describe("an overloaded node keeps its lease", { timeout: TIMEOUT_MS }, () => {
+  it.each(["timers", "sends", "casts"] as const)("and drops no work during 10 seconds of load (%s)", async (kind) => {
     const plant = await Plant.open("strict", "a")
     const names = namesOf(100)
     await plant.get(Effect.forEach(names, addStored))
@@ -92,7 +92,7 @@ describe("a node keeps its lease", { timeout: TIMEOUT_MS }, () => {
     assert.notInclude(plant.log, "lost its lease")
   })
 
-  it("during a failover whose process starts compute for longer than the lease", async () => {
+  it("during a failover in which starting the processes uses the CPU for longer than the lease lasts", async () => {
     const plant = await Plant.open("strict", "ab")
     const addToAll = Effect.forEach(namesOf(200), addPlain, atOnce)
     await plant.get(addToAll)
@@ -107,7 +107,7 @@ describe("a node keeps its lease", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("registrations", { timeout: TIMEOUT_MS }, () => {
-  it("wait in line for a slow store", async () => {
+  it("are queued if the store is slow", async () => {
     const plant = await Plant.open("gossip", "a")
     plant.world.stores.change({ delay: { minMs: 100, maxMs: 100 } })
     let [open, most] = [0, 0]

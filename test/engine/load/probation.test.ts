@@ -10,7 +10,7 @@ it.each([
   ["known", [8], true],
   ["other", [7], true]
 ])(
-  "whether a delivery of the %s series with %j counts towards quarantine, after send number 7: %s",
+  "only sends that weren't handled before count towards quarantine (%s series, numbers %j, counted: %s)",
   (series, numbers, isAttempt) => {
     const [from, to] = [{ sworm: "Boxes", name: "office" }, "box"]
     const ledger = withRecord(EMPTY_LEDGER, { ...from, to, series: "known", number: 7, refusal: undefined })

@@ -54,8 +54,8 @@ const quarantined = async (backend: Backend, cause: keyof typeof causes, ids: st
 }
 
 describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
-  describe.each(["timer", "send", "run"] as const)("a %s that kills its node", (cause) => {
-    it.each(["a", "abc"])("is singled out for quarantine on the nodes %s, and resumed by a restart", async (ids) => {
+  describe.each(["timer", "send", "run"] as const)("a process that kills its node (by a %s)", (cause) => {
+    it.each(["a", "abc"])("is the only one to be quarantined, and a restart resumes it (nodes: %s)", async (ids) => {
       const { plant, running } = await quarantined(backend, cause, ids, 6)
       const { deaths } = plant
       assert.isAtMost(deaths, 6)
@@ -71,7 +71,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     })
   })
 
-  it("a quarantine survives the loss of all nodes, doubles, and ends with its process", async () => {
+  it("a quarantine survives the loss of all nodes, doubles in length, and ends with its process", async () => {
     const { plant } = await quarantined(backend, "timer", "a")
     assert.strictEqual(plant.deaths, 5)
     plant.kill("a")
@@ -119,7 +119,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     }
   })
 
-  it("a timer costs further writes only after the second failover", async () => {
+  it("tracking a timer as a possible cause of crashes costs extra writes only after the second failover", async () => {
     const plant = await Plant.open(backend, "a")
     await plant.get(addStored("clock"))
     const writes: Array<number> = []

@@ -35,9 +35,9 @@ const noises: ReadonlyArray<Simulation.StoreCondition> = [
   { delay: { minMs: 90, maxMs: 110 }, outliers: { share: 0.05, extraMs: 1500 } }
 ]
 
-describe.each(noises)("after a store with %j has been slow for a while", (noise) => {
+describe.each(noises)("after the store has been slow for a while (%j)", (noise) => {
   it.each([[1, 20, "running"], [5, 100, "running"], [50, 1000, "running"], [10, 1000, "fresh"]] as const)(
-    "%i calls every %i ms to %s names are all admitted",
+    "no call is rejected as overload (%i calls every %i ms to %s names)",
     async (size, everyMs, kind) => {
       const { plant, [kind]: nextName } = await open(kind === "running" ? 200 : 1)
       const rejections = async (seconds: number) =>
@@ -53,14 +53,17 @@ describe.each(noises)("after a store with %j has been slow for a while", (noise)
 
 const queues = [["mailbox", 1], ["mailbox", 150], ["node", 1], ["node", 150]] as const
 
-it.each(queues)("the queue of a %s recovers if one handler in fifty takes %i ms", async (queue, outlierMs) => {
-  const { plant, running } = await open(queue === "node" ? 200 : 1)
-  const taking = (ms: number): Plant["onAdd"] => queue === "node" ? computes(ms) : () => Effect.sleep(ms)
-  const offer = (seconds: number) => offerBursts(plant, running, 20, 500, seconds)
-  plant.onAdd = taking(200)
-  expect((await offer(15)).join()).toContain("messages are queued")
-  let handled = 0
-  plant.onAdd = (...args) => taking(++handled % 50 === 0 ? outlierMs : 1)(...args)
-  await offer(RECOVERY_SECONDS)
-  expect(await offer(20)).toHaveLength(0)
-})
+it.each(queues)(
+  "a queue of calls (of a %s) recovers from overload if one handler in fifty takes %i ms",
+  async (queue, outlierMs) => {
+    const { plant, running } = await open(queue === "node" ? 200 : 1)
+    const taking = (ms: number): Plant["onAdd"] => queue === "node" ? computes(ms) : () => Effect.sleep(ms)
+    const offer = (seconds: number) => offerBursts(plant, running, 20, 500, seconds)
+    plant.onAdd = taking(200)
+    expect((await offer(15)).join()).toContain("messages are queued")
+    let handled = 0
+    plant.onAdd = (...args) => taking(++handled % 50 === 0 ? outlierMs : 1)(...args)
+    await offer(RECOVERY_SECONDS)
+    expect(await offer(20)).toHaveLength(0)
+  }
+)

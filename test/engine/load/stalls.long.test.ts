@@ -10,20 +10,23 @@ const all = (count: number) => names.map(() => count)
 describe("a state without snapshots on a strict backend", { timeout: TIMEOUT_MS }, () => {
   const addToAll = Effect.forEach(names, addPlain)
 
-  it.each([["abc", 4200], ["abc", 10_000], ["b", 4200]])("survives stalls of %s for %i ms", async (ids, ms) => {
-    const plant = await Plant.open("strict")
-    await plant.get(addToAll)
-    for (const count of [2, 3]) {
-      await plant.stall(ids, ms)
-      await plant.pass(15_000)
-      assert.deepStrictEqual(await plant.get(addToAll), all(count))
+  it.each([["abc", 4200], ["abc", 10_000], ["b", 4200]])(
+    "survives if nodes stall (nodes %s, for %i ms)",
+    async (ids, ms) => {
+      const plant = await Plant.open("strict")
+      await plant.get(addToAll)
+      for (const count of [2, 3]) {
+        await plant.stall(ids, ms)
+        await plant.pass(15_000)
+        assert.deepStrictEqual(await plant.get(addToAll), all(count))
+      }
+      assert.include(plant.log, "lost its lease")
+      assert.notInclude(plant.log, "lost its state")
     }
-    assert.include(plant.log, "lost its lease")
-    assert.notInclude(plant.log, "lost its state")
-  })
+  )
 
   it.each([["refusing", undefined], ["silent", undefined], ["refusing", "b"]] as const)(
-    "survives a database that is %s (for node %s)",
+    "survives a database outage (the database is %s for node %s)",
     async (away, node) => {
       const plant = await Plant.open("strict")
       await plant.get(addToAll)

@@ -22,14 +22,14 @@ const start = () => {
   return { queue, refusesAfter, overload, pass: (ms: number) => nowMs += ms }
 }
 
-describe("the queue of a store", () => {
-  it("admits a burst if the store is slow at any load", () => {
+describe("the overload protection for a store", () => {
+  it("admits a burst of calls if the store is equally slow at any load", () => {
     const { refusesAfter } = start()
     assert.deepStrictEqual([refusesAfter(10, 20, 2000), refusesAfter(2, 500, 2000)], [false, false])
     assert.isFalse(refusesAfter(10, 500, 2200), "a wait that is short beside the latency proves no overload")
   })
 
-  it.each([0, 3])("admits a burst after two slow commits, with %i quick ones behind each", (behind) => {
+  it.each([0, 3])("admits a burst of calls after two slow commits that each delayed %i quick ones", (behind) => {
     const { pass, queue } = start()
     for (const tookMs of [150, 1900]) {
       queue.openRequests = behind
@@ -61,7 +61,7 @@ describe("the queue of a store", () => {
   })
 
   it.each([[300, true], [600, false]])(
-    "rejects calls if wakes pile up for longer than requests of %i ms explain: %s",
+    "rejects calls only if wakes take longer than the store's latency explains (latency: %i ms, rejected: %s)",
     (tookMs, isRefused) => {
       const { queue, refusesAfter } = start()
       refusesAfter(2, 10, tookMs)
@@ -73,7 +73,7 @@ describe("the queue of a store", () => {
     }
   )
 
-  it("stays short in an overload, except for calls with long timeouts or from handlers", () => {
+  it("keeps the queue short in an overload, except for calls with long timeouts or from handlers", () => {
     const { overload, queue, refusesAfter } = start()
     overload()
     assert.isTrue(refusesAfter(1, 12, 3000))
@@ -87,24 +87,27 @@ describe("the queue of a store", () => {
     assert.isFalse(refusesAfter(20, 14, 1400))
   })
 
-  it.each([true, false])("doesn't count the time in which the node is blocked: %s", async (isBlocked) => {
-    let nowMs = 0
-    // the probe of a blocked event loop doesn't fire
-    const timings = new Timings(() => nowMs, isBlocked ? () => {} : undefined)
-    const [loadMonitor, answer] = [idleLoadMonitor(), Latch.makeUnsafe()]
-    const patience = new AdaptiveTimeout(
-      { fork: () => {}, nowMs: () => nowMs, timings, loadMonitor },
-      "snapshots",
-      2000
-    )
-    const request = Effect.runPromise(patience.run({ begin: () => answer.await }))
-    // another request waits behind it
-    loadMonitor.store.openRequests++
-    nowMs = 1000
-    answer.openUnsafe()
-    await request
-    assert.strictEqual(loadMonitor.store.isSlow, !isBlocked)
-  })
+  it.each([true, false])(
+    "doesn't count a blocked event loop as latency of the store (blocked: %s)",
+    async (isBlocked) => {
+      let nowMs = 0
+      // the probe of a blocked event loop doesn't fire
+      const timings = new Timings(() => nowMs, isBlocked ? () => {} : undefined)
+      const [loadMonitor, answer] = [idleLoadMonitor(), Latch.makeUnsafe()]
+      const patience = new AdaptiveTimeout(
+        { fork: () => {}, nowMs: () => nowMs, timings, loadMonitor },
+        "snapshots",
+        2000
+      )
+      const request = Effect.runPromise(patience.run({ begin: () => answer.await }))
+      // another request waits behind it
+      loadMonitor.store.openRequests++
+      nowMs = 1000
+      answer.openUnsafe()
+      await request
+      assert.strictEqual(loadMonitor.store.isSlow, !isBlocked)
+    }
+  )
 
   it("treats a store that doesn't respond as an outage, not as overload", () => {
     const { overload, pass, queue } = start()
@@ -114,33 +117,39 @@ describe("the queue of a store", () => {
   })
 })
 
-describe.each([[1, 20], [5, 100], [50, 1000]])("a store that batches, with %i calls every %i ms", (calls, everyMs) => {
-  const seeds = Array.from({ length: 40 }, (_, at) => at + 1)
+describe.each([[1, 20], [5, 100], [50, 1000]])(
+  "a store that batches its writes, with %i calls every %i ms",
+  (calls, everyMs) => {
+    const seeds = Array.from({ length: 40 }, (_, at) => at + 1)
 
-  it.each([[0.02, 150], [0.1, 150], [0.02, 500], [0.01, 1500]])(
-    "rejects no call after a slow spell, although a share of %d of the rows take %i ms longer",
-    (share, extraMs) => {
-      const healthy = { calls, everyMs, rowMs: 0, outliers: { share, extraMs } }
-      const lingering = seeds.filter((seed) => {
-        const store = new BatchingStore(seed, 50)
-        store.run({ ...healthy, seconds: 5 })
-        assert.isAbove(store.run({ ...healthy, seconds: 30, rowMs: 200 }).rejected, 0)
-        // The last slow batches take ten seconds.
-        store.run({ ...healthy, seconds: 20 })
-        return store.run({ ...healthy, seconds: 30 }).rejected > 0
-      })
-      assert.deepStrictEqual(lingering, [])
-    }
-  )
-})
+    it.each([[0.02, 150], [0.1, 150], [0.02, 500], [0.01, 1500]])(
+      "causes no rejected call after a slow period, although some rows (a share of %d) take %i ms longer",
+      (share, extraMs) => {
+        const healthy = { calls, everyMs, rowMs: 0, outliers: { share, extraMs } }
+        const lingering = seeds.filter((seed) => {
+          const store = new BatchingStore(seed, 50)
+          store.run({ ...healthy, seconds: 5 })
+          assert.isAbove(store.run({ ...healthy, seconds: 30, rowMs: 200 }).rejected, 0)
+          // The last slow batches take ten seconds.
+          store.run({ ...healthy, seconds: 20 })
+          return store.run({ ...healthy, seconds: 30 }).rejected > 0
+        })
+        assert.deepStrictEqual(lingering, [])
+      }
+    )
+  }
+)
 
-it.each([1.2, 3, 10])("a store that batches stays busy with timely calls at %d times its capacity", (load) => {
-  const store = new BatchingStore(1, 50)
-  const calls = { calls: 10, everyMs: 20 }
-  store.run({ ...calls, rowMs: 0, seconds: 10 })
-  // Three writers at 6 ms a row would just keep up with the 500 calls a second.
-  store.run({ ...calls, rowMs: 6 * load, seconds: 200 })
-  const { inTime, late } = store.run({ ...calls, rowMs: 6 * load, seconds: 500 })
-  assert.isAbove(inTime, 0.7 * 500 * 500 / load)
-  assert.isBelow(late, 0.02 * inTime)
-})
+it.each([1.2, 3, 10])(
+  "a store that batches its writes keeps answering calls in time under a load of %d times its capacity",
+  (load) => {
+    const store = new BatchingStore(1, 50)
+    const calls = { calls: 10, everyMs: 20 }
+    store.run({ ...calls, rowMs: 0, seconds: 10 })
+    // Three writers at 6 ms a row would just keep up with the 500 calls a second.
+    store.run({ ...calls, rowMs: 6 * load, seconds: 200 })
+    const { inTime, late } = store.run({ ...calls, rowMs: 6 * load, seconds: 500 })
+    assert.isAbove(inTime, 0.7 * 500 * 500 / load)
+    assert.isBelow(late, 0.02 * inTime)
+  }
+)

@@ -35,20 +35,27 @@ it.each([
   ["!X!Y+X!", true, 2, 5],
   ["!X!X!X!", true, 3, 10],
   ["!" + "X!".repeat(12), true, 12, 1440]
-])("the events %j give attempt tracking: %s, %i deaths, %i minutes of quarantine", (events, ...expected) => {
-  const found = after(events)
-  assert.deepStrictEqual([needsMarks(found), found.deaths, found.untilMs / 60_000], expected)
-})
-
-it("release 9e2a6c6 preserves quarantine data, as a timer that is never due", async () => {
-  const earlier = await importReleased<typeof Entries>("9e2a6c6", "src/protocol/wire/entries.js")
-  for (const suspicion of ["", "!x", "!X!X!X"].map(after)) {
-    const claim = withExtras({
-      ...{ epoch: 1, start: 1, continuity: 1, mode: "live", registrations: ["1/a/1"] },
-      ...{ merged: [], groups: [], spec: undefined, metadata: undefined }
-    }, { suspicion })
-    const read = earlier.decodeClaim(Entries.encodeClaim(claim))
-    assert.isAbove(read.extras!.timers[0]!.atMs, Date.UTC(8000))
-    assert.deepInclude(Entries.decodeClaim(earlier.encodeClaim(read)).extras, { suspicion, timers: [] })
+])(
+  "a history of node deaths determines a process's quarantine (events: %j, tracked: %s, deaths: %i, minutes: %i)",
+  (events, ...expected) => {
+    const found = after(events)
+    assert.deepStrictEqual([needsMarks(found), found.deaths, found.untilMs / 60_000], expected)
   }
-}, 60_000)
+)
+
+it(
+  "an earlier release (9e2a6c6) preserves quarantine data, because it reads it as a timer that is never due",
+  async () => {
+    const earlier = await importReleased<typeof Entries>("9e2a6c6", "src/protocol/wire/entries.js")
+    for (const suspicion of ["", "!x", "!X!X!X"].map(after)) {
+      const claim = withExtras({
+        ...{ epoch: 1, start: 1, continuity: 1, mode: "live", registrations: ["1/a/1"] },
+        ...{ merged: [], groups: [], spec: undefined, metadata: undefined }
+      }, { suspicion })
+      const read = earlier.decodeClaim(Entries.encodeClaim(claim))
+      assert.isAbove(read.extras!.timers[0]!.atMs, Date.UTC(8000))
+      assert.deepInclude(Entries.decodeClaim(earlier.encodeClaim(read)).extras, { suspicion, timers: [] })
+    }
+  },
+  60_000
+)

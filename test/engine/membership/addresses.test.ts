@@ -36,7 +36,7 @@ const setup = (answers: Record<string, string | undefined>) => {
   return { answers, state, during }
 }
 
-describe("an address", () => {
+describe("a discovered address", () => {
   it.effect("that is this node's own is dialled less and less often, but is never dropped", () =>
     Effect.gen(function* () {
       const { answers, during, state } = setup({ service: "me" })

@@ -16,7 +16,7 @@ describe("a missing service", () => {
     [Cups, /^Service not found: Cups\. .*`layer`, or its `layerClient`/]
   ] as never
   for (const [key, advice] of cases) {
-    it.effect(`${key.key}: the error says what to provide`, () =>
+    it.effect(`causes an error that says what to provide (${key.key})`, () =>
       Effect.gen(function* () {
         // without the types, as an untyped program does
         const asked = Effect.flatMap(key as unknown as Effect.Effect<unknown>, Effect.succeed)

@@ -14,15 +14,19 @@ const clusterOf = (options: TestClusterOptions = {}): TestCluster<Things> =>
 const six = ["a", "b", "c", "d", "e", "f"]
 
 describe("after a partition", () => {
-  it.each([1, 2, 3, 4, 5])("seed %i: of a few seconds, all nodes immediately form one cluster again", async (seed) => {
-    const cluster = clusterOf({ seed })
-    await cluster.form(...six)
-    await cluster.part(six.slice(0, 3), six.slice(3))
-    cluster.world.network.heal()
-    assert.isAtMost(await cluster.together(), 1000)
-  }, TIMEOUT_MS)
+  it.each([1, 2, 3, 4, 5])(
+    "that lasted a few seconds, all nodes immediately form one cluster again (seed %i)",
+    async (seed) => {
+      const cluster = clusterOf({ seed })
+      await cluster.form(...six)
+      await cluster.part(six.slice(0, 3), six.slice(3))
+      cluster.world.network.heal()
+      assert.isAtMost(await cluster.together(), 1000)
+    },
+    TIMEOUT_MS
+  )
 
-  it('presets: nodes find each other sooner with "local", and later with "wan"', async () => {
+  it('nodes find each other sooner with the "local" preset, and later with the "wan" preset', async () => {
     const took = async (preset: "local" | "wan"): Promise<number> => {
       let sum = 0
       for (let seed = 1; seed <= 4; seed++) {
@@ -41,7 +45,7 @@ describe("after a partition", () => {
   }, TIMEOUT_MS)
 
   it.each([1, 2, 3])(
-    "seed %i: of minutes, the first node that reaches the other side notifies all nodes",
+    "that lasted minutes, the first node that reaches the other side notifies all nodes (seed %i)",
     async (seed) => {
       const cluster = clusterOf({ seed })
       await cluster.form(...six)
@@ -57,7 +61,7 @@ describe("after a partition", () => {
     TIMEOUT_MS
   )
 
-  it("nodes that stay away, and let dials hang, don't delay the return of others", async () => {
+  it("hanging connection attempts to nodes that stay unreachable don't delay the return of other nodes", async () => {
     const cluster = clusterOf()
     const away = Array.from({ length: 12 }, (_, i) => `x${10 + i}`)
     await cluster.form("a", "b", ...away)

@@ -12,7 +12,7 @@ const flap = async <Self>(cluster: TestCluster<Self>, id: string, others: Readon
   await cluster.until(`${id} is back`, () => others.every((other) => cluster.status(other, id) === "alive"))
 }
 
-describe("[P79] a node that flaps", () => {
+describe("[P79] a node that is repeatedly declared dead and returns", () => {
   it(
     "[H19] runs nothing after its third death within a minute, until it has been stable for a while",
     async () => {
@@ -48,7 +48,7 @@ describe("[P79] a node that flaps", () => {
     await cluster.until("the process runs again", () => cluster.running().length === 1, 10_000)
   }, TIMEOUT_MS)
 
-  it("hosts processes again early if another node also flaps, and too few nodes remain", async () => {
+  it("hosts processes again early if another node is unstable too, and too few nodes remain", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()))
     await cluster.form("a", "b", "c", "d")
     for (let times = 1; times <= 3; times++) {

@@ -29,7 +29,7 @@ describe("a lost node", () => {
     ["whose cable is cut", (cluster) => cluster.world.network.partition(["c"], ["a", "b", "d"])]
   ]
   it.each(detection)(
-    "[D24] %s: is dead for all others within 5 s, and its processes run again 2 s later",
+    "[D24] is declared dead by all others within 5 s, and its processes run again 2 s later (%s)",
     async (_, lose) => {
       const cluster = clusterOf()
       await cluster.form("a", "b", "c", "d")
@@ -43,7 +43,7 @@ describe("a lost node", () => {
     TIMEOUT_MS
   )
 
-  it("[D24] that is the second in a row leaves every process running on the last node", async () => {
+  it("[D24] has its processes restarted on the last node, even right after the loss of another node", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c", "d")
     for (const id of ["a", "b", "c", "d"]) await fill(cluster, "a", on(id, 20))
@@ -57,7 +57,7 @@ describe("a lost node", () => {
 
 describe("a partition", () => {
   it.each([[["a"], ["b"]], [["a", "b"], ["c", "d"]], [["a"], ["b", "c", "d"]]])(
-    "[P80] [D19] [T2] into %j and %j heals by itself, even after the sides have evicted each other",
+    "[P80] [D19] [T2] heals by itself, even after the sides have evicted each other (sides: %j and %j)",
     async (one, other) => {
       const cluster = clusterOf({ settings: { forgetAfter: "30 seconds" } })
       await cluster.form(...one, ...other)
@@ -76,18 +76,22 @@ describe("a partition", () => {
     TIMEOUT_MS
   )
 
-  it("[P80] [D19] [T2] heals even if the seeds have evicted the node, since one side still dials", async () => {
-    const addresses = { a: [], b: [VirtualNetwork.addressOf("a")] } as Record<string, ReadonlyArray<string>>
-    const cluster = clusterOf({
-      settings: { forgetAfter: "10 seconds" },
-      discovery: (id) => Discovery.seeds(addresses[id]!)
-    })
-    await cluster.form("a", "b")
-    await cluster.part(["a"], ["b"])
-    await cluster.until("a has forgotten b", () => cluster.status("a", "b") === undefined, 120_000)
-    cluster.world.network.heal()
-    await cluster.together(20_000)
-  }, TIMEOUT_MS)
+  it(
+    "[P80] [D19] [T2] heals even if the seed nodes have evicted the isolated node, since one side still tries to connect",
+    async () => {
+      const addresses = { a: [], b: [VirtualNetwork.addressOf("a")] } as Record<string, ReadonlyArray<string>>
+      const cluster = clusterOf({
+        settings: { forgetAfter: "10 seconds" },
+        discovery: (id) => Discovery.seeds(addresses[id]!)
+      })
+      await cluster.form("a", "b")
+      await cluster.part(["a"], ["b"])
+      await cluster.until("a has forgotten b", () => cluster.status("a", "b") === undefined, 120_000)
+      cluster.world.network.heal()
+      await cluster.together(20_000)
+    },
+    TIMEOUT_MS
+  )
 
   it("[P80] that comes and goes loses no name, and each returning node is a member again", async () => {
     const cluster = clusterOf()
@@ -141,7 +145,7 @@ describe("a node that has left", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P81] has handed over what it could, even if it was alone, left twice, or left with another",
+    "[P81] has handed over all the processes it could, even if it was alone, left twice, or left together with another node",
     async () => {
       const cluster = clusterOf()
       await cluster.form("a", "b", "c")
@@ -202,7 +206,7 @@ describe("a slow node", () => {
   }, TIMEOUT_MS)
 })
 
-describe("broken links", () => {
+describe("broken network links", () => {
   const cuts: ReadonlyArray<readonly [string, ReadonlyArray<readonly [string, string]>]> = [
     ["in one direction", [["a", "b"]]],
     ["in both directions", [["a", "b"], ["b", "a"]]],
@@ -210,7 +214,7 @@ describe("broken links", () => {
     ["of two pairs in one direction", [["a", "b"], ["c", "d"]]]
   ]
   it.each(cuts)(
-    "[D23] [H19] between some nodes, %s: no reachable node is declared dead, and no process runs twice",
+    "[D23] [H19] between some nodes get no reachable node declared dead, and no process runs twice (%s)",
     async (
       _,
       pairs

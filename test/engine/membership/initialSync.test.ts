@@ -7,7 +7,7 @@ import { AWAIT_SYNCED_MS, InitialSync } from "../../../src/membership/initialSyn
 const unsynced = { self: () => ({ synced: false }), changes: Stream.never } as unknown as Members
 
 describe("a node that joins", () => {
-  it.effect("waits to sync as long as names keep arriving, and then stops waiting", () =>
+  it.effect("keeps waiting for its first sync while registry data arrives, and stops waiting when no more arrives", () =>
     Effect.gen(function* () {
       let names = 0
       const waiting = yield* Effect.forkChild(new InitialSync(unsynced).awaitWhileReceiving(() => names), {

@@ -29,7 +29,7 @@ describe("nodes that join", () => {
     TIMEOUT_MS
   )
 
-  it.each([2, 3])("[P67] %i clusters with their own names become one with all of them", async (count) => {
+  it.each([2, 3])("[P67] merge %i separate clusters into one that has the names of all of them", async (count) => {
     const cluster = clusterOf()
     const ids = idsOf(count)
     for (const id of ids) cluster.world.network.partition([id], ids.filter((other) => other !== id))
@@ -43,7 +43,7 @@ describe("nodes that join", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P65] accept seeds that are repeated, their own address, or not there yet, and join any node that comes",
+    "[P65] tolerate seed addresses that are duplicates, their own or not up yet, and join any node that appears",
     async () => {
       const seeds = [at("a"), at("a"), at("b"), at("b"), at("nobody")]
       const cluster = clusterOf({ discovery: () => Discovery.seeds(seeds) })
@@ -218,14 +218,14 @@ describe("discovery", () => {
     ["with an unreachable node at first", [Effect.succeed([at("x")]), Effect.succeed([at("x"), at("a")])]],
     ["late", [Effect.as(Effect.sleep("3 seconds"), [at("a")])]]
   ]
-  it.each(answers)("[P72] %s: is queried until the node has joined", async (_, given) => {
+  it.each(answers)("[P72] is queried repeatedly until the node has joined (%s)", async (_, given) => {
     const { asked, discovery } = inTurn(...given)
     const cluster = clusterOf({ discovery: (id) => id === "a" ? Discovery.none : discovery })
     await cluster.form("a", "b")
     assert.isAtLeast(asked(), given.length)
   }, TIMEOUT_MS)
 
-  it("[P72] disabled: a node is a cluster of its own, and others can find it", async () => {
+  it("[P72] can be disabled: the node then forms its own cluster, and other nodes can find it", async () => {
     const cluster = clusterOf({ discovery: (id) => id === "a" ? Discovery.none : Discovery.seeds([at("a")]) })
     await cluster.form("a")
     await cluster.get("a", (things) => things.register("one", Thing, { start: 0 }))
@@ -302,7 +302,7 @@ describe("a node that isn't ready", () => {
   }, TIMEOUT_MS)
 })
 
-describe("the first start", () => {
+describe("the first start of a cluster", () => {
   /**
    * Starts nodes that find each other late; returns how many of them registered the same name, each in its own cluster.
    */
@@ -328,7 +328,7 @@ describe("the first start", () => {
     return exits.filter(Exit.isSuccess).length
   }
 
-  it("forms one cluster if the nodes know their number; otherwise it may form several, which merge", async () => {
+  it("forms one cluster if the nodes know how many to expect; otherwise it may form several, which merge", async () => {
     let several = 0
     for (let seed = 1; seed <= 10; seed++) {
       assert.strictEqual(await starts(seed, 5), 1, `seed ${seed}`)

@@ -31,7 +31,7 @@ describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("has waited 2 s at most for a silent member, and not for a dead one", async () => {
+  it("has waited 2 s at most for an unresponsive member, and not for a dead one", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
     await cluster.form("a", "b")
     cluster.world.hold("b", true)
@@ -75,7 +75,7 @@ describe("the first readiness check of a healthy node", { timeout: TIMEOUT_MS },
   }
 
   itVirtual(
-    "passes on a node that nothing else has announced",
+    "passes even if nothing else has announced the node to the cluster",
     () => Effect.provide(Effect.map(Effect.delay(isReady, "1 minute"), (is) => assert.isTrue(is)), Memory.layer)
   )
 
@@ -94,7 +94,7 @@ describe("the first readiness check of a healthy node", { timeout: TIMEOUT_MS },
 
 describe("a node that is stopped as soon as its successor is ready", { timeout: TIMEOUT_MS }, () => {
   const names = Array.from({ length: 20 }, (_, i) => `n${i}`)
-  it.each([1, 3])("hands over everything, in a cluster of %i", async (count) => {
+  it.each([1, 3])("hands over all its processes, in a cluster of %i nodes", async (count) => {
     for (let seed = 1; seed <= 2; seed++) {
       const cluster = new TestCluster(thingsOf(new Stage()), { seed, weather: SLOW })
       const nodes = Array.from({ length: count }, (_, i) => `old${i}`)
@@ -121,7 +121,7 @@ describe("a node that is stopped as soon as its successor is ready", { timeout: 
     }
   })
 
-  it("hands over everything even if all old nodes stop together", async () => {
+  it("hands over all its processes even if all old nodes stop together", async () => {
     for (let seed = 1; seed <= 2; seed++) {
       const cluster = new TestCluster(thingsOf(new Stage()), { seed, weather: SLOW })
       const [old, next] = [["old0", "old1", "old2"], ["new0", "new1", "new2"]] as const

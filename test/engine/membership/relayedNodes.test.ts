@@ -51,32 +51,40 @@ const ways: ReadonlyArray<readonly [string, ReadonlyArray<Way>]> = [
 const clusterOf = () => new TestCluster(appOf(), { silenceTimeoutMs: SILENCE_MS })
 
 describe("two nodes that can only connect through a relay", () => {
-  it.each(ways)("from the beginning, %s: form one cluster, and serve each other's requests", async (_, cuts) => {
-    const cluster = clusterOf()
-    for (const [from, to] of cuts) cluster.world.network.cut(from, to)
-    await cluster.form("c", "a", "b")
-    assert.strictEqual((await cluster.get("a", (things) => things.register("one@b", Source, {}))).node, "b")
-    assert.strictEqual((await cluster.get("b", (things) => things.register("one@a", Source, {}))).node, "a")
-    assert.strictEqual(await cluster.get("a", (things) => things.client(Source, "one@b").Hi()), "hi from one@b")
-    await cluster.get("b", (things) => things.unregister("one@a"))
-  }, TIMEOUT_MS)
+  it.each(ways)(
+    "form one cluster and serve each other's requests if they never had a direct connection (%s)",
+    async (_, cuts) => {
+      const cluster = clusterOf()
+      for (const [from, to] of cuts) cluster.world.network.cut(from, to)
+      await cluster.form("c", "a", "b")
+      assert.strictEqual((await cluster.get("a", (things) => things.register("one@b", Source, {}))).node, "b")
+      assert.strictEqual((await cluster.get("b", (things) => things.register("one@a", Source, {}))).node, "a")
+      assert.strictEqual(await cluster.get("a", (things) => things.client(Source, "one@b").Hi()), "hi from one@b")
+      await cluster.get("b", (things) => things.unregister("one@a"))
+    },
+    TIMEOUT_MS
+  )
 
-  it.each(ways)("from later on, %s: continue their calls, casts and streams", async (_, cuts) => {
-    const cluster = clusterOf()
-    await cluster.form("a", "b", "c")
-    await cluster.get("a", (things) => things.register("one@b", Source, {}))
-    const reading = cluster.begin("a", (things) => Stream.runCollect(things.client(Source, "one@b").Numbers()))
-    await cluster.pass(1000)
-    for (const [from, to] of cuts) cluster.world.network.cut(from, to)
-    const call = cluster.begin("a", (things) => things.client(Source, "one@b", { timeout: "10 seconds" }).Hi())
-    assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
-    const before = await cluster.get("a", (things) => things.client(Source, "one@b").Casts())
-    for (let i = 0; i < 5; i++) await cluster.get("a", (things) => things.cast(Source, "one@b", "Cast", undefined))
-    await cluster.pass(100)
-    assert.strictEqual(await cluster.get("a", (things) => things.client(Source, "one@b").Casts()), before + 5)
-    cluster.world.network.heal()
-    const read = await cluster.ended(reading)
-    assert.deepStrictEqual(Exit.isSuccess(read) ? [...read.value] : read, [...Array(COUNT).keys()])
-    assert.deepStrictEqual(cluster.statuses("a"), ["b alive", "c alive"])
-  }, TIMEOUT_MS)
+  it.each(ways)(
+    "continue their calls, casts and streams when they lose their direct connection (%s)",
+    async (_, cuts) => {
+      const cluster = clusterOf()
+      await cluster.form("a", "b", "c")
+      await cluster.get("a", (things) => things.register("one@b", Source, {}))
+      const reading = cluster.begin("a", (things) => Stream.runCollect(things.client(Source, "one@b").Numbers()))
+      await cluster.pass(1000)
+      for (const [from, to] of cuts) cluster.world.network.cut(from, to)
+      const call = cluster.begin("a", (things) => things.client(Source, "one@b", { timeout: "10 seconds" }).Hi())
+      assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
+      const before = await cluster.get("a", (things) => things.client(Source, "one@b").Casts())
+      for (let i = 0; i < 5; i++) await cluster.get("a", (things) => things.cast(Source, "one@b", "Cast", undefined))
+      await cluster.pass(100)
+      assert.strictEqual(await cluster.get("a", (things) => things.client(Source, "one@b").Casts()), before + 5)
+      cluster.world.network.heal()
+      const read = await cluster.ended(reading)
+      assert.deepStrictEqual(Exit.isSuccess(read) ? [...read.value] : read, [...Array(COUNT).keys()])
+      assert.deepStrictEqual(cluster.statuses("a"), ["b alive", "c alive"])
+    },
+    TIMEOUT_MS
+  )
 })

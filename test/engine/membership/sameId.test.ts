@@ -85,7 +85,7 @@ describe("a node whose id another one has taken", () => {
     assert.strictEqual(await add(cluster, "c", "one@a"), 8, "its state, and not that of the copy which began anew")
   }, TIMEOUT_MS)
 
-  it("during a partition yields to that later node when the partition heals", async () => {
+  it("gives way to the newer node when the partition between them heals", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     for (const name of names) await cluster.get("b", (things) => things.register(name, Thing, { start: 7 }))
@@ -115,7 +115,7 @@ describe("a node whose id another one has taken", () => {
 })
 
 describe("a node whose clock was set back", () => {
-  it.each(["a", "a2"])("on %s: joins with a higher boot than before, and its data is kept", async (host) => {
+  it.each(["a", "a2"])("joins with a higher boot number than before, and its data is kept (%s)", async (host) => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     cluster.world.crash("a")

@@ -152,7 +152,7 @@ itVirtual(
 )
 
 itVirtual(
-  "the doctor's warning of a difference is dropped when the other node has left",
+  "the doctor stops warning of different settings once the other node has left",
   () =>
     reading(() =>
       Effect.gen(function* () {

@@ -13,10 +13,15 @@ const Host = Layer.provide(
   Carts.toLayer(Cart, { init: () => Effect.void, handlers: { Where: (_, { node }) => Effect.succeed(node) } })
 )
 
-itVirtual("a client that has formed the cluster waits for a host that is still joining", () =>
-  Effect.gen(function* () {
-    yield* Layer.build(Layer.provide(Host, Memory.layerNode({ id: "worker" })))
-    // The node with the lowest id forms the cluster.
-    const Gateway = Layer.provide(Carts.layerClient, Memory.layerNode({ id: "gateway", seeds: ["worker"] }))
-    expect(yield* Effect.provide(Carts.use((carts) => carts.ensure(Cart, "cart", {}).Where()), Gateway)).toBe("worker")
-  }).pipe(Effect.scoped, Effect.provide(VirtualNetwork.layer())))
+itVirtual(
+  "a client node that has started the cluster waits for a host that is still joining",
+  () =>
+    Effect.gen(function* () {
+      yield* Layer.build(Layer.provide(Host, Memory.layerNode({ id: "worker" })))
+      // The node with the lowest id forms the cluster.
+      const Gateway = Layer.provide(Carts.layerClient, Memory.layerNode({ id: "gateway", seeds: ["worker"] }))
+      expect(yield* Effect.provide(Carts.use((carts) => carts.ensure(Cart, "cart", {}).Where()), Gateway)).toBe(
+        "worker"
+      )
+    }).pipe(Effect.scoped, Effect.provide(VirtualNetwork.layer()))
+)

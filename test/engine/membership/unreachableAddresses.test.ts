@@ -22,21 +22,24 @@ const doctor = Effect.gen(function* () {
 })
 
 describe.each(["gossip", "strict"])("on %s", (backend) => {
-  it.each([["without a relay", ["a", "b"]], ["with a relay", ["a", "b", "c"]]])("%s", async (_, ids) => {
-    const strict = () => backend === "strict" ? {} : undefined
-    const cluster = new TestCluster(thingsOf(new Stage()), { strict, silenceTimeoutMs: 4000 })
-    await cluster.form(...ids)
-    const lines = () => cluster.world.nodes.get("a")!.machine.warnings.filter((line) => line.includes(ADDRESS))
-    cluster.world.network.partition(["a"], ["b"])
-    await cluster.pass(60_000)
-    expect(lines().at(-1)).toMatch(ids.includes("c") ? /^Cannot reach .*"c" relays/ : /^Cannot reach .*\(Timeout\)/)
-    const logged = lines().length
-    await cluster.pass(60_000)
-    expect(lines()).toHaveLength(logged)
-    expect(await cluster.get("a", () => doctor)).toContain(ADDRESS)
+  it.each([["without a relay", ["a", "b"]], ["with a relay", ["a", "b", "c"]]])(
+    "a node whose address can't be reached is reported in the log (%s)",
+    async (_, ids) => {
+      const strict = () => backend === "strict" ? {} : undefined
+      const cluster = new TestCluster(thingsOf(new Stage()), { strict, silenceTimeoutMs: 4000 })
+      await cluster.form(...ids)
+      const lines = () => cluster.world.nodes.get("a")!.machine.warnings.filter((line) => line.includes(ADDRESS))
+      cluster.world.network.partition(["a"], ["b"])
+      await cluster.pass(60_000)
+      expect(lines().at(-1)).toMatch(ids.includes("c") ? /^Cannot reach .*"c" relays/ : /^Cannot reach .*\(Timeout\)/)
+      const logged = lines().length
+      await cluster.pass(60_000)
+      expect(lines()).toHaveLength(logged)
+      expect(await cluster.get("a", () => doctor)).toContain(ADDRESS)
 
-    await cluster.heal()
-    await cluster.pass(120_000)
-    expect(await cluster.get("a", () => doctor)).toBe("")
-  })
+      await cluster.heal()
+      await cluster.pass(120_000)
+      expect(await cluster.get("a", () => doctor)).toBe("")
+    }
+  )
 })

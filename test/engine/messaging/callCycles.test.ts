@@ -95,22 +95,20 @@ const besideAnother = (options: Process.ProcessOptions, hold: (first: First) => 
 
 describe("a call back to a process that no longer waits for the original call", () => {
   for (const reentrant of [true, false]) {
-    const what = reentrant
-      ? "with `reentrant`, waits for the handler that runs"
-      : "without `reentrant`, isn't refused as a circle"
+    const what = reentrant ? "with `reentrant`" : "without `reentrant`"
 
     itVirtual(
-      `${what}`,
+      `waits until the running handler has ended (${what})`,
       () => besideAnother({ reentrant }, (first) => first.Hold())
     )
 
     itVirtual(
-      `${what}, even if that waits for another call`,
+      `waits until the running handler has ended, even if that handler waits for another call (${what})`,
       () => besideAnother({ reentrant }, (first) => first.HoldOn({ other: "third@b" }))
     )
   }
 
-  itVirtual("waits while the process is frozen for a move, so that its effect isn't lost", () => {
+  itVirtual("waits while the process is paused for a move, so that its effect isn't lost", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a, b, callBack } = yield* abandoned(stage, { reentrant: true })

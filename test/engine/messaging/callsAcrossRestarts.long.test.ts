@@ -19,7 +19,7 @@ const openSlowWorker = async (program: Program) => {
 describe.each<[string, Program]>([
   ["on gossip without snapshots", { backend: "gossip", durable: false }],
   ["on a strict backend with periodic snapshots", { backend: "strict", snapshot: { every: MINUTE_MS } }]
-])("%s, a slow call from another node", (_, program) => {
+])("a slow call from another node (%s)", (_, program) => {
   const openCrashing = async () => {
     const worker = await openSlowWorker({ ...program, inner: inOrder(sleep(1000), die) })
     worker.begin(({ client }) => client.Inner(), "a")
@@ -58,12 +58,15 @@ describe.each<[string, Program]>([
   })
 })
 
-it.each(["b", "c"])("a slow call gets its response if it has moved to %s without the state", async (target) => {
-  const program = { backend: "gossip", durable: false, handoff: false, nodes: ["a", "b", "c"] } as const
-  const { begin, callWork, cluster, counts, outcome } = await openSlowWorker({ ...program, inner: sleep(1000) })
-  begin(({ client }) => client.Inner(), "a")
-  const call = callWork()
-  cluster.moving(NAME, target, "a")
-  expect(await outcome(call)).toBe("done")
-  expect([cluster.running(), counts.begun]).toEqual([[`${NAME} on ${target}`], 1])
-})
+it.each(["b", "c"])(
+  "a slow call gets its response if its process has moved without the state (to %s)",
+  async (target) => {
+    const program = { backend: "gossip", durable: false, handoff: false, nodes: ["a", "b", "c"] } as const
+    const { begin, callWork, cluster, counts, outcome } = await openSlowWorker({ ...program, inner: sleep(1000) })
+    begin(({ client }) => client.Inner(), "a")
+    const call = callWork()
+    cluster.moving(NAME, target, "a")
+    expect(await outcome(call)).toBe("done")
+    expect([cluster.running(), counts.begun]).toEqual([[`${NAME} on ${target}`], 1])
+  }
+)

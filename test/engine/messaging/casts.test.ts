@@ -196,16 +196,20 @@ describe("[H22] casts while their process moves", () => {
     TIMEOUT_MS
   )
 
-  it("[H22] a cast that arrived too early moves along, and is handled after the one before it", async () => {
-    const cluster = await DiaryCluster.of(["a", "b", "c"])
-    await cluster.castLate("c", "1", 200)
-    await cluster.cast("c", "2")
-    await cluster.pass(10)
-    await cluster.move("b", "a")
-    assert.deepStrictEqual(cluster.handled, [])
-    await cluster.pass(250)
-    assert.deepStrictEqual(cluster.handled, ["1", "2"])
-  }, TIMEOUT_MS)
+  it(
+    "[H22] a cast that arrived out of order moves with the process, and is handled after its predecessor",
+    async () => {
+      const cluster = await DiaryCluster.of(["a", "b", "c"])
+      await cluster.castLate("c", "1", 200)
+      await cluster.cast("c", "2")
+      await cluster.pass(10)
+      await cluster.move("b", "a")
+      assert.deepStrictEqual(cluster.handled, [])
+      await cluster.pass(250)
+      assert.deepStrictEqual(cluster.handled, ["1", "2"])
+    },
+    TIMEOUT_MS
+  )
 
   it("[H22] a cast that was skipped as lost is not waited for again on the new node", async () => {
     const cluster = await DiaryCluster.of(["a", "b", "c"])
@@ -230,7 +234,7 @@ describe("[H22] casts while their process moves", () => {
   }, TIMEOUT_MS)
 
   it.each(["casts", "calls"])(
-    "[R6] [H22] %s that wait keep their order if they need several frames",
+    "[R6] [H22] queued messages keep their order if forwarding them takes several frames (%s)",
     async (what) => {
       const cluster = await DiaryCluster.of(["a", "b", "c"])
       const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
@@ -253,24 +257,28 @@ describe("[H22] casts while their process moves", () => {
     TIMEOUT_MS
   )
 
-  it("[H22] a direct cast waits for all parts of the forwarded mailbox while they arrive", async () => {
-    const cluster = await DiaryCluster.of(["a", "b", "c"])
-    const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
-    await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
-    const texts = Array.from({ length: 60 }, (_, i) => `${i}${"x".repeat(16_000)}`)
-    for (const text of texts) await cluster.cast("c", text)
-    await cluster.pass(50)
-    cluster.delay(250)
-    const moving = cluster.moving(NAME, "b", "a")
-    await cluster.pass(50)
-    Effect.runSync(cluster.stage.open("door"))
-    await cluster.until("c knows", () => cluster.whereis("c", NAME) === "b")
-    await cluster.cast("c", "last")
-    await cluster.ended(moving)
-    await cluster.ended(waiting)
-    await cluster.has("at door", ...texts, "last")
-    assert.strictEqual(cluster.lost, 0)
-  }, TIMEOUT_MS)
+  it(
+    "[H22] a cast that is sent directly to the new node waits until the whole forwarded mailbox has arrived",
+    async () => {
+      const cluster = await DiaryCluster.of(["a", "b", "c"])
+      const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
+      await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
+      const texts = Array.from({ length: 60 }, (_, i) => `${i}${"x".repeat(16_000)}`)
+      for (const text of texts) await cluster.cast("c", text)
+      await cluster.pass(50)
+      cluster.delay(250)
+      const moving = cluster.moving(NAME, "b", "a")
+      await cluster.pass(50)
+      Effect.runSync(cluster.stage.open("door"))
+      await cluster.until("c knows", () => cluster.whereis("c", NAME) === "b")
+      await cluster.cast("c", "last")
+      await cluster.ended(moving)
+      await cluster.ended(waiting)
+      await cluster.has("at door", ...texts, "last")
+      assert.strictEqual(cluster.lost, 0)
+    },
+    TIMEOUT_MS
+  )
 
   it.each([1, 2, 3, 4, 5, 6])(
     "[H22] casts of three nodes are handled once and in order while the process moves back and forth (seed %i)",
@@ -304,7 +312,7 @@ describe("[H22] casts while their process moves", () => {
     TIMEOUT_MS
   )
 
-  it("[H22] a move that is cancelled returns the casts that have reached its target", async () => {
+  it("[H22] if the move is cancelled, the casts that have reached the target node go back to the process", async () => {
     const cluster = await DiaryCluster.of(["a", "b", "c"], { settings: { handoffTimeout: "800 millis" } })
     cluster.delay(20)
     const moving = cluster.moving(NAME, "b", "a")
@@ -339,7 +347,7 @@ describe("[H22] casts over an unreliable network", () => {
     TIMEOUT_MS
   )
 
-  it("[H22] wait half a second for a lost one, which is counted", async () => {
+  it("[H22] wait half a second for a missing earlier cast, which is then counted as lost", async () => {
     const cluster = await DiaryCluster.of(["a", "b"])
     await cluster.cast("b", "1")
     await cluster.has("1")

@@ -75,7 +75,7 @@ class Post {
   }
 }
 
-describe("a message in chunks", () => {
+describe("a large message that is sent in chunks", () => {
   it.each([CHUNK - 1, CHUNK, CHUNK + 1, 10 * CHUNK, 10 * CHUNK + 1])("of %i bytes arrives unchanged", (length) => {
     const post = new Post()
     post.send(1, bytesOf(length))
@@ -189,7 +189,7 @@ describe("a message in chunks", () => {
     assert.deepStrictEqual(post.refused, ["Unreachable", "TooMuch"])
   })
 
-  it("takes no more buffer than its sender may use, however many messages begin", () => {
+  it("can't exceed its sender's share of the receive buffer, however many messages the sender begins", () => {
     const post = new Post()
     for (let key = 0; key < 1000; key++) {
       post.take(msgpack.encode([ChunkMessage.chunk, key, 0, 8, 8 * CHUNK, 60_000, bytesOf(CHUNK)]))
@@ -208,13 +208,13 @@ describe("a message in chunks", () => {
     ["with a missing field", [ChunkMessage.chunk, 1, 0, 1, 10]],
     ["with an invalid time", [ChunkMessage.chunk, 1, 0, 1, 10, -1, bytesOf(10)]]
   ]
-  it.each(broken)("a chunk %s is rejected", (_, message) => {
+  it.each(broken)("is protected from invalid chunks: a chunk %s is rejected", (_, message) => {
     const post = new Post()
     assert.throws(() => post.in.chunk(a, message), BadFrame)
     assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
   })
 
-  it("chunks that disagree about their message are rejected", () => {
+  it("has its chunks rejected if they describe the message inconsistently", () => {
     const post = new Post()
     post.in.chunk(a, [ChunkMessage.chunk, 1, 0, 2, 2000, 1000, bytesOf(1000)])
     assert.throws(() => post.in.chunk(a, [ChunkMessage.chunk, 1, 1, 3, 2000, 1000, bytesOf(1000)]), BadFrame)
@@ -254,7 +254,7 @@ describe("messages that are sent together", () => {
     assert.deepStrictEqual(sent.at(-1)!.messages, ["next"])
   })
 
-  it("report each one that can't be sent", async () => {
+  it("are each reported if they can't be sent", async () => {
     const { outbox } = outboxOf(false)
     let unsent = 0
     for (let i = 0; i < 10; i++) outbox.post("a", msgpack.encode(i), () => unsent++)

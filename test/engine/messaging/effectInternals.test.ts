@@ -46,14 +46,14 @@ describe("the check of Effect's internals", () => {
     }))
 })
 
-describe.each(ways)("an effect made by immediate %s", (_, { immediate }) => {
+describe.each(ways)("an effect made by the helper `immediate` (%s)", (_, { immediate }) => {
   /** Returns how often the effect was started, each time in another way. */
   const counting = (way: (count: number) => Effect.Effect<number, string>) => {
     let count = 0
     return immediate(() => way(++count), undefined, undefined, undefined)
   }
 
-  it.effect("runs again each time, in a generator and elsewhere", () =>
+  it.effect("runs again each time it is evaluated, inside or outside a generator", () =>
     Effect.gen(function* () {
       for (const way of [Exit.succeed<number>, (n: number) => Effect.as(Effect.yieldNow, n)]) {
         const count = counting(way)
@@ -122,7 +122,7 @@ describe.each(ways)("an effect made by immediate %s", (_, { immediate }) => {
     }))
 })
 
-describe.each(ways)("onExitOfBegun %s", (_, { onExitOfBegun }) => {
+describe.each(ways)("the helper `onExitOfBegun` (%s)", (_, { onExitOfBegun }) => {
   it.effect("runs its finalizer once, at whichever step its fiber yields and is interrupted", () =>
     Effect.gen(function* () {
       const outcomes = new Set<string>()
@@ -144,8 +144,8 @@ describe.each(ways)("onExitOfBegun %s", (_, { onExitOfBegun }) => {
     }))
 })
 
-describe("countProcess", () => {
-  it.effect("lets a loop of starts yield long before a loop of as many steps", () =>
+describe("charging a process start to a fiber's operation budget (countProcess)", () => {
+  it.effect("makes a loop of starts yield much earlier than a loop of ordinary steps", () =>
     Effect.gen(function* () {
       const turnsOf = (step: () => void): Effect.Effect<number> =>
         Effect.gen(function* () {
@@ -158,7 +158,7 @@ describe("countProcess", () => {
       assert.isBelow(10 * (yield* turnsOf(countProcess)), yield* turnsOf(() => {}))
     }))
 
-  it.effect("leaves Effect enough steps to unwind its stack", () => {
+  it.effect("doesn't keep deeply nested effects from completing", () => {
     let nested: Effect.Effect<void> = Effect.void
     for (let i = 0; i < ENOUGH; i++) nested = Effect.map(nested, countProcess)
     return nested

@@ -43,7 +43,7 @@ it(
 // both would end with `Timeout` after 20 s without this: correct, but later and with less information
 
 it(
-  "[H21] a call from the old node fails with OutcomeUnknown before its deadline if the new node is lost",
+  "[H21] after a move, a call from the old node fails with OutcomeUnknown before its deadline if the new node is lost",
   async () => {
     const { call, cluster } = await forwarded("a")
     cluster.world.crash("b")
@@ -53,7 +53,7 @@ it(
   TIMEOUT_MS
 )
 
-it("a call from the old node asks for its response again if that was lost", async () => {
+it("after a move, a call from the old node requests its response again if the response was lost", async () => {
   const { call, stage, cluster } = await forwarded("a")
   cluster.world.network.change({ delay: { minMs: 1, maxMs: 2 }, loss: 1 })
   Effect.runSync(stage.open("second"))

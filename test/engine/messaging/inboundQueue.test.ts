@@ -89,7 +89,7 @@ describe("messages from other nodes", () => {
     assert.lengthOf(handled, 3000)
   })
 
-  it("are rejected if it turns out that too many have arrived", () => {
+  it("are rejected after being queued if the queue turns out to be too long", () => {
     const { again, call, due, handled, nowMs, refused, turn } = makeNode(() => 8)
     for (const seq of upTo(2500)) {
       call(seq)
@@ -102,7 +102,7 @@ describe("messages from other nodes", () => {
     assert.isBelow(nowMs(), 6300)
   })
 
-  it("[H21] count only once while they wait, however many duplicates arrive", () => {
+  it("[H21] take only one place in the queue, however many duplicates arrive", () => {
     const { again, call, copies, due, handled, refused, turn } = makeNode(() => 8)
     for (const seq of upTo(1000)) call(seq)
     const waiting = upTo(1000).filter((seq) => !handled.includes(seq))

@@ -34,7 +34,7 @@ const turned = (value: unknown): unknown => {
   return Object.fromEntries(Object.entries(value).toReversed().map(([key, field]) => [key, turned(field)]))
 }
 
-describe("keys without a schema", () => {
+describe("a sworm's keys without a schema", () => {
   it("are used as names", () => {
     const keys = makeKeys(undefined)
     assert.isTrue(keys.areStrings)
@@ -44,7 +44,7 @@ describe("keys without a schema", () => {
   })
 })
 
-describe("keys with a schema", () => {
+describe("a sworm's keys with a schema", () => {
   const cases: ReadonlyArray<readonly [string, Schema.Top, ReadonlyArray<readonly [key: unknown, name: string]>]> = [
     ["text", Schema.String, [["a", "a"], ["", ""], ['{"a":1}', '{"a":1}'], ["null", "null"], ["5", "5"]]],
     ["numbers", Schema.Number, [[5, "5"], [-1.5, "-1.5"], [1e21, "1e+21"], [NaN, "NaN"], [-Infinity, "-Infinity"]]],
@@ -77,7 +77,7 @@ describe("keys with a schema", () => {
   ]
   for (const [what, schema, pairs] of cases) {
     it.each(pairs.map(([key, name]) => [name, key] as const))(
-      `${what}: "%s" is the name of a key, and decodes to it`,
+      `encode to a name that decodes to the same key (${what}: "%s")`,
       (name, key) => {
         const keys = makeKeys(schema)
         assert.isFalse(keys.areStrings)
@@ -207,7 +207,7 @@ describe("keys with a schema", () => {
     ["a wrong field", Schema.Struct({ a: Schema.Int }), { a: "1" }],
     ["a value that a check rejects", Schema.String.check(Schema.isMinLength(3)), "ab"],
     ["an unknown literal", Schema.Literals(["red"]), "green"]
-  ])("reject %s, and say what is wrong", (_, schema, key) => {
+  ])("reject an invalid key, and say what is wrong (%s)", (_, schema, key) => {
     const { detail, message, what } = refusal(() => makeKeys(schema).nameOf(key))
     assert.strictEqual(what, "key")
     assert.notStrictEqual(detail, "")
@@ -254,7 +254,7 @@ describe("metadata", () => {
     }
   })
 
-  it("is decoded within an entry, whose other fields stay", () => {
+  it("is decoded as part of a registry entry, whose other fields are unchanged", () => {
     const entry: Entry = {
       ref: { sworm: "s", name: "n", node: "a", epoch: 1 },
       type: "T",

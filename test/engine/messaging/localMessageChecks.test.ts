@@ -78,7 +78,7 @@ const tried = (shelf: Client) =>
   })
 
 describe("messages within a node", () => {
-  itVirtual('are changed or rejected as between two nodes with "encoded"', () => {
+  itVirtual('are changed or rejected by their schemas as they are between nodes, in the "encoded" mode', () => {
     const test = Effect.gen(function* () {
       const starting = startCluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
       const { a, b } = yield* Effect.provide(starting, Logger.layer([]))
@@ -94,18 +94,21 @@ describe("messages within a node", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual('keep the reason of a call by an alias with "encoded"', () =>
-    Effect.scoped(Effect.gen(function* () {
-      const starting = startCluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
-      const { a, b } = yield* Effect.provide(starting, Logger.layer([]))
-      yield* a.things.register("shelf@b", Shelf, { items: [] })
-      yield* b.things.alias("corner", "shelf@b")
-      // The handler of `Sort` dies, because a number has no method `sort`.
-      for (const { things } of [a, b]) {
-        const { name, reason } = yield* Effect.flip(things.client(Shelf, "corner").Sort({ items: 5 }))
-        assert.deepStrictEqual([name, reason], ["shelf@b", "Crashed"])
-      }
-    })))
+  itVirtual(
+    'keep the failure reason of a call by an alias, in the "encoded" mode',
+    () =>
+      Effect.scoped(Effect.gen(function* () {
+        const starting = startCluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
+        const { a, b } = yield* Effect.provide(starting, Logger.layer([]))
+        yield* a.things.register("shelf@b", Shelf, { items: [] })
+        yield* b.things.alias("corner", "shelf@b")
+        // The handler of `Sort` dies, because a number has no method `sort`.
+        for (const { things } of [a, b]) {
+          const { name, reason } = yield* Effect.flip(things.client(Shelf, "corner").Sort({ items: 5 }))
+          assert.deepStrictEqual([name, reason], ["shelf@b", "Crashed"])
+        }
+      }))
+  )
 
   const alone = <A, E>(backend: Layer.Layer<Memory.Services>, use: (client: Client) => Effect.Effect<A, E>) => {
     const { layer, service } = shelves()

@@ -49,7 +49,7 @@ const start = async (node: string) => {
   return { cluster, failure, fillMailbox, relay, relays }
 }
 
-it.each(["a", "b"])("a rejected call from %s has not run", async (node) => {
+it.each(["a", "b"])("the error of a rejected call has mayHaveRun: false (caller on node %s)", async (node) => {
   const { cluster, failure, fillMailbox, relay, relays } = await start(node)
   await cluster.get(node, () => relay.Pay({ cents: 1 }))
   assert.include(await failure(relay.Pay({ cents: 2 })), { code: "KeyReused", mayHaveRun: false })
@@ -59,19 +59,23 @@ it.each(["a", "b"])("a rejected call from %s has not run", async (node) => {
   assert.include(await failure(relay.Hang()), { code: "MailboxFull", mayHaveRun: false })
 }, TIMEOUT_MS)
 
-it.each(["a", "b"])("an error that a handler passes on to %s doesn't allow a retry", async (node) => {
-  const { failure, relay } = await start(node)
-  assert.include(await failure(relay.PassRefusal()), { code: "Overloaded", mayHaveRun: true })
-  assert.include(await failure(Stream.runDrain(relay.PassInStream())), { code: "Overloaded", mayHaveRun: true })
-  assert.isFalse(SwormError.isRetryable(await failure(relay.PassRepeatable())))
-}, TIMEOUT_MS)
+it.each(["a", "b"])(
+  "a rejection that a handler passes on from its own call has mayHaveRun: true (caller on node %s)",
+  async (node) => {
+    const { failure, relay } = await start(node)
+    assert.include(await failure(relay.PassRefusal()), { code: "Overloaded", mayHaveRun: true })
+    assert.include(await failure(Stream.runDrain(relay.PassInStream())), { code: "Overloaded", mayHaveRun: true })
+    assert.isFalse(SwormError.isRetryable(await failure(relay.PassRepeatable())))
+  },
+  TIMEOUT_MS
+)
 
-it("a call whose reply can't be encoded may have run", async () => {
+it("a call whose reply can't be encoded fails with mayHaveRun: true", async () => {
   const { failure, relay } = await start("b")
   assert.include(await failure(relay.Misfit()), { code: "Encoding", mayHaveRun: true })
 }, TIMEOUT_MS)
 
-it("a call that is rejected after a lost attempt may have run", async () => {
+it("a call that is rejected after a lost attempt fails with mayHaveRun: true", async () => {
   const { cluster, fillMailbox, relay } = await start("b")
   await fillMailbox()
   cluster.world.network.cut("a", "b")

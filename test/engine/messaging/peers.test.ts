@@ -63,7 +63,7 @@ describe("a node that has announced its supported features", () => {
   })
 })
 
-it("the names of abilities never change, since nodes announce them", () => {
+it("the names of supported features never change, since nodes announce them to each other", () => {
   assert.includeMembers([...PEER_CAPABILITIES], ["sleepingNames", "version5"])
 })
 

@@ -25,7 +25,7 @@ const calling = () => {
   return { calls, look, replies, seq, sent: () => sent }
 }
 
-describe("pending calls", () => {
+describe("calls that wait for a response from another node", () => {
   it("are sent again twice a second", () => {
     const { look, sent } = calling()
     look(1)
@@ -36,7 +36,7 @@ describe("pending calls", () => {
     assert.strictEqual(sent(), 4)
   })
 
-  it("aren't sent again after a suspension before the responses that have arrived are read", () => {
+  it("aren't resent by a node that was suspended until it has read the responses that arrived meanwhile", () => {
     const { calls, look, replies, sent, seq } = calling()
     look(1, 3000)
     assert.strictEqual(sent(), 1)
@@ -44,7 +44,7 @@ describe("pending calls", () => {
     assert.deepStrictEqual(replies, [ANSWER])
   })
 
-  it("are sent again by a node that is suspended all the time", () => {
+  it("are still resent by a node that is suspended again and again", () => {
     const { look, sent } = calling()
     look(2, 3000)
     assert.strictEqual(sent(), 2)

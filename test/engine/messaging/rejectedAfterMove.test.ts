@@ -15,7 +15,7 @@ const Desk = Process.make("Desk", {
 })
 class Desks extends Sworm.Service<Desks>()("Desks", { placement: steer, processes: [Desk], durable: true }) {}
 
-it("a resent call that is rejected after its process has moved away and back may have run", async () => {
+it("a resent call that is rejected after its process has moved away and back fails as possibly executed", async () => {
   const shippedOn: Array<string> = []
   const DeskLayer = Desks.toLayer(Desk, {
     init: () => Effect.succeed(0),

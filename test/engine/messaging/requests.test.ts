@@ -34,7 +34,7 @@ const two = Effect.gen(function* () {
 const typed = (exchange: Exchange) => makeRequests(exchange, { member: () => undefined, letsSleep: undefined })
 const named = { sworm: "S", name: "name" }
 
-describe("[U4] a request", () => {
+describe("[U4] a request between nodes", () => {
   itVirtual("that the other node doesn't know fails immediately with that reason", () =>
     Effect.gen(function* () {
       const { asker } = yield* two
@@ -59,17 +59,23 @@ describe("[U4] a request", () => {
       assert.strictEqual(yield* (yield* restarted).ask("b", 999, "later", 60_000), "later")
     }))
 
-  itVirtual("reaches its own handler if it shares its number with others", () =>
-    Effect.gen(function* () {
-      const { asked, asker } = yield* two
-      const [a, b] = [typed(asker), typed(asked)]
-      b.answer(Method.claimed, () => Effect.succeed(true))
-      b.answer(Method.wake, ({ name }) => Effect.succeed({ lookupError: name }))
-      b.answer(Method.letsSleep, () => Effect.succeed(true))
-      assert.isTrue(yield* a.ask("b", Method.claimed, named, 1000))
-      assert.deepStrictEqual(yield* a.ask("b", Method.wake, named, 1000), { lookupError: "name", isRefused: undefined })
-      assert.isTrue(yield* a.ask("b", Method.letsSleep, {}, 1000))
-    }))
+  itVirtual(
+    "reaches the right handler if several kinds of request share one type number",
+    () =>
+      Effect.gen(function* () {
+        const { asked, asker } = yield* two
+        const [a, b] = [typed(asker), typed(asked)]
+        b.answer(Method.claimed, () => Effect.succeed(true))
+        b.answer(Method.wake, ({ name }) => Effect.succeed({ lookupError: name }))
+        b.answer(Method.letsSleep, () => Effect.succeed(true))
+        assert.isTrue(yield* a.ask("b", Method.claimed, named, 1000))
+        assert.deepStrictEqual(yield* a.ask("b", Method.wake, named, 1000), {
+          lookupError: "name",
+          isRefused: undefined
+        })
+        assert.isTrue(yield* a.ask("b", Method.letsSleep, {}, 1000))
+      })
+  )
 })
 
 describe("the announcement of a node's supported features", () => {
@@ -98,7 +104,7 @@ describe("the announcement of a node's supported features", () => {
   )
 
   for (const [lost, at] of [["request", 0], ["response", 1]] as const) {
-    itVirtual(`is repeated if it was lost with its ${lost}`, () =>
+    itVirtual(`is repeated if the message that carried it was lost (a ${lost})`, () =>
       Effect.gen(function* () {
         const { ask, transports } = yield* announcing
         const { send } = transports[at]

@@ -17,8 +17,8 @@ const open = async (slow: string) => {
   return { add, hanging, stores, cluster }
 }
 
-describe("while a slow call is open", () => {
-  it.each(["bo@a", "ada@a"])("to %s, snapshots don't grow with the calls", async (slow) => {
+describe("while a slow call is unanswered", () => {
+  it.each(["bo@a", "ada@a"])("snapshots don't grow with the number of later calls (slow call to %s)", async (slow) => {
     const { add, hanging, stores } = await open(slow)
     const bytesAfter = async (calls: number): Promise<number> => {
       await add("ada@a", calls)
@@ -29,7 +29,7 @@ describe("while a slow call is open", () => {
     assert.isUndefined(hanging.exit)
   })
 
-  it("a call by an alias that has to be located runs once, beside later calls by the name", async () => {
+  it("a call by an alias that needs a look-up runs once, although later calls use the process's name", async () => {
     const { add, cluster } = await open("bo@a")
     await add("bo@a", 20)
     const byAlias = cluster.begin("web", (desks) => desks.client(Desk, "ada").Add())

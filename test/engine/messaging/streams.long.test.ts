@@ -124,7 +124,7 @@ const numbers = (count: number, chunk: number): Stream.Stream<number> =>
   Stream.rechunk(Stream.fromIterable(range(count)), chunk)
 
 describe("streams between nodes", () => {
-  it.effect("are read from the first of two producers, and cancelled at the other", () =>
+  it.effect("are read from the first node that produces them if two do, and cancelled on the other", () =>
     Effect.gen(function* () {
       const toOther: Array<Frame> = []
       const inbound = new InboundStreams((to, frame) => void (to === HOLDER || toOther.push(frame)))
@@ -226,7 +226,7 @@ describe("streams between nodes", () => {
 })
 
 describe("the flow-control window of a stream", () => {
-  it.effect("pauses the producer while the reader is idle, and allows one more chunk per chunk read", () =>
+  it.effect("pauses the producer while the reader is idle, and allows one more chunk for each chunk that is read", () =>
     Effect.gen(function* () {
       const { delivered, inbound, outbound, outcome, read, run, until } = setup()
       let made = 0

@@ -31,7 +31,7 @@ it.effect("args accept a Schema.Struct as well as its fields", () =>
     }
   }))
 
-it.effect("the checks of a struct apply to the args", () =>
+it.effect("the checks of a Schema.Struct are applied when it is used as the args of a process type", () =>
   Effect.gen(function* () {
     const args = Schema.Struct(fields).check(Schema.makeFilter(({ from, to }) => from <= to || "the range is reversed"))
     const Range = Process.make("Range", { args, protocol })

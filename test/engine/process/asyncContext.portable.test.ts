@@ -94,7 +94,7 @@ const asUsers = <E, R>(request: (who: string) => Effect.Effect<unknown, E, R>) =
   Effect.forEach(["ada", "bo", "cy"], (who) => as(who, request(who)), { concurrency: "unbounded" })
 
 describe.each(["strict", "gossip"])("on %s, the async context of another request never reaches", (backend) => {
-  it.each(["a", "b"])("the code of a process that is used from %s", async (id) => {
+  it.each(["a", "b"])("the code of a process (called from node %s)", async (id) => {
     const { cluster, foreign, places } = await openPages(backend)
     const name = "page@a"
     await cluster.get(id, (pages) =>

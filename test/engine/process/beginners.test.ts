@@ -128,7 +128,7 @@ const mistakes: ReadonlyArray<Mistake> = [
 ]
 
 for (const [title, program, error, log] of mistakes) {
-  itVirtual(`${title}: the error message names the cause`, () =>
+  itVirtual(`a beginner's mistake gets an error message that names the cause: ${title}`, () =>
     Effect.gen(function* () {
       const lines: Array<string> = []
       const exit = yield* Effect.exit(Effect.provide(program, loggingTo(lines)))

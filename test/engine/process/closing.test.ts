@@ -19,7 +19,7 @@ describe("a process that closes", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("doesn't delay the last node beyond its shutdownTimeout either", () => {
+  itVirtual("doesn't delay the last node of a cluster beyond that node's shutdownTimeout", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a } = yield* startCluster(thingsOf(stage, { stop: () => Effect.never }), ["a"])
@@ -76,7 +76,7 @@ describe("a process that closes", () => {
     TIMEOUT_MS
   )
 
-  itVirtual("because its handler has called stop and then crashed is restarted, and continues", () => {
+  itVirtual("is restarted and keeps running if its handler called stop and then crashed", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a } = yield* startCluster(thingsOf(stage), ["a", "b"])

@@ -56,9 +56,9 @@ const withNodes = Effect.gen(function* () {
   return { a, b }
 }).pipe(Effect.provide(VirtualNetwork.layer()))
 
-describe("a program that throws", () => {
+describe("if user code throws", () => {
   itVirtual(
-    "in init, a handler or the stop hook gets typed errors, and the name is freed",
+    "in init, a handler or the stop hook, callers get typed errors, and the name is freed",
     () =>
       Effect.gen(function* () {
         const { a } = yield* withNodes

@@ -17,7 +17,7 @@ const loops = <E>(callers: number, rounds: number, call: (caller: number) => Eff
     }
   )
 
-describe.each([[2, 50], [100, 4]])("%i callers in a loop", (callers, rounds) => {
+describe.each([[2, 50], [100, 4]])("%i callers that call one process in a loop", (callers, rounds) => {
   it.each([["no", Plain], ["eachCall", Account]] as const)(
     "don't starve a remote call or a timer, with %s snapshots",
     async (_, type) => {
@@ -52,7 +52,7 @@ describe.each([[2, 50], [100, 4]])("%i callers in a loop", (callers, rounds) => 
   })
 })
 
-describe("callers in a loop", () => {
+describe("callers that call one process in a loop", () => {
   const CAPACITY = 4
   const Desk = Process.make("Desk", { protocol: [Rpc.make("Slow"), Rpc.make("Quick")], mailboxCapacity: CAPACITY })
   class Desks extends Sworm.Service<Desks>()("Desks", { processes: [Desk] }) {}
@@ -74,7 +74,7 @@ describe("callers in a loop", () => {
     assert.match(String(await cluster.ask("a", () => loops(CAPACITY + 2, 10, () => desk.Slow()))), /MailboxFull/)
   })
 
-  it("that once queued for a synchronous handler let other tasks run", async () => {
+  it("let other fibers run, even if the handler is synchronous and their calls were queued once", async () => {
     const { desk, cluster } = await open()
     let calls = 0
     const bystander = desk.Slow().pipe(Effect.andThen(Effect.yieldNow), Effect.map(() => calls))

@@ -52,7 +52,7 @@ const EACH_CALL: typeof DURABLE = [
 ]
 const ALL: typeof DURABLE = [...EACH_CALL, ["periodic snapshots", { snapshot: { every: "1 minute" } }, {}]]
 
-describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
+describe("a timer that init sets at the first start of a process", { timeout: TIMEOUT_MS }, () => {
   it.each(ALL)("fires once if it comes due during a failover (%s)", async (_, storage, options) => {
     const { cluster, facts, finalCharges, register } = await shopOn(storage, options)
     await register()
@@ -69,14 +69,17 @@ describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
   })
 
-  it.each(DURABLE)("has its state in the transaction of the registration (%s)", async (_, storage, options) => {
-    const { cluster, facts, finalCharges } = await shopOn(storage, options)
-    cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } })
-    cluster.begin("c", (shop) => shop.register(NAME, Order, {}))
-    await cluster.until("the transaction has been committed", () => cluster.whereis("c", NAME) === "c")
-    cluster.world.crash("c")
-    assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
-  })
+  it.each(DURABLE)(
+    "causes the first state to be stored in the same transaction as the registration (%s)",
+    async (_, storage, options) => {
+      const { cluster, facts, finalCharges } = await shopOn(storage, options)
+      cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } })
+      cluster.begin("c", (shop) => shop.register(NAME, Order, {}))
+      await cluster.until("the transaction has been committed", () => cluster.whereis("c", NAME) === "c")
+      cluster.world.crash("c")
+      assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
+    }
+  )
 
   it.each(DURABLE)(
     "costs one commit for each of 10 or 100 registrations (%s)",

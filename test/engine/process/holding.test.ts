@@ -63,7 +63,7 @@ itVirtual(
 )
 
 itVirtual(
-  "a process whose resource can be acquired on neither continues on a third node",
+  "a process whose resource can be acquired on neither the old nor the new node continues on a third node",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()

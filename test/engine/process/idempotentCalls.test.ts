@@ -193,15 +193,18 @@ describe("a message with an idempotency key", () => {
       }).pipe(Effect.scoped)
   )
 
-  itVirtual("is executed once as a cast, and each time as a message of a timer", () =>
-    Effect.gen(function* () {
-      const { a, b, here } = yield* start()
-      for (const { things } of [a, b, a]) yield* things.cast(Account, "ada@a", "Pay", ONE)
-      yield* until("a cast is there", Effect.map(here.Total(), (total) => total === 10))
-      assert.strictEqual(yield* here.Pay(ONE), 10)
-      yield* here.Arm({ cents: 100 })
-      yield* until("both timers have fired", Effect.map(here.Total(), (total) => total === 210))
-    }).pipe(Effect.scoped))
+  itVirtual(
+    "is deduplicated if it is sent as a cast, but runs each time if a timer sends it",
+    () =>
+      Effect.gen(function* () {
+        const { a, b, here } = yield* start()
+        for (const { things } of [a, b, a]) yield* things.cast(Account, "ada@a", "Pay", ONE)
+        yield* until("a cast is there", Effect.map(here.Total(), (total) => total === 10))
+        assert.strictEqual(yield* here.Pay(ONE), 10)
+        yield* here.Arm({ cents: 100 })
+        yield* until("both timers have fired", Effect.map(here.Total(), (total) => total === 210))
+      }).pipe(Effect.scoped)
+  )
 
   itVirtual("fails with Reentrant instead of waiting for itself", () =>
     Effect.gen(function* () {
@@ -223,7 +226,7 @@ describe("a message with an idempotency key", () => {
     }).pipe(Effect.scoped))
 
   itVirtual(
-    "has no large response remembered, and is rejected before the responses are too large to move",
+    "doesn't have a large response remembered, and is rejected before the remembered responses get too large to move",
     () =>
       Effect.gen(function* () {
         const { a, here, there } = yield* start({ maxStateBytes: 40_000 })

@@ -180,7 +180,7 @@ describe("an idempotency key that requires the same payload", { timeout: TIMEOUT
 })
 
 describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
-  it("keeps responses for that long, through a move, a merge and a failover", async () => {
+  it("keeps responses for the configured time, through a move, a merge and a failover", async () => {
     const { all, move, pay, cluster } = await form()
     await cluster.part(["a"], ["b"])
     await cluster.until("both sides run it", () => cluster.running().length === 2)
@@ -197,7 +197,7 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
     assert.sameMembers([...await all(from)], [10, 20])
   })
 
-  it("keeps the responses of a sleeping process for that long, and no longer", async () => {
+  it("keeps the responses of a sleeping process for the configured time, and no longer", async () => {
     const Brief = { ...Account, options: { ...Account.options, rememberKeys: "20 seconds" } } as const
     const stores = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
     const { pay, refused, cluster } = await form(() => Brief, stores)

@@ -85,7 +85,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     assert.deepStrictEqual(await all("b"), ["x", "y", "z"])
   })
 
-  it("are lost together with the state", async () => {
+  it("are lost if the state of their process is lost", async () => {
     const { all, pay, cluster } = await form(Lost)
     assert.deepStrictEqual([await pay("b", "x"), await pay("b", "y")], [1, 2])
     cluster.world.crash("a")
@@ -94,7 +94,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     assert.deepStrictEqual(await all("b"), ["y", "x"])
   })
 
-  it("survive a failover, a move and a crash without a state", async () => {
+  it("survive a failover, a move and a crash even if the process has no state", async () => {
     const { all, pay, cluster } = await form(Gate)
     assert.deepStrictEqual([await pay("b", "x"), await pay("a", "y")], [1, 2])
     cluster.world.crash("a")
@@ -107,7 +107,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     assert.deepStrictEqual(await all(from!), ["x", "y", "z"])
   })
 
-  it("survive the loss of all nodes with a store", async () => {
+  it("survive the loss of all nodes if there is a store", async () => {
     const { all, pay, cluster } = await form(Kept, { store: SnapshotStore.makeMemory() })
     for (const round of [1, 2, 3]) {
       assert.strictEqual(await pay("b", "x"), 1)
@@ -140,7 +140,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
 
   for (const type of [Kept, Merged, Lost] as const) {
     const how = type === Merged ? "of both copies are merged with their states" : "stay with the state that survives"
-    it(`${how} after a partition (${type.name})`, async () => {
+    it(`still prevent a second execution after a partition heals (they ${how}, ${type.name})`, async () => {
       const { all, pay, cluster } = await form(type)
       await pay("b", "before")
       await cluster.part(["a"], ["b", "c"])

@@ -152,7 +152,7 @@ describe("the tracker of idle processes", () => {
     assert.deepStrictEqual(sweepAt(10), ["old"])
   })
 
-  it("checks a limited number of overdue processes in a sweep, and all of them in turn", () => {
+  it("checks only a limited number of timed-out processes in one pass, and reaches all of them over several passes", () => {
     const { fake, sweepAt, use } = setup()
     const all = Array.from({ length: 600 }, (_, at) => Object.assign(fake(`${at}`, { idleMs: 100 }), { isIdle: false }))
     use(...all)
@@ -221,7 +221,7 @@ describe("the tracker of idle processes", () => {
     }
   })
 
-  it.effect("runs by itself while its scope is open", () =>
+  it.effect("makes idle processes passive automatically while its scope is open", () =>
     Effect.gen(function* () {
       const { fake } = setup()
       const passive: Array<LocalProcess> = []

@@ -51,8 +51,8 @@ const selves = Effect.suspend(() => {
   }).pipe(Effect.provide(Mirrors.layer.pipe(Layer.provide(code), Layer.provide(Memory.layer))))
 })
 
-describe("self", () => {
-  itVirtual("has only what its type declares", () =>
+describe("the `self` object of a process", () => {
+  itVirtual("has only the members that its TypeScript type declares", () =>
     Effect.map(selves, (seen) => {
       assert.hasAllKeys(seen, ["write", "read", "run", "stop"])
       for (const [who, self] of Object.entries(seen)) {
@@ -62,7 +62,7 @@ describe("self", () => {
     }))
 
   itVirtual(
-    "is one object for all code that may write, and has the same args in a read",
+    "is the same object in handlers, `run` and `stop`, and has the same args in a read-only handler",
     () =>
       Effect.map(selves, ({ read, run, stop, write }) => {
         assert.strictEqual(run, write)

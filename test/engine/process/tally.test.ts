@@ -26,23 +26,27 @@ const PagesLayer = Pages.toLayer(Visits, {
 })
 const layer = Layer.provide(Pages.layer, PagesLayer)
 
-it("a tally has one entry for each node, however often its process moves, and another after a crash", async () => {
-  const cluster = new TestCluster<Pages, Context.Service.Shape<typeof Pages>>({ service: Pages, layer })
-  await cluster.form("a", "b")
-  const count = () => cluster.get("a", (pages) => pages.ensure(Visits, "home", {}).Count())
-  const entries = async () => Object.values(await cluster.get("a", (pages) => pages.client(Visits, "home").Get()))
-  await count()
-  for (let move = 0; move < 10; move++) {
-    await cluster.ended(cluster.moving("home", cluster.whereis("a", "home") === "a" ? "b" : "a", "a"))
+it(
+  "a mergeable counter (tally) keeps one entry per node however often its process moves, and adds one after a crash",
+  async () => {
+    const cluster = new TestCluster<Pages, Context.Service.Shape<typeof Pages>>({ service: Pages, layer })
+    await cluster.form("a", "b")
+    const count = () => cluster.get("a", (pages) => pages.ensure(Visits, "home", {}).Count())
+    const entries = async () => Object.values(await cluster.get("a", (pages) => pages.client(Visits, "home").Get()))
     await count()
-  }
-  assert.deepStrictEqual((await entries()).map(([added]) => added).sort(), [5, 6])
-  await cluster.ask("a", (pages) => pages.client(Visits, "home").Crash())
-  assert.strictEqual(await count(), 1)
-  assert.lengthOf(await entries(), 1)
-}, TIMEOUT_MS)
+    for (let move = 0; move < 10; move++) {
+      await cluster.ended(cluster.moving("home", cluster.whereis("a", "home") === "a" ? "b" : "a", "a"))
+      await count()
+    }
+    assert.deepStrictEqual((await entries()).map(([added]) => added).sort(), [5, 6])
+    await cluster.ask("a", (pages) => pages.client(Visits, "home").Crash())
+    assert.strictEqual(await count(), 1)
+    assert.lengthOf(await entries(), 1)
+  },
+  TIMEOUT_MS
+)
 
-it("a tally counts each visit once after a partition with moves on one side", async () => {
+it("a mergeable counter (tally) counts each increment once after a partition with moves on one side", async () => {
   const Kept = Process.make("Visits", { state: Tally.Tally, protocol: Visits.protocol, snapshot: "eachCall" })
   class KeptPages extends Sworm.Service<KeptPages>()("Pages", { processes: [Kept], redistribution: "passive" }) {}
   const KeptLayer = KeptPages.toLayer(Kept, {

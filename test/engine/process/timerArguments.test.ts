@@ -42,7 +42,7 @@ it.each<[RegExp, Code]>([
   [/cron.*Cron.parseUnsafe/, (timers) => timers.cron!("Ring", "0 9 * * *" as never)],
   [/at most 1024 bytes/, (timers) => timers.after("Ring", 1, undefined, { id: "я".repeat(513) })],
   [/7 is not allowed/, (timers) => timers.after("Ring", 1, undefined, { id: 7 as never })]
-])("invalid timer arguments are rejected with %s", async (message, code) => {
+])("invalid timer arguments are rejected with InvalidInput, and the message matches %s", async (message, code) => {
   const exit = await (await open()).run(code)
   const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
   expect(error).toBeInstanceOf(SwormError.InvalidInput)

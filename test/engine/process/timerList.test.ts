@@ -92,7 +92,7 @@ it("a read-only handler lists the stored timers, without the changes of the turn
   same(idsIn("Read"), ["nap", "Look", "yearly", "never"])
 })
 
-it("the list omits the engine's own entries, and has a timer once if it has replaced an overdue one", () => {
+it("the list of timers omits internal timers, and shows a timer only once if it has replaced an overdue one", () => {
   const overdue: Timer = { id: "nap", atMs: 10, everyMs: undefined, tag: "Ring", payload: "old" }
   const next: Timer = { ...overdue, atMs: 500, everyMs: 400, payload: "new" }
   const timers = withTimer([busySince(0), wakeAt(0), halfDoneMark(overdue), overdue], next, () => true)

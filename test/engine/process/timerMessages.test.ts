@@ -90,7 +90,7 @@ describe("a repeated timer whose handler takes longer than its period", () => {
     assert.isAtLeast(stage.count("poll"), 30, "it goes on")
   }, TIMEOUT_MS)
 
-  it("wakes its process with one message, however long that takes", async () => {
+  it("sends only one message when it wakes its process, however long the wake takes", async () => {
     const { ask, stage, cluster } = await clusterOf(500, 50)
     await ask((client) => client.Start({ everyMs: 200, forMs: 0 }))
     const polls = stage.count("poll")
@@ -102,14 +102,14 @@ describe("a repeated timer whose handler takes longer than its period", () => {
   }, TIMEOUT_MS)
 })
 
-describe("a message that waits when its timer is cancelled is not handled", () => {
+describe("cancelling a timer", () => {
   const cases = [
     ["of a repeated timer", false, false],
     ["of a timer that fires once", true, false],
     ["of a repeated timer, on another node", false, true],
     ["of a timer that fires once, on another node", true, true]
   ] as const
-  it.each(cases)("%s", async (_, isOnce, isMoved) => {
+  it.each(cases)("drops its message that is already waiting in the mailbox (%s)", async (_, isOnce, isMoved) => {
     const { ask, stage, cluster } = await clusterOf()
     if (isOnce) await ask((client) => client.Once({ afterMs: 50 }))
     else await ask((client) => client.Start({ everyMs: 50, forMs: 0 }))

@@ -14,7 +14,7 @@ const times = (byId: Readonly<Record<string, number>>): Map<string, number> => n
 const upTo = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
 
 describe("the queue of timers", () => {
-  it("respects alarms that are set or cancelled by the message that it fires", () => {
+  it("respects timers that are set or cancelled while another timer fires", () => {
     const { alarms, clock, runTo } = makeSetClock()
     const queue = new TimerQueues.TimerQueue(alarms, () => clock.nowMs)
     const fired: Array<string> = []
@@ -69,7 +69,7 @@ describe("the queue of timers", () => {
     { arbitrary: { runs: 2000 } }
   )
 
-  it.effect("waits for the next alarm, also for days, and learns of earlier ones", () =>
+  it.effect("waits for the next timer, even for days, and notices an earlier timer that is set meanwhile", () =>
     Effect.gen(function* () {
       const queue = yield* TimerQueues.make()
       const fired: Array<string> = []

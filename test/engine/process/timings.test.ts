@@ -13,7 +13,7 @@ import { steer, TIMEOUT_MS } from "../support.ts"
 
 const messageOf = (tag: string): Message => ({ type: "Room", tag, untimed: 0, timedEvery: 1 }) as Message
 
-describe("the durations of calls", () => {
+describe("the statistics of call durations", () => {
   const make = () => {
     let now = 0
     const timings = new Timings(() => now)
@@ -50,7 +50,7 @@ describe("the durations of calls", () => {
   })
 
   it.each([[2, 5, 20], [100, 5, 156], [100, 500, 1000]])(
-    "in ten rounds of %i calls that share a commit of %i ms are measured for %i calls",
+    "are sampled for calls that share a commit (ten rounds of %i calls, commit of %i ms, %i calls measured)",
     (callers, commitMs, expected) => {
       const { pass, timings } = make()
       const add = messageOf("Add")
@@ -88,7 +88,7 @@ describe("the durations of calls", () => {
     assert.strictEqual(timings.totals[0]?.calls, 5)
   })
 
-  it("are separate for the few processes with the slowest calls", () => {
+  it("are kept separately for the few processes with the slowest calls", () => {
     const { call, timings } = make()
     const post = messageOf("Post")
     for (let i = 0; i < 1000; i++) call(post, `room-${i}`, i === 500 ? 900 : 2)
@@ -97,7 +97,7 @@ describe("the durations of calls", () => {
     assert.deepStrictEqual([processes[0]?.name, processes[0]?.ms], ["room-500", 900])
   })
 
-  it("are recorded by the minute for an hour, with each call", () => {
+  it("are kept per minute for an hour, and count every call", () => {
     const { call, pass, timings } = make()
     const get = messageOf("Get")
     const calls = (minutes: number): number => {
@@ -117,7 +117,7 @@ describe("the durations of calls", () => {
     assert.strictEqual(calls(60), 0)
   })
 
-  it("are recorded for the messages of timers, which are not among the node's calls", () => {
+  it("include the messages of timers, but don't count them as calls of the node", () => {
     const { pass, timings } = make()
     const settle = messageOf("Settle")
     const timing = timings.begin(settle, 0, true)
@@ -165,7 +165,7 @@ describe("a blocked event loop", () => {
     return nodeTimesOf(timings.recent).messages[0]!.parts
   }
 
-  it("is not counted as time of the store", () => {
+  it("is not counted as latency of the store", () => {
     const { busy, replicas, store } = partsOf(({ block, idle }) => {
       block(300)
       idle(2)

@@ -14,7 +14,7 @@ const FAR = { delay: { minMs: 1, maxMs: 40 } }
 const valueOf = (cluster: TestCluster<Things>, asked: string, name: string) =>
   cluster.ask(asked, (things) => things.client(Thing, name, { timeout: "20 seconds" }).Get())
 
-describe("an acknowledged change", () => {
+describe("an acknowledged request", () => {
   it.each(seeds)(
     "[H1] to register a name survives the immediate death of the node: the process runs again (seed %i)",
     async (seed) => {
@@ -86,7 +86,7 @@ describe("an acknowledged change", () => {
   )
 })
 
-describe("[H12] a registrar that dies", () => {
+describe("[H12] if the node that coordinates a registration dies", () => {
   it.each([2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 24, 28])(
     "[H12] %i ms after a request: the registration succeeds or fails, and no other process has the name",
     async (afterMs) => {
@@ -106,9 +106,9 @@ describe("[H12] a registrar that dies", () => {
   )
 })
 
-describe("[H10] an instance that was handed off", () => {
+describe("[H10] a process that has just moved", () => {
   it.each([50, 100, 200, 400, 800])(
-    "[H10] runs again if both its nodes die %i ms later, and the others know of one of them only",
+    "[H10] restarts if its old and new nodes both die %i ms later, and the other nodes know of only one of the instances",
     async (afterMs) => {
       const cluster = clusterOf({ seed: afterMs, settings: { syncInterval: "1 hour" } })
       await cluster.form("a", "b", "c")
@@ -208,9 +208,9 @@ describe("a node that was wrongly declared dead", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[H13] a node with incomplete data", () => {
+describe("[H13] a node with incomplete registry data", () => {
   it.each([1, 2])(
-    "[H13] about dead nodes and their successors starts nothing (seed %i)",
+    "[H13] doesn't restart the processes of dead nodes that other nodes have already taken over (seed %i)",
     async (seed) => {
       const stage = new Stage()
       const cluster = clusterOf({ seed, weather: { delay: { minMs: 5, maxMs: 30 } } }, stage)
@@ -243,9 +243,9 @@ describe("[H13] a node with incomplete data", () => {
   )
 })
 
-describe("[H7] a move whose frames are lost", () => {
+describe("[H7] a move whose network frames are lost", () => {
   it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 15])(
-    "[H7] %i ms after its start leaves one instance with its state",
+    "[H7] ends with one instance, which has the state (the loss begins after %i ms)",
     async (afterMs) => {
       const stage = new Stage()
       const weather = { delay: { minMs: 1, maxMs: 3 } }
@@ -320,7 +320,7 @@ describe("[H15] registrations while nodes join and leave", () => {
   )
 
   it.each([1, 2, 3])(
-    "[H15] start a process once if its registrar changes meanwhile (seed %i)",
+    "[H15] start a process once if the node that coordinates its name changes meanwhile (seed %i)",
     async (seed) => {
       const stage = new Stage()
       const app = thingsOf(stage, {
@@ -383,7 +383,7 @@ describe("[H26] a process that ends permanently", () => {
   const isGone = (cluster: TestCluster<Things>) => (): boolean =>
     cluster.running().length === 0 && cluster.names("b").length === 0
 
-  it.each(endings)("[H26] %s: isn't started again when its node dies", async (_, restart, end) => {
+  it.each(endings)("[H26] isn't started again when its node dies (%s)", async (_, restart, end) => {
     const cluster = await settle(restart)
     await end(cluster)
     await cluster.until(
@@ -396,7 +396,7 @@ describe("[H26] a process that ends permanently", () => {
   }, TIMEOUT_MS)
 
   it.each(endings)(
-    "[H26] %s, on one side of a partition: the instance on the other side ends, too, unless it was a failure",
+    "[H26] on one side of a partition also ends on the other side, unless it ended by a failure (%s)",
     async (what, restart, end) => {
       const cluster = await settle(restart)
       await cluster.part(["a"], ["b", "c"])

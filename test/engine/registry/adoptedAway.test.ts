@@ -55,7 +55,7 @@ describe("an adopted name whose node was cut off", { timeout: TIMEOUT_MS }, () =
     forgetAfter: "5 seconds",
     tombAge: "2 seconds"
   }]])(
-    "%s: is registered again, with its metadata, groups and aliases",
+    "is registered again with its metadata, groups and aliases when the node returns (cut off %s)",
     async (_, settings) => {
       const { cluster } = await away(settings)
       if ("forgetAfter" in settings) await cluster.until("a is forgotten", () => cluster.status("b", "a") === undefined)

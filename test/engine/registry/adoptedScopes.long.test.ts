@@ -55,7 +55,7 @@ describe.each<[string, GatewayOptions]>([
   ["gossip", { backend: "gossip" }],
   ["a lone node", { backend: "gossip", ids: ["a"] }]
 ])("an adopted name on %s", { timeout: TIMEOUT_MS }, (_, options) => {
-  it("goes to the next socket of any node while the last one closes", async () => {
+  it("can be adopted by a new connection on any node while the previous connection closes", async () => {
     const cluster = await startGateways(options)
     for (const next of cluster.ids) {
       const name = cluster.nameAt([...cluster.ids].at(-1)!, (n) => `to ${next} ${n}`)
@@ -67,7 +67,7 @@ describe.each<[string, GatewayOptions]>([
     }
   })
 
-  it("is free after an adopt that has timed out at any moment, though its scope is open", async () => {
+  it("is free after an `adopt` has timed out at any step, although the scope of that `adopt` is still open", async () => {
     const cluster = await startGateways(options)
     let timeouts = 0
     for (const ms of MOMENTS_MS) {
@@ -81,7 +81,7 @@ describe.each<[string, GatewayOptions]>([
     assert.isTrue(timeouts > 0 && timeouts < MOMENTS_MS.length)
   })
 
-  it("goes to the next socket if a scope closes at any moment of its adopt", async () => {
+  it("can be adopted by a new connection if the previous scope closes at any step of its `adopt`", async () => {
     const cluster = await startGateways(options)
     for (const ms of MOMENTS_MS) {
       const name = `after ${ms}`
@@ -109,7 +109,7 @@ describe.each<[string, GatewayOptions]>([
 })
 
 describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: TIMEOUT_MS }, (backend) => {
-  it("leaves the stored record and state of its name alone", async () => {
+  it("doesn't change the stored record and state of a durable process with the same name", async () => {
     const cluster = await startGateways({ backend })
     const socket = await connect(cluster, "a", "bob", "socket")
     await connect(cluster, "a", "ada", "socket")
@@ -142,7 +142,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
     await answersEverywhere(cluster, "ada", "first")
   })
 
-  it("comes back with its groups, if one of its aliases was taken", async () => {
+  it("is restored with its groups when its node returns, even if one of its aliases was taken meanwhile", async () => {
     const cluster = await startGateways({ backend })
     await connect(cluster, "a", "ada", "first")
     await cluster.get("a", (devices) => Effect.forEach(["kept", "taken"], (alias) => devices.alias(alias, "ada")))
@@ -156,7 +156,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
 })
 
 describe("an adopted name whose node can't reach its strict backend", { timeout: TIMEOUT_MS }, () => {
-  it.each(["a", "b"])("is not rejected on %s because of a closed scope", async (next) => {
+  it.each(["a", "b"])("can be adopted again after its old scope has closed (on node %s)", async (next) => {
     const cluster = await startGateways({ backend: "strict" })
     const { stores, timeline } = cluster.world
     const name = cluster.nameAt("c", (n) => `ada ${n}`)
@@ -169,7 +169,7 @@ describe("an adopted name whose node can't reach its strict backend", { timeout:
     await answersEverywhere(cluster, name, "new")
   })
 
-  it("keeps its groups if the lease is lost again before the name is back", async () => {
+  it("keeps its groups if the node loses its lease again before the name is restored", async () => {
     const cluster = await startGateways({ backend: "strict" })
     await connect(cluster, "a", "ada", "socket")
     await cluster.get("a", (devices) => devices.join("online", "ada"))
@@ -185,16 +185,19 @@ describe("an adopted name whose node can't reach its strict backend", { timeout:
 })
 
 describe("an adopted name after a partition", { timeout: TIMEOUT_MS }, () => {
-  it.each([true, false])("yields to a process of the other side (durable: %s)", async (durable) => {
-    const cluster = await startGateways({ backend: "gossip", durable })
-    await cluster.part(["a"], ["b", "c"])
-    const socket = await connect(cluster, "a", "ada", "socket")
-    await startProcess(cluster, "b", "ada")
-    await heal(cluster)
-    await answersEverywhere(cluster, "ada", "acknowledged")
-    await cluster.get("a", socket.close)
-    await answersEverywhere(cluster, "ada", "acknowledged")
-  })
+  it.each([true, false])(
+    "is given up in favour of a regular process with that name on the other side (durable: %s)",
+    async (durable) => {
+      const cluster = await startGateways({ backend: "gossip", durable })
+      await cluster.part(["a"], ["b", "c"])
+      const socket = await connect(cluster, "a", "ada", "socket")
+      await startProcess(cluster, "b", "ada")
+      await heal(cluster)
+      await answersEverywhere(cluster, "ada", "acknowledged")
+      await cluster.get("a", socket.close)
+      await answersEverywhere(cluster, "ada", "acknowledged")
+    }
+  )
 
   it("stays free if its scope closes while its evicted node rejoins", async () => {
     const cluster = await startGateways({ backend: "gossip", durable: false, settings: FORGETFUL })

@@ -41,7 +41,7 @@ describe("an alias", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("can stand for a process in a link", () => {
+  itVirtual("can be used instead of the name to link a process", () => {
     const test = Effect.gen(function* () {
       const { a } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       for (const name of ["one@a", "two@b"]) yield* a.things.register(name, Thing, { start: 0 })

@@ -3,7 +3,7 @@ import { ChangedNames } from "../../../src/node/directory/changedNames.ts"
 import { NameSlot } from "../../../src/node/directory/nameSlot.ts"
 
 describe("the queue of changed names", () => {
-  it("returns names in the order of their last changes, across many blocks", () => {
+  it("returns names in the order of their last changes, even if they fill many internal blocks", () => {
     const queue = new ChangedNames()
     const slots = Array.from({ length: 5000 }, (_, i) => new NameSlot("Things", `thing-${i}`))
     slots.forEach((slot, at) => queue.push(slot, at))

@@ -20,7 +20,7 @@ describe("[D14] a single name that is registered and unregistered for ever", () 
   const comeAndGo = (cluster: TestCluster<Things>, name: string) =>
     cluster.get("a", (things) => Effect.andThen(things.register(name, Thing, { start: 0 }), things.unregister(name)))
 
-  it("leaves tombstones that are dropped one after the other", async () => {
+  it("leaves deletion records that are dropped one after the other", async () => {
     const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
       settings: { tombAge: "1 minute", syncInterval: "5 seconds" }
     })
@@ -39,7 +39,7 @@ describe("[D14] a single name that is registered and unregistered for ever", () 
   }, TIMEOUT_MS)
 })
 
-it("[D14] the tombstone of a deleted name is dropped, however long it takes to reach all nodes", async () => {
+it("[D14] the deletion record of a name is dropped, however long it takes to reach all nodes", async () => {
   // as in a cluster of a hundred, where each is asked every hundred seconds
   const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
     settings: { tombAge: "1 second", syncInterval: "35 seconds" }

@@ -112,7 +112,7 @@ const CountersLayer = Counters.layer.pipe(
 
 describe("a caller whose call has made a process stop itself", () => {
   for (const restart of ["permanent", "transient"] as const) {
-    itVirtual(`continues immediately with the next instance, which is ${restart}`, () =>
+    itVirtual(`can immediately call the next instance (restart policy: ${restart})`, () =>
       Effect.gen(function* () {
         const counters = yield* Counters
         const counter = counters.ensure(Counter, "one", {}, { restart })
@@ -186,7 +186,7 @@ describe("a process that saves its state and ends when it is idle", () => {
   }, TIMEOUT_MS)
 })
 
-describe("a call through `ensure` that no process has handled", () => {
+describe("a call through `ensure` whose process ends before handling it", () => {
   it("starts the process again: each call is executed once, though each handler ends the process", async () => {
     const done: Array<number> = []
     const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>(workersOf(done).app)

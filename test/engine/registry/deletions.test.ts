@@ -169,7 +169,9 @@ describe.each(SETUPS)("on $setup", { timeout: TIMEOUT_MS }, (setup) => {
   })
 })
 
-it("concurrent checks of 20 or 200 names share one request to their node", { timeout: TIMEOUT_MS }, async () => {
+it("concurrent checks of whether 20 or 200 processes are alive share one request to their node", {
+  timeout: TIMEOUT_MS
+}, async () => {
   const { cluster } = await cartsOn(SETUPS[3]!, 0)
   const names = Array.from({ length: 200 }, (_, n) => `cart ${n}@c`)
   const concurrently = { concurrency: "unbounded" } as const
@@ -183,7 +185,7 @@ it("concurrent checks of 20 or 200 names share one request to their node", { tim
 })
 
 describe.each(SETUPS.slice(2, 4))("on $setup", { timeout: TIMEOUT_MS }, ({ options }) => {
-  it("a process that stops with a pending send doesn't exist, and register waits until the send has arrived", async () => {
+  it("a process that stops with a pending send counts as deleted, but registering its name waits until the send has arrived", async () => {
     const Till = Process.make("Till", { state: Schema.Int, protocol: [Rpc.make("Pay")] })
     class Shop extends Sworm.Service<Shop>()("Shop", { processes: [Cart, Till], durable: true, placement: steer }) {}
     let payments = 0

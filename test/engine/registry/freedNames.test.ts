@@ -16,7 +16,7 @@ const ending = async () => {
   return { name, cluster, unregistering }
 }
 
-it("unregister waits for the registrar although the connection to it breaks", async () => {
+it("unregister waits for the node that coordinates the name, although the connection to that node breaks", async () => {
   const { name, cluster, unregistering } = await ending()
   cluster.transports.get("a")!.disconnect("c", "reset")
   await cluster.always("it waits", () => unregistering.exit === undefined, 300)
@@ -26,7 +26,7 @@ it("unregister waits for the registrar although the connection to it breaks", as
   await cluster.get("c", (things) => things.register(name, Thing, { start: 2 }))
 })
 
-it("unregister doesn't wait long for a registrar that is killed", async () => {
+it("unregister returns soon if the node that coordinates the name is killed", async () => {
   const { cluster, unregistering } = await ending()
   cluster.world.crash("c")
   assert.strictEqual((await cluster.ended(unregistering))._tag, "Success")

@@ -20,7 +20,7 @@ const withMembers = async (isStrict: boolean, options: ThingsOptions = {}) => {
 }
 
 describe("a message to a group that is not durable", { timeout: TIMEOUT_MS }, () => {
-  it("has a failure for each member, and one for unknown members, while the node has no lease", async () => {
+  it("reports a failure for each known member, and one for any unknown members, while the node has no lease", async () => {
     const cluster = await withMembers(true)
     cluster.world.stores.change({ away: "refusing" })
     await cluster.pass(15_000)
@@ -33,7 +33,7 @@ describe("a message to a group that is not durable", { timeout: TIMEOUT_MS }, ()
     assert.include(String(results.at(-1)!.exit), "this node has no lease")
   })
 
-  it("doesn't delay an init in a failover, although that process is a member", async () => {
+  it("doesn't block an init that sends it during a failover, although the starting process is in the group", async () => {
     const calls: Array<{ readonly tookMs: number; readonly exits: ReadonlyArray<string> }> = []
     let things: ThingsClient | undefined = undefined
     const greet = Effect.gen(function* () {

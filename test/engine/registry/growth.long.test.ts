@@ -31,7 +31,11 @@ describe("[D14] the registry's data", () => {
     }],
     ["calls", (cluster) => each(cluster, "b", (things, name) => things.client(Thing, name).Add({ by: 1 }))]
   ]
-  it.each(churn)("[D14] doesn't grow with repetition: %s", (_, churn) => assertNoGrowth(churn, 3), TIMEOUT_MS)
+  it.each(churn)(
+    "[D14] doesn't grow when an operation is repeated many times: %s",
+    (_, churn) => assertNoGrowth(churn, 3),
+    TIMEOUT_MS
+  )
 })
 
 describe("[D14] a single name that is registered and unregistered for ever", () => {

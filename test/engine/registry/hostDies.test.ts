@@ -35,17 +35,21 @@ const askAndCrash = async <E>(
 }
 
 describe("if a node dies before it has replicated its changes", () => {
-  it.each([50, 90, 150])("processes from register start elsewhere (after %i ms)", async (crashMs) => {
-    const cluster = await clusterOf()
-    await askAndCrash(
-      cluster,
-      crashMs,
-      (things) => all((name) => things.register(name, Thing, { start: 3 }, { metadata }))
-    )
-    await cluster.until("all run once", () => cluster.running("b", "c").length === NAMES.length && cluster.isAgreed())
-  }, TIMEOUT_MS)
+  it.each([50, 90, 150])(
+    "processes that `register` has created start on another node (the node dies after %i ms)",
+    async (crashMs) => {
+      const cluster = await clusterOf()
+      await askAndCrash(
+        cluster,
+        crashMs,
+        (things) => all((name) => things.register(name, Thing, { start: 3 }, { metadata }))
+      )
+      await cluster.until("all run once", () => cluster.running("b", "c").length === NAMES.length && cluster.isAgreed())
+    },
+    TIMEOUT_MS
+  )
 
-  it("processes from registerAll start elsewhere", async () => {
+  it("processes that `registerAll` has created start on another node", async () => {
     const cluster = await clusterOf()
     await askAndCrash(cluster, 90, (things) =>
       Effect.map(

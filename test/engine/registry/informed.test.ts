@@ -116,7 +116,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about other hosts of a sworm still shows the home of a process",
+    "about the hosts of a sworm doesn't keep a new process from starting on its home",
     Effect.gen(function* () {
       const { c, deafen, host, whileDeaf } = yield* cluster("b", { placement: Placement.pin(() => "c") })
       const name = yield* nameAt(c, "a")
@@ -128,7 +128,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about a full node starts a rejected process on the next one",
+    "about a full node starts the process on the next node when the full node rejects it",
     Effect.gen(function* () {
       const { b, c, deafen, whileDeaf } = yield* cluster("abc", { maxChildren: 2 })
       const name = yield* nameAt(c, "a", "@b")
@@ -142,7 +142,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about a full node hands a rejected process to the next one when it leaves, with its state",
+    "about a full node, when it leaves, hands a process that the full node rejects to the next node, with its state",
     Effect.gen(function* () {
       const { a, b, c, deafen, whileDeaf } = yield* cluster("abc", { maxChildren: 2 })
       yield* b.things.register("one@a", Thing, { start: 1 })

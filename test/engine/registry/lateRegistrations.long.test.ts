@@ -45,39 +45,43 @@ describe("[H12] a resent registration request", () => {
 
 const seeds = [1, 2, 3, 4, 5, 6]
 
-describe("[H15] a former registrar", () => {
-  it.each(seeds)("[H15] starts nothing for a node that doesn't know the new one (seed %i)", async (seed) => {
-    const stage = new Stage()
-    const placement = Placement.make(
-      "by caller",
-      (_, candidates, context) => candidates.find(({ id }) => id === (context?.caller === "c" ? "b" : "a"))
-    )
-    const app = thingsOf(stage, { redistribution: "passive", placement, init: () => stage.pass("the door") })
-    const cluster = new TestCluster<Things>(app, { seed })
-    await cluster.form("a", "b", "c")
-    // c can send to all nodes, and receives nothing
-    for (const id of ["a", "b", "d"]) cluster.world.network.cut(id, "c")
-    cluster.start("d")
-    await cluster.until("d takes part", () => ["a", "b", "d"].every((id) => cluster.candidates(id).includes("d")))
-    const names = Array.from({ length: 200 }, (_, i) => `n${i}`)
-      .filter((name) => cluster.registrar("c", name) === "b" && cluster.registrar("a", name) === "d")
-      .slice(0, 10)
-    assert.isNotEmpty(names)
-    const register = (id: string) =>
-      names.map((name) => cluster.begin(id, (things) => things.register(name, Thing, { start: 0 })))
-    const first = register("a")
-    await cluster.until("they are being started", () => names.every((name) => stage.count(`init ${name}`) === 1))
-    const second = register("c")
-    await cluster.pass(200)
-    for (const name of names) assert.strictEqual(stage.count(`init ${name}`), 1, name)
-    cluster.world.network.heal()
-    Effect.runSync(stage.open("the door"))
-    for (const [i, name] of names.entries()) {
-      const pair = [await cluster.ended(first[i]!), await cluster.ended(second[i]!)]
-      assert.strictEqual(pair.filter(Exit.isSuccess).length, 1, name)
-      assert.strictEqual(stage.count(`init ${name}`), 1, name)
-    }
-  }, TIMEOUT_MS)
+describe("[H15] a node that no longer coordinates the registrations of a name", () => {
+  it.each(seeds)(
+    "[H15] starts no process for a node that doesn't know the new coordinator yet (seed %i)",
+    async (seed) => {
+      const stage = new Stage()
+      const placement = Placement.make(
+        "by caller",
+        (_, candidates, context) => candidates.find(({ id }) => id === (context?.caller === "c" ? "b" : "a"))
+      )
+      const app = thingsOf(stage, { redistribution: "passive", placement, init: () => stage.pass("the door") })
+      const cluster = new TestCluster<Things>(app, { seed })
+      await cluster.form("a", "b", "c")
+      // c can send to all nodes, and receives nothing
+      for (const id of ["a", "b", "d"]) cluster.world.network.cut(id, "c")
+      cluster.start("d")
+      await cluster.until("d takes part", () => ["a", "b", "d"].every((id) => cluster.candidates(id).includes("d")))
+      const names = Array.from({ length: 200 }, (_, i) => `n${i}`)
+        .filter((name) => cluster.registrar("c", name) === "b" && cluster.registrar("a", name) === "d")
+        .slice(0, 10)
+      assert.isNotEmpty(names)
+      const register = (id: string) =>
+        names.map((name) => cluster.begin(id, (things) => things.register(name, Thing, { start: 0 })))
+      const first = register("a")
+      await cluster.until("they are being started", () => names.every((name) => stage.count(`init ${name}`) === 1))
+      const second = register("c")
+      await cluster.pass(200)
+      for (const name of names) assert.strictEqual(stage.count(`init ${name}`), 1, name)
+      cluster.world.network.heal()
+      Effect.runSync(stage.open("the door"))
+      for (const [i, name] of names.entries()) {
+        const pair = [await cluster.ended(first[i]!), await cluster.ended(second[i]!)]
+        assert.strictEqual(pair.filter(Exit.isSuccess).length, 1, name)
+        assert.strictEqual(stage.count(`init ${name}`), 1, name)
+      }
+    },
+    TIMEOUT_MS
+  )
 
   it("[H15] that has missed a deletion lets the name be registered again", async () => {
     const placement = Placement.make("on a", (_, candidates) => candidates.find(({ id }) => id === "a"))
@@ -97,10 +101,10 @@ describe("[H15] a former registrar", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[H14] a registrar that doesn't see its own registration yet", () => {
+describe("[H14] a coordinating node whose registry doesn't show the registration that it has just granted", () => {
   // about every fifth of these seeds fails if the registrar frees the name too early; its mutant runs the first ten
   it.each(Array.from({ length: 40 }, (_, i) => [i + 1, i < 10 ? "of the first ten" : "of the others"] as const))(
-    "[H14] lets one of several requests succeed if frames are lost (seed %i, %s)",
+    "[H14] lets only one of several requests for the name succeed if frames are lost (seed %i, %s)",
     async (seed) => {
       const stage = new Stage()
       // far too short for anybody to be thought dead

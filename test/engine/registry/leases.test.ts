@@ -29,10 +29,10 @@ const state = (cluster: TestCluster<Things>, id: string): Promise<number> =>
 describe("the expiry of a lease", () => {
   const held = claim(1, ["1/1/a"], { merged: ["1@1/b"], extras: { ...NO_EXTRAS, leaseMs: 100 } })
   const changes: ReadonlyArray<readonly [what: string, after: Claim, endsAtMs: number, former?: Claim]> = [
-    ["is later if the backend had released the claim", held, 160, { ...held, mode: "released" }],
+    ["is later if the backend had released the registry entry", held, 160, { ...held, mode: "released" }],
     ["is later for the next registration", { ...held, registrations: ["2/1/a", "#2"] }, 160],
-    ["stays the same if a claim is read again", structuredClone(held), 100],
-    ["stays the same if other fields of the claim change", { ...structuredClone(held), epoch: 2, groups: ["g"] }, 100],
+    ["stays the same if the registry entry is read again", structuredClone(held), 100],
+    ["stays the same if other fields of the entry change", { ...structuredClone(held), epoch: 2, groups: ["g"] }, 100],
     ["is later if the lease's length changes", { ...held, extras: { ...NO_EXTRAS, leaseMs: 120 } }, 180],
     ["is later if another instance was merged", { ...held, merged: ["1@1/b", "1@1/c"] }, 160],
     ["is later if a different instance was merged", { ...held, merged: ["1@1/c"] }, 160]
@@ -52,7 +52,7 @@ describe("the expiry of a lease", () => {
   }
 })
 
-describe("a lease that is renewed in time", () => {
+describe("a name's lease that is renewed in time", () => {
   it("[R3] continues on one side of a partition if it has expired on the other", async () => {
     const cluster = clusterOf()
     await leased(cluster, 2000)

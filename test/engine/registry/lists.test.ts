@@ -57,7 +57,7 @@ describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
     assert.isAtMost(asked.length, 4, "each registrar is told once")
   })
 
-  it("has the form that all releases know if it is about one name", async () => {
+  it("uses the format of earlier releases if it contains only one name", async () => {
     const { newlyAsked, cluster } = await clusterOf()
     const one = cluster.nameAt("b", (n) => `one ${n}@b`)
     await cluster.get("a", (things) => things.registerAll(Thing, [{ name: one, args: { start: 0 } }]))
@@ -101,7 +101,7 @@ describe("operations that are started for each item of a list", () => {
       assert.include(String(exits[5]), "five")
     }))
 
-  it.effect("let other fibers run, however long the list, and a limited number waits at a time", () =>
+  it.effect("let other fibers run however long the list is, and only a limited number are pending at a time", () =>
     Effect.gen(function* () {
       const items = Array.from({ length: 10_000 }, (_, n) => n)
       let turns = 0

@@ -51,7 +51,7 @@ describe("[H12] a registration whose response is lost", () => {
   )
 
   it.each([1, 2, 3, 4])(
-    "[H12] gets its own ref if its registrar can be asked again (seed %i)",
+    "[H12] returns the process that it has created if the coordinating node can be asked again (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed)
       await cluster.form("a", "b", "c")

@@ -45,7 +45,7 @@ it(
   TIMEOUT_MS
 )
 
-it("[R4] a process that is started again has its own epoch from the beginning, and `init` gets it", async () => {
+it("[R4] a restarted process has its new epoch from the start, and `init` sees that epoch", async () => {
   const epochs: Array<number> = []
   const init = (context: { readonly name: string; readonly epoch?: number }) =>
     Effect.sync(() => void epochs.push(context.epoch!))
@@ -158,7 +158,7 @@ describe("a name that was registered in two clusters before they meet", () => {
 })
 
 it(
-  "[R1] a node that has seen a deletion can register the name again before the registrar sees it",
+  "[R1] a node that has seen a deletion can register the name again before the name's coordinating node has seen it",
   async () => {
     const cluster = clusterOf({ weather: { delay: { minMs: 1, maxMs: 3 } } })
     await cluster.form("a", "b", "c")

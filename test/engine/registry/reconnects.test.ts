@@ -27,10 +27,10 @@ const observe = async (cluster: Gateways, id: string) => {
 }
 
 describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip", false]] as const)(
-  "a reconnect of an adopted name (%s, durable: %s)",
+  "adopting a name again for a new connection (%s, durable: %s)",
   (backend, durable) => {
-    describe.each([["the same node", "a"], ["another node", "b"]])("to %s", (_, next) => {
-      it("is an update for watches, and a Down that isn't final for monitors", async () => {
+    describe.each([["the same node", "a"], ["another node", "b"]])("on %s", (_, next) => {
+      it("is reported to watches as an update, and to monitors as a Down that isn't final", async () => {
         const cluster = await startGateways({ backend, durable })
         await cluster.get("a", socketOf("d", "old").open)
         await cluster.pass(1000)
@@ -83,7 +83,7 @@ describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip",
       })
     })
 
-    it("ends with a final Down if the node of the successor dies before it has the name", async () => {
+    it("gives monitors a final Down if the new connection's node dies before it has the name", async () => {
       const cluster = await startGateways({ backend, durable })
       await cluster.get("a", socketOf("d", "old", { onLost: Effect.sync(() => cluster.world.crash("b")) }).open)
       await cluster.pass(1000)
@@ -98,25 +98,28 @@ describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip",
   }
 )
 
-describe("onLost", () => {
+describe("the onLost callback of an adopted name that is lost", () => {
   it.for(
     [
       ["runs to its end after it has closed its own scope", true, 4000, "Success"],
       ["is interrupted once its scope has been closed for shutdownTimeout", true, 6000, "Failure"],
       ["has no limit while its scope is open", false, 20_000, "Success"]
     ] as const
-  )("%s", async ([, closesScope, takesMs, expected]) => {
-    const cluster = await startGateways({ backend: "gossip" })
-    const closed = Latch.makeUnsafe()
-    const outcomes: Array<string> = []
-    const onLost = Effect.andThen(closesScope ? closed.open : Effect.void, Effect.sleep(takesMs)).pipe(
-      Effect.onExit(({ _tag }) => Effect.sync(() => void outcomes.push(_tag)))
-    )
-    const { close, open } = socketOf("d", "old", { onLost })
-    await cluster.get("a", open)
-    cluster.begin("a", () => Effect.andThen(closed.await, close))
-    await cluster.get("b", socketOf("d", "new", replace).open)
-    await cluster.pass(takesMs + 1000)
-    same(outcomes, [expected])
-  })
+  )(
+    "is limited by shutdownTimeout only after its scope has closed: it %s",
+    async ([, closesScope, takesMs, expected]) => {
+      const cluster = await startGateways({ backend: "gossip" })
+      const closed = Latch.makeUnsafe()
+      const outcomes: Array<string> = []
+      const onLost = Effect.andThen(closesScope ? closed.open : Effect.void, Effect.sleep(takesMs)).pipe(
+        Effect.onExit(({ _tag }) => Effect.sync(() => void outcomes.push(_tag)))
+      )
+      const { close, open } = socketOf("d", "old", { onLost })
+      await cluster.get("a", open)
+      cluster.begin("a", () => Effect.andThen(closed.await, close))
+      await cluster.get("b", socketOf("d", "new", replace).open)
+      await cluster.pass(takesMs + 1000)
+      same(outcomes, [expected])
+    }
+  )
 })

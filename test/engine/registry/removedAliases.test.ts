@@ -40,8 +40,8 @@ const open = async (backend: string) => {
   }
 }
 
-describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
-  it("gives its followers no value after its removal", async () => {
+describe.each(["strict", "gossip"])("an alias (on the %s backend)", (backend) => {
+  it("delivers no more view values to its followers after it is removed", async () => {
     const { follow, run } = await open(backend)
     const first = await follow()
     await run((desks) => desks.unregister("card"))
@@ -50,7 +50,7 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
   })
 
   it.each(["a change", "a move", "another follower"])(
-    "ends the view subscriptions made through it when another process takes it: %s",
+    "ends the view subscriptions that use it when it is given to another process (%s)",
     async (next) => {
       const { follow, reissue, run } = await open(backend)
       const first = await follow()
@@ -62,7 +62,7 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
     }
   )
 
-  it("keeps its followers through a move, until its process ends", async () => {
+  it("keeps the view subscriptions that use it open through a move, until its process ends", async () => {
     const { follow, run } = await open(backend)
     const seen = await follow()
     await run(() => Handoff.Handoff.use(({ move }) => move("Desks", "ada@a", "b")))
@@ -71,7 +71,7 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
   })
 
   it.each(["card", "ada@a"])(
-    "gives its monitor a final Down once %s is unregistered",
+    "sends its monitor a final Down after an unregister (of %s)",
     async (ended) => {
       const { asleep, cluster, monitor, run } = await open(backend)
       const seen = await monitor()
@@ -86,8 +86,8 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
     }
   )
 
-  describe.each(["before", "during"])("with a monitor from %s its sleep", (since) => {
-    it("is reported as down once for each sleep", async () => {
+  describe.each(["before", "during"])("with a monitor that started %s the sleep of its process", (since) => {
+    it("is reported as down once each time the process falls asleep", async () => {
       const { asleep, monitor, run } = await open(backend)
       if (since === "during") await asleep()
       const seen = await monitor()
@@ -96,16 +96,19 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
       assert.deepStrictEqual(seen, since === "during" ? ["Down", "Up"] : ["Up", "Down", "Up"])
     })
 
-    it.each(["card", "ada@a"])("gets a final Down once %s is unregistered during the sleep", async (ended) => {
-      const { asleep, cluster, monitor, run } = await open(backend)
-      if (since === "during") await asleep()
-      const seen = await monitor()
-      await asleep()
-      assert.strictEqual(seen.at(-1), "Down")
-      await run((desks) => desks.unregister(ended))
-      await cluster.pass(2000)
-      assert.strictEqual(seen.at(-1), "final")
-    })
+    it.each(["card", "ada@a"])(
+      "is reported with a final Down after an unregister (of %s) while the process sleeps",
+      async (ended) => {
+        const { asleep, cluster, monitor, run } = await open(backend)
+        if (since === "during") await asleep()
+        const seen = await monitor()
+        await asleep()
+        assert.strictEqual(seen.at(-1), "Down")
+        await run((desks) => desks.unregister(ended))
+        await cluster.pass(2000)
+        assert.strictEqual(seen.at(-1), "final")
+      }
+    )
   })
 })
 

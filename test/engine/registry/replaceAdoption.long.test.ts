@@ -55,7 +55,7 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
     assert.strictEqual(await cluster.get("b", who("kept")), "kept")
   })
 
-  it("gives the name to the later of two that wait for a node that is cut off", async () => {
+  it("gives the name to the later of two requests that both wait for an unreachable node", async () => {
     const { cluster, lost, socket } = await open()
     const names = [..."defghi"]
     for (const name of names) await cluster.get("a", socket("first", name).open)
@@ -96,7 +96,7 @@ it("the newest adoption keeps a name that both sides of a partition have adopted
   for (const name of names) assert.isTrue(held.has(await cluster.get("b", who(name))))
 })
 
-it("without replace, the highest epoch keeps the name after a partition", async () => {
+it("if both sides of a partition adopt a name without `replace`, the adoption with the highest epoch keeps it", async () => {
   const cluster = await startGateways({ backend: "gossip", durable: false })
   await cluster.part(["a", "b"], ["c"])
   const { close, open } = socketOf("d", "closed")
@@ -109,7 +109,7 @@ it("without replace, the highest epoch keeps the name after a partition", async 
   assert.strictEqual(await cluster.get("b", who("d")), "first")
 })
 
-it("the error of a rejected replace names the newer owner, not the one that it waited for", async () => {
+it("the error of a rejected adopt with `replace` names the newest owner, not the owner that it waited for", async () => {
   const cluster = await startGateways({ backend: "strict" })
   const names = [..."defghi"]
   const open = (id: string) => names.map((name) => cluster.begin(id, socketOf(name, id, { replace: true }).open))

@@ -40,42 +40,50 @@ const wakeFirst = async (names: ReadonlyArray<string>, code: Init, program: Prog
 const CYCLE = expect.stringMatching(/its init waits for the start of .* Make the change in run/)
 const PAIR = [NAME, "other@a"]
 
-describe.each(["strict", "gossip"] as const)("on %s, inits that change each other's registrations", (backend) => {
-  it.each(CHANGES)("on one node fail the %s that closes the cycle immediately", async (_, change) => {
-    const { init, outcomes } = changingNext(PAIR, change)
-    const { tookMs } = await wakeFirst(PAIR, init, { backend })
-    expect(outcomes).toEqual([CYCLE, "changed"])
-    expect(tookMs).toBeLessThan(1000)
-  })
+describe.each(["strict", "gossip"] as const)(
+  "on the %s backend, init hooks that change each other's registrations",
+  (backend) => {
+    it.each(CHANGES)(
+      "don't deadlock on one node: the operation that closes the cycle fails immediately (%s)",
+      async (_, change) => {
+        const { init, outcomes } = changingNext(PAIR, change)
+        const { tookMs } = await wakeFirst(PAIR, init, { backend })
+        expect(outcomes).toEqual([CYCLE, "changed"])
+        expect(tookMs).toBeLessThan(1000)
+      }
+    )
 
-  it("in a longer cycle fail only one change", async () => {
-    const ring = [...PAIR, "third@a"]
-    const { init, outcomes } = changingNext(ring, join)
-    await wakeFirst(ring, init, { backend })
-    expect(outcomes).toEqual([CYCLE, "changed", "changed"])
-  })
+    it("have only one of their changes fail if they form a longer cycle", async () => {
+      const ring = [...PAIR, "third@a"]
+      const { init, outcomes } = changingNext(ring, join)
+      await wakeFirst(ring, init, { backend })
+      expect(outcomes).toEqual([CYCLE, "changed", "changed"])
+    })
 
-  it("on two nodes time out with an error that gives advice", async () => {
-    const pair = [NAME, "other@b"]
-    const { init, outcomes } = changingNext(pair, join)
-    await wakeFirst(pair, init, { backend, nodes: ["a", "b"] })
-    expect(outcomes[0]).toMatch(/The init of "other@b" may be waiting for .* Make the change in run/)
-  })
+    it("on two nodes time out with an error that gives advice", async () => {
+      const pair = [NAME, "other@b"]
+      const { init, outcomes } = changingNext(pair, join)
+      await wakeFirst(pair, init, { backend, nodes: ["a", "b"] })
+      expect(outcomes[0]).toMatch(/The init of "other@b" may be waiting for .* Make the change in run/)
+    })
 
-  it("succeed if they fork their changes", async () => {
-    const { init, outcomes } = changingNext(PAIR, join)
-    const { cluster } = await wakeFirst(PAIR, (self, tools) => Effect.forkDetach(init(self, tools)), { backend })
-    await cluster.until("both changes have ended", () => outcomes.length === 2)
-    expect(outcomes).toEqual(["changed", "changed"])
-  })
+    it("succeed if they fork their changes", async () => {
+      const { init, outcomes } = changingNext(PAIR, join)
+      const { cluster } = await wakeFirst(PAIR, (self, tools) => Effect.forkDetach(init(self, tools)), { backend })
+      await cluster.until("both changes have ended", () => outcomes.length === 2)
+      expect(outcomes).toEqual(["changed", "changed"])
+    })
 
-  it("don't wait for each other's first start", async () => {
-    const { init, outcomes } = changingNext(PAIR, join)
-    const { ask, cluster } = await openDiaries({ backend, init, names: [] })
-    const sinceMs = cluster.nowMs
-    await ask(({ Diary, sworm }) => Effect.forEach(PAIR, (name) => sworm.register(name, Diary, {}), { concurrency: 2 }))
-    const notRegistered = expect.stringContaining("is not registered")
-    expect(outcomes).toEqual(backend === "gossip" ? [CYCLE, "changed"] : [notRegistered, notRegistered])
-    expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
-  })
-})
+    it("don't wait for each other's first start", async () => {
+      const { init, outcomes } = changingNext(PAIR, join)
+      const { ask, cluster } = await openDiaries({ backend, init, names: [] })
+      const sinceMs = cluster.nowMs
+      await ask(({ Diary, sworm }) =>
+        Effect.forEach(PAIR, (name) => sworm.register(name, Diary, {}), { concurrency: 2 })
+      )
+      const notRegistered = expect.stringContaining("is not registered")
+      expect(outcomes).toEqual(backend === "gossip" ? [CYCLE, "changed"] : [notRegistered, notRegistered])
+      expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
+    })
+  }
+)

@@ -7,7 +7,7 @@ import { registerTimeoutMillis } from "../../../src/registry/limits.ts"
 import { failureOf, TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-it("a registration times out if its registrar is alive but never responds", async () => {
+it("a registration times out if the node that coordinates it is alive but never responds", async () => {
   const cluster = new TestCluster<Things>(thingsOf(new Stage()))
   const { attach } = cluster.world.network
   const withoutRequests: VirtualNetwork.VirtualNetwork["attach"] = (node, host) =>

@@ -5,8 +5,8 @@ import { Placement } from "@sworm/sworm"
 import { churn, clusterOf, listen, small, tombs } from "../forgetful.ts"
 import { Thing, TIMEOUT_MS } from "../support.ts"
 
-describe("[R11] [D14] more tombstones than maxTombs", () => {
-  it.each([1, 2, 3])("make the nodes evict a dead node, and drop the tombstones (seed %i)", async (seed) => {
+describe("[R11] [D14] more deletion records than maxTombs allows", () => {
+  it.each([1, 2, 3])("make the nodes evict a dead node early, and drop the records (seed %i)", async (seed) => {
     const cluster = clusterOf(seed, { ...small, maxTombs: 30 })
     await cluster.form("a", "b", "c", "x")
     const told = ["a", "b", "c"].map((id) => listen(cluster, id))
@@ -25,44 +25,52 @@ describe("[R11] [D14] more tombstones than maxTombs", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[R11] [H24] a node that returns after it was evicted early", () => {
-  it.each([1, 2, 3, 4, 5])("rejoins together with a node that has joined it meanwhile (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
-    await cluster.form("a", "b", "c", "x")
-    await cluster.get("a", (things) => things.register("ended@x", Thing, { start: 1 }))
-    const told = listen(cluster, "a")
-    cluster.world.network.partition(["a", "b", "c"], ["x", "y"])
-    await cluster.until("taken over", () => cluster.running("a", "b", "c").length === 1)
-    await cluster.get("a", (things) => things.unregister("ended@x"))
-    await churn(cluster, "b", 20)
-    await cluster.until("x is forgotten, and what has ended too", () => told.length > 0 && tombs(cluster, "b") === 0)
-    cluster.start("y")
-    await cluster.until("y has joined x", () => cluster.names("y").length === 1)
-    cluster.world.crash("x")
-    await cluster.heal()
-    await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.isTogether())
-    assert.deepStrictEqual(cluster.running(), [])
-  }, TIMEOUT_MS)
+describe("[R11] [H24] a node that returns from a partition after the others have evicted it because of maxTombs", () => {
+  it.each([1, 2, 3, 4, 5])(
+    "rejoins the cluster, and so does a new node that joined its side of the partition (seed %i)",
+    async (seed) => {
+      const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
+      await cluster.form("a", "b", "c", "x")
+      await cluster.get("a", (things) => things.register("ended@x", Thing, { start: 1 }))
+      const told = listen(cluster, "a")
+      cluster.world.network.partition(["a", "b", "c"], ["x", "y"])
+      await cluster.until("taken over", () => cluster.running("a", "b", "c").length === 1)
+      await cluster.get("a", (things) => things.unregister("ended@x"))
+      await churn(cluster, "b", 20)
+      await cluster.until("x is forgotten, and what has ended too", () => told.length > 0 && tombs(cluster, "b") === 0)
+      cluster.start("y")
+      await cluster.until("y has joined x", () => cluster.names("y").length === 1)
+      cluster.world.crash("x")
+      await cluster.heal()
+      await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.isTogether())
+      assert.deepStrictEqual(cluster.running(), [])
+    },
+    TIMEOUT_MS
+  )
 
-  it.each([1, 2, 3])("[H5] leaves no process with an epoch below those that it has used (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed)
-    await cluster.form("a", "b", "c", "x")
-    await cluster.get("a", (things) => things.register("one@x", Thing, { start: 1 }))
-    await cluster.part(["a", "b", "c"], ["x"])
-    for (let i = 0; i < 3; i++) {
-      const before = cluster.epoch("x", "one@x")!
-      await cluster.ask("x", (things) => things.client(Thing, "one@x").Crash({ bytes: 1 }))
-      await cluster.until("it has been restarted", () => (cluster.epoch("x", "one@x") ?? 0) > before)
-    }
-    const last = cluster.epoch("x", "one@x")!
-    const told = listen(cluster, "a")
-    await churn(cluster, "b", 20)
-    await cluster.until("x is forgotten", () => told.length > 0)
-    assert.isBelow(cluster.epoch("a", "one@x")!, last)
-    await cluster.heal()
-    await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.running().length === 1)
-    assert.isAbove(cluster.epoch("a", "one@x")!, last)
-  }, TIMEOUT_MS)
+  it.each([1, 2, 3])(
+    "[H5] finds no process with a lower epoch than those that it has used itself (seed %i)",
+    async (seed) => {
+      const cluster = clusterOf(seed)
+      await cluster.form("a", "b", "c", "x")
+      await cluster.get("a", (things) => things.register("one@x", Thing, { start: 1 }))
+      await cluster.part(["a", "b", "c"], ["x"])
+      for (let i = 0; i < 3; i++) {
+        const before = cluster.epoch("x", "one@x")!
+        await cluster.ask("x", (things) => things.client(Thing, "one@x").Crash({ bytes: 1 }))
+        await cluster.until("it has been restarted", () => (cluster.epoch("x", "one@x") ?? 0) > before)
+      }
+      const last = cluster.epoch("x", "one@x")!
+      const told = listen(cluster, "a")
+      await churn(cluster, "b", 20)
+      await cluster.until("x is forgotten", () => told.length > 0)
+      assert.isBelow(cluster.epoch("a", "one@x")!, last)
+      await cluster.heal()
+      await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.running().length === 1)
+      assert.isAbove(cluster.epoch("a", "one@x")!, last)
+    },
+    TIMEOUT_MS
+  )
 })
 
 it(

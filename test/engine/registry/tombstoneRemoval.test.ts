@@ -17,7 +17,7 @@ const clusterOf = (): TestCluster<Things> =>
 const tombsAt = (cluster: TestCluster<Things>, id: string) =>
   cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)?.tombs
 
-describe("a tombstone", () => {
+describe("the deletion record (tombstone) of a name", () => {
   it("[R10] [H4] is kept, however old, until all nodes have it, also those that are declared dead", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
@@ -48,7 +48,7 @@ describe("a tombstone", () => {
     assert.isAbove(await register(), last)
   }, TIMEOUT_MS)
 
-  it("[R10] is dropped with thousands of others, which take several slices", async () => {
+  it("[R10] is dropped even if thousands are due together, and dropping them takes several time slices", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     const names = Array.from({ length: 2000 }, (_, at) => `thing-${at}@a`)
@@ -93,7 +93,7 @@ it("[R12] [H11] the deletion marker of a replicated key is kept until all nodes 
   assert.strictEqual(marks(), 0)
 })
 
-it("[H17] a claim is hidden until its epoch is above those of all deleted registrations", () => {
+it("[H17] a registry entry is hidden until its epoch is above those of all deleted registrations of its name", () => {
   const claim: Claim = {
     epoch: 5,
     start: 1,

@@ -35,7 +35,7 @@ const ended = async (cluster: TestCluster<Things>, name: string) => {
   await cluster.get("b", (things) => things.unregister(name))
 }
 
-describe("the tombstone of a name", () => {
+describe("the deletion record (tombstone) of a name", () => {
   it("[D14] is dropped when all nodes have it, and leaves nothing in memory", async () => {
     const cluster = clusterOf(1)
     await cluster.form("a", "b", "c")
@@ -51,17 +51,21 @@ describe("the tombstone of a name", () => {
     assert.deepStrictEqual(seen(), before)
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("[H25] is kept for a member that its writer knows only by gossip (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed)
-    await cluster.form("a", "b", "c")
-    await cluster.get("b", (things) => things.register("one@a", Thing, { start: 1 }))
-    cluster.world.network.partition(["a"], ["c"])
-    await cluster.get("b", (things) => things.unregister("one@a"))
-    await cluster.always("a keeps it: c has told it nothing", () => tombs(cluster) > 0, 60_000)
-    cluster.world.network.heal()
-    await cluster.until("c has it too: it is forgotten", () => tombs(cluster) === 0)
-    await cluster.always("the name stays free", () => cluster.names("c").length === 0, 5000)
-  }, TIMEOUT_MS)
+  it.each([1, 2, 3])(
+    "[H25] is kept for a member that the deleting node knows only through other nodes (seed %i)",
+    async (seed) => {
+      const cluster = clusterOf(seed)
+      await cluster.form("a", "b", "c")
+      await cluster.get("b", (things) => things.register("one@a", Thing, { start: 1 }))
+      cluster.world.network.partition(["a"], ["c"])
+      await cluster.get("b", (things) => things.unregister("one@a"))
+      await cluster.always("a keeps it: c has told it nothing", () => tombs(cluster) > 0, 60_000)
+      cluster.world.network.heal()
+      await cluster.until("c has it too: it is forgotten", () => tombs(cluster) === 0)
+      await cluster.always("the name stays free", () => cluster.names("c").length === 0, 5000)
+    },
+    TIMEOUT_MS
+  )
 
   it.each([1, 2, 3])("[H4] is kept while a member is unavailable, however long (seed %i)", async (seed) => {
     const cluster = clusterOf(seed)
@@ -79,7 +83,7 @@ describe("the tombstone of a name", () => {
     await cluster.until("then it is forgotten", () => tombs(cluster) === 0)
   }, TIMEOUT_MS)
 
-  it("[H4] survives the node that wrote it: the registrar copies it", async () => {
+  it("[H4] survives the loss of the node that wrote it, because the name's coordinating node copies it", async () => {
     const cluster = clusterOf(7)
     await cluster.form("a", "b", "c", "d")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 1 }))
@@ -99,7 +103,7 @@ describe("the tombstone of a name", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[H27] of an adopted process whose node is lost is written by its registrar, and the node's section is dropped",
+    "[H27] is written by the coordinating node if an adopted process's node is lost, whose registry data is then dropped",
     async () => {
       const cluster = clusterOf(8)
       await cluster.form("a", "b", "c")

@@ -4,7 +4,7 @@ import { Effect, Exit } from "effect"
 import { churn, clusterOf, listen, small, tombs } from "../forgetful.ts"
 import { Thing, TIMEOUT_MS } from "../support.ts"
 
-describe("[R11] an early eviction because of maxTombs", () => {
+describe("[R11] evicting a node early because deletion records exceed maxTombs", () => {
   it(
     "picks the longest-dead node, never one that died recently, is suspected or is slow",
     async () => {
@@ -36,7 +36,7 @@ describe("[R11] an early eviction because of maxTombs", () => {
     TIMEOUT_MS
   )
 
-  it("never happens without a limit", async () => {
+  it("never happens if maxTombs is unlimited", async () => {
     const cluster = clusterOf(1, { ...small, maxTombs: Infinity })
     await cluster.form("a", "b", "x")
     const told = listen(cluster, "a")
@@ -59,7 +59,7 @@ describe("[R11] an early eviction because of maxTombs", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[R11] [H24] a node that returns after it was evicted early", () => {
+describe("[R11] [H24] a node that returns from a partition after the others have evicted it because of maxTombs", () => {
   /** Two names run on x, which is cut off; the others take them over, and end one. */
   const away = async (onReturn: "register" | "stop", seed: number) => {
     const cluster = clusterOf(seed, { ...small, onReturn })
@@ -130,7 +130,7 @@ describe("[R11] [H24] a node that returns after it was evicted early", () => {
   )
 
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    "rejoins together with a node that joined it during the partition, whichever reconnects first (seed %i)",
+    "rejoins the cluster, and so does a new node from its side, whichever of them reconnects first (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
       await cluster.form("a", "b", "c", "x")
@@ -193,7 +193,7 @@ describe("[R11] [H24] a node that returns after it was evicted early", () => {
   }, TIMEOUT_MS)
 
   it.each(Array.from({ length: 40 }, (_, at) => at + 1))(
-    "rejoins as the side with the later id if both sides are equally large (seed %i)",
+    "is the one that rejoins if both sides are equally large and its side has the later node id (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed)
       await cluster.form("a", "b", "x", "y")

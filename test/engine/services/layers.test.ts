@@ -35,7 +35,7 @@ describe("the layer of a service", () => {
       }
     }))
 
-  it.effect("belongs to its own engine if a program has two", () =>
+  it.effect("uses the right engine if a program runs two Sworm engines", () =>
     Effect.gen(function* () {
       const found = new Set<unknown>()
       const noting = () => Layer.effectDiscard(Registry.Registry.useSync((registry) => found.add(registry)))
@@ -89,7 +89,7 @@ describe("the layer of a service", () => {
     }))
 
   for (const durable of [false, true]) {
-    it.effect(`is not needed if mocks stand in for all that a client uses; durable: ${durable}`, () =>
+    it.effect(`is not needed if all services that a client uses are mocked (durable: ${durable})`, () =>
       Effect.gen(function* () {
         class Mocked extends Sworm.Service<Mocked>()("Mocked", { processes: [Counter], durable }) {}
         const mocks = Layer.mergeAll(

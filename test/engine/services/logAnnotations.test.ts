@@ -75,7 +75,7 @@ it.effect("a worker logs which queue item has failed permanently", () =>
     assert.include(String(found!["name"]), "first")
   }))
 
-it.effect("a web server names the process for which allow has failed", () =>
+it.effect("a web server's log names the process for which the `allow` callback has failed", () =>
   Effect.gen(function* () {
     const routes = Web.layer(Lamps, Remote.expose(Lamp, ["Break"]), {
       path: "/lamps",

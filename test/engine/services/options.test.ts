@@ -111,9 +111,9 @@ const table: ReadonlyArray<readonly [layer: string, Made, Readonly<Record<string
   ["a sworm", sworm, ofSworm]
 ]
 
-describe("NaN is rejected where it could lose states or hang, and otherwise ignored with a warning", () => {
+describe("NaN as an option is rejected where it could lose states or hang, and otherwise ignored with a warning", () => {
   for (const [layer, made, options] of table) {
-    itVirtual(`by ${layer}`, () =>
+    itVirtual(`in the options of the layer ${layer}`, () =>
       Effect.gen(function* () {
         for (const [option, refuses] of Object.entries(options)) {
           const { isRefused, said } = yield* build(made(option, NaN))
@@ -123,7 +123,7 @@ describe("NaN is rejected where it could lose states or hang, and otherwise igno
       }))
   }
 
-  itVirtual("by nested options", () =>
+  itVirtual("in nested options", () =>
     Effect.gen(function* () {
       const cases = [
         ["restartLimit.max", { restartLimit: { max: NaN, within: "1 second" } }],
@@ -138,7 +138,7 @@ describe("NaN is rejected where it could lose states or hang, and otherwise igno
       assert.throws(() => declared({ snapshot: { every: "call", replicas: NaN } }), /snapshot\.replicas .+ NaN/)
     }))
 
-  it("by placements", () => {
+  it("in the options of placement strategies", () => {
     assert.throws(() => Placement.ring({ points: NaN }), /NaN/)
     assert.throws(() => Placement.boundedLoads({ epsilon: NaN }), /NaN/)
     assert.throws(() => Placement.quorum(NaN), /NaN/)
@@ -146,7 +146,7 @@ describe("NaN is rejected where it could lose states or hang, and otherwise igno
     assert.throws(() => Sworm.daemons("some", { size: NaN }, () => Effect.void), /NaN/)
   })
 
-  it.effect("by discovery", () =>
+  it.effect("in the options of discovery", () =>
     Effect.gen(function* () {
       const source = Discovery.host("localhost", { port: NaN })
       const { said } = yield* build(Layer.effectDiscard(Effect.andThen(source.look, source.look)))

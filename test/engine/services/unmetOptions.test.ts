@@ -136,7 +136,7 @@ describe("checks of the cluster", () => {
       })
   )
 
-  itVirtual("warn once when too few nodes have hosted the type for a minute", () =>
+  itVirtual("warn once when too few nodes have hosted a process type for a minute", () =>
     Effect.gen(function* () {
       const start = yield* makeCluster
       const app = hosting({ state: Schema.Int, snapshot: { every: "call", replicas: 2 } })
@@ -151,7 +151,7 @@ describe("checks of the cluster", () => {
       assert.match(a.warnings()[0]!, /"Room" of "Rooms" have 1 of 2 replicas, .* Run 3 such nodes/)
     }))
 
-  itVirtual("warn of a single node only if nothing keeps its states", () =>
+  itVirtual("warn of a single-node cluster only if its states are not stored anywhere", () =>
     Effect.gen(function* () {
       yield* warns(hosting(kept), gossip(), [/0 of 1 replicas, .* the loss of this node loses their states/], 61_000)
       yield* warns(hosting(kept), Layer.provide(gossip(), lastingStates), [], 61_000)

@@ -91,7 +91,7 @@ describe("[R7] many processes that run on both sides of a partition", { timeout:
     assert.isBelow(asked.together + asked.alone, 12)
   })
 
-  it.each(["a", "b", "c"])("are merged if %s is lost meanwhile, at each step", async (lost) => {
+  it.each(["a", "b", "c"])("are merged even if a node is lost at any step of the merge (%s)", async (lost) => {
     for (let afterMs = 0; afterMs <= 32; afterMs += 4) {
       const { cluster } = await parted(1 + afterMs)
       await cluster.heal()

@@ -49,7 +49,7 @@ const NAMES = Array.from({ length: 10 }, (_, i) => `tally-${i}`)
 
 describe("a partition that heals", () => {
   itVirtual(
-    "[P32] shows a superseded instance to a monitor as Superseded and then Up, and to a watch as the new node",
+    "[P32] is reported to a monitor of the losing instance as Superseded and then Up, and to a watch as a change of node",
     () => {
       const test = Effect.gen(function* () {
         const network = yield* VirtualNetwork.make()

@@ -65,7 +65,7 @@ describe("two clusters that meet with a process of the same name", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P54] [P55] keep one child if both had started it, and it survives when its node leaves",
+    "[P54] [P55] keep one instance of a child process that both had started, and it survives when its node leaves",
     async () => {
       const cluster = await apart(new Stage())
       const want = (id: string) => cluster.get(id, (things) => things.whereisOrRegister("one", Thing, { start: 3 }))
@@ -89,26 +89,30 @@ describe("two clusters that meet with a process of the same name", () => {
 })
 
 describe("a partition", () => {
-  it("[P56] of four nodes with 1,000 names into two and two leaves 1,000 processes afterwards", async () => {
-    const stage = new Stage()
-    const cluster = clusterOf(stage)
-    await cluster.form("a", "b", "c", "d")
-    const ids = ["a", "b", "c", "d"]
-    const names = numbered(1000).map((name, i) => `${name}@${ids[i % 4]}`)
-    await cluster.get("a", (things) =>
-      Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 }), {
-        concurrency: 100,
-        discard: true
-      }))
-    await cluster.part(["a", "b"], ["c", "d"])
-    for (const side of [["a", "b"], ["c", "d"]]) {
-      await cluster.until("this side has all", () => cluster.running(...side).length === 1000)
-      sameNames(cluster.running(...side).map((copy) => copy.split(" on ")[0]!), names)
-    }
-    await cluster.heal()
-    await cluster.until("one copy of each", once(cluster, names))
-    await cluster.always("it stays so", once(cluster, names), 200)
-  }, TIMEOUT_MS)
+  it(
+    "[P56] that divides four nodes into pairs leaves exactly one instance of each of 1,000 processes after it heals",
+    async () => {
+      const stage = new Stage()
+      const cluster = clusterOf(stage)
+      await cluster.form("a", "b", "c", "d")
+      const ids = ["a", "b", "c", "d"]
+      const names = numbered(1000).map((name, i) => `${name}@${ids[i % 4]}`)
+      await cluster.get("a", (things) =>
+        Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 }), {
+          concurrency: 100,
+          discard: true
+        }))
+      await cluster.part(["a", "b"], ["c", "d"])
+      for (const side of [["a", "b"], ["c", "d"]]) {
+        await cluster.until("this side has all", () => cluster.running(...side).length === 1000)
+        sameNames(cluster.running(...side).map((copy) => copy.split(" on ")[0]!), names)
+      }
+      await cluster.heal()
+      await cluster.until("one copy of each", once(cluster, names))
+      await cluster.always("it stays so", once(cluster, names), 200)
+    },
+    TIMEOUT_MS
+  )
 
   it(
     "[P58] leaves one instance that all nodes agree on, with a higher epoch than both, however both were started",
@@ -144,7 +148,7 @@ describe("a partition", () => {
     TIMEOUT_MS
   )
 
-  it("[P69] leaves adopted names on their own side, and afterwards all nodes have all of them", async () => {
+  it("[P69] keeps each adopted name on its own side, and after it heals all nodes know all adopted names", async () => {
     const cluster = clusterOf(new Stage())
     await cluster.form("a", "b", "c")
     for (const id of ["a", "b", "c"]) {
@@ -238,7 +242,7 @@ const ledgersOf = (resolveConflict: (mine: number, theirs: number) => number, to
   return { service: Ledgers, layer: Layer.provide(Ledgers.layer, implementation) }
 }
 
-describe("[P59] [D7] resolveConflict", () => {
+describe("[P59] [D7] with resolveConflict, when two instances meet after a partition", () => {
   /** The older state, on a, and the one that b has started afresh. */
   const LONGER = 110
   const SHORTER = 1
@@ -251,23 +255,27 @@ describe("[P59] [D7] resolveConflict", () => {
       throw new Error("boom")
     }, () => LONGER]
   ]
-  it.each(cases)("[P59] [D7] %s; the other instance ends", async (_, resolve, expected) => {
-    const told: Array<string> = []
-    const cluster = new TestCluster(ledgersOf(resolve, told))
-    await cluster.form("a", "b")
-    await cluster.get("a", (ledgers) => ledgers.register("one@a", Ledger, { start: 10 }))
-    await cluster.part(["a"], ["b"])
-    await cluster.until("b runs it too", () => cluster.running("b").length === 1)
-    await cluster.get("a", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: 100 }))
-    await cluster.get("b", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: -9 }))
-    await cluster.heal()
-    await cluster.until("one is left", () => cluster.running().length === 1 && cluster.isAgreed())
-    const value = cluster.whereis("a", "one@a") === "a" ? expected(LONGER, SHORTER) : expected(SHORTER, LONGER)
-    for (const id of ["a", "b"]) {
-      assert.strictEqual(await cluster.get(id, (ledgers) => ledgers.client(Ledger, "one@a").Get()), value)
-    }
-    await cluster.until("the other has closed", () => told.join() === "Superseded")
-  }, TIMEOUT_MS)
+  it.each(cases)(
+    "[P59] [D7] one continues with the resulting state, and the other ends (%s)",
+    async (_, resolve, expected) => {
+      const told: Array<string> = []
+      const cluster = new TestCluster(ledgersOf(resolve, told))
+      await cluster.form("a", "b")
+      await cluster.get("a", (ledgers) => ledgers.register("one@a", Ledger, { start: 10 }))
+      await cluster.part(["a"], ["b"])
+      await cluster.until("b runs it too", () => cluster.running("b").length === 1)
+      await cluster.get("a", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: 100 }))
+      await cluster.get("b", (ledgers) => ledgers.client(Ledger, "one@a").Add({ by: -9 }))
+      await cluster.heal()
+      await cluster.until("one is left", () => cluster.running().length === 1 && cluster.isAgreed())
+      const value = cluster.whereis("a", "one@a") === "a" ? expected(LONGER, SHORTER) : expected(SHORTER, LONGER)
+      for (const id of ["a", "b"]) {
+        assert.strictEqual(await cluster.get(id, (ledgers) => ledgers.client(Ledger, "one@a").Get()), value)
+      }
+      await cluster.until("the other has closed", () => told.join() === "Superseded")
+    },
+    TIMEOUT_MS
+  )
 })
 
 describe("[H18] a failure while a partition heals", () => {

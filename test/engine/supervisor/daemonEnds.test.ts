@@ -23,8 +23,8 @@ const runForTenSeconds = async (options: Parameters<typeof Sworm.daemons>[1], ru
   return { world, logged: () => machine.warnings.filter((line) => /feed" (failed|crashed)/.test(line)).length }
 }
 
-describe.each([1, "each node"] as const)("a daemon with the size %s", (size) => {
-  it.each(failures)("restarts if %s, and stops with its node", async (_, fail) => {
+describe.each([1, "each node"] as const)("a daemon (size: %s)", (size) => {
+  it.each(failures)("restarts when it ends (%s), and stops with its node", async (_, fail) => {
     let runs = 0
     const { logged, world } = await runForTenSeconds({ size }, () => ++runs === 1 ? fail() : Effect.never)
     const lines = logged()
@@ -34,7 +34,7 @@ describe.each([1, "each node"] as const)("a daemon with the size %s", (size) => 
     assert.deepStrictEqual([runs, logged(), leaving.exit?._tag], [2, lines, "Success"])
   })
 
-  it("still pauses between its runs when its backoff has ended", async () => {
+  it("still pauses between its runs when its backoff schedule is exhausted", async () => {
     let runs = 0
     await runForTenSeconds({ size, backoff: Schedule.recurs(1) }, () => ++runs < 99 ? Effect.fail("no") : Effect.never)
     assert.isAbove(runs, 2)

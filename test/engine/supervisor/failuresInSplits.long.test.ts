@@ -46,7 +46,7 @@ describe("an instance whose counterpart across a partition has failed", () => {
       ["after the crash of a temporary process", { restart: "temporary" }, {}],
       ["with periodic snapshots in a store", { snapshot: { every: "1 second" } }, { transactions: true }]
     ] as const
-  )("continues with its state %s", async ([, options, setup]) => {
+  )("keeps running with its state after the partition heals (%s)", async ([, options, setup]) => {
     const feeds = await afterFailureOnC(options, setup)
     await assertContinues(feeds, "a")
     same(await feeds.cluster.get("c", ({ givenUp }) => givenUp), [])
@@ -66,7 +66,7 @@ describe("an instance whose counterpart across a partition has failed", () => {
     same(await feeds.add("a"), counts.map((count) => count + 1))
   })
 
-  it("continues again in the next partition, also on the smaller side", async () => {
+  it("also survives such a failure in a second partition, even on the smaller side", async () => {
     const feeds = await afterFailureOnC()
     await assertContinues(feeds, "a")
     await split(feeds)
@@ -115,7 +115,7 @@ describe("an instance whose counterpart across a partition has failed", () => {
     same(callers.flatMap(({ exit }) => exit ?? []), [])
   })
 
-  describe.each(["init", "stop"] as const)("in a move that waits for the hook %s", (step) => {
+  describe.each(["init", "stop"] as const)("and that is in a move which waits for its %s hook", (step) => {
     it.for([1, 2, 3])("continues with its state (seed %i)", async (seed) => {
       const feeds = await afterFailureOnC({}, { seed, settings: { redialInterval: "200 millis" } })
       const { add, cluster, conditions, heldBy } = feeds
@@ -171,7 +171,7 @@ describe("a process is deleted on both sides of a partition", () => {
     }
   }
 
-  it.for(Object.entries(scenarios))("if %s", async ([, play]) => {
+  it.for(Object.entries(scenarios))("in this scenario: %s", async ([, play]) => {
     const feeds = await startFeeds()
     await split(feeds)
     await play(feeds)

@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { TestCluster } from "../testCluster.ts"
 
 it.each([undefined, { every: 100 }, "eachCall"] as const)(
-  "a handler that resumes while its failed process rejects queued calls acknowledges nothing (snapshot: %j)",
+  "a handler that finishes after its process has failed doesn't acknowledge its call (snapshot: %j)",
   async (snapshot) => {
     const gate = Deferred.makeUnsafe<void>()
     const Counter = Process.make("Counter", {

@@ -11,8 +11,8 @@ const linesOf = (cluster: TestCluster<Things>, id: string): ReadonlyArray<string
 const register = (cluster: TestCluster<Things>, names: ReadonlyArray<string>) =>
   cluster.get("a", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))
 
-describe("processes that wait", { timeout: TIMEOUT_MS }, () => {
-  it.each([undefined, 1])("for a quorum are counted in the log every five minutes (cold from %s)", async (cold) => {
+describe("processes that can't start", { timeout: TIMEOUT_MS }, () => {
+  it.each([undefined, 1])("without a quorum are counted in the log every five minutes (coolFrom: %s)", async (cold) => {
     const app = thingsOf(new Stage(), { placement: Placement.quorum(2) })
     const cluster = new TestCluster<Things>(app, cold === undefined ? {} : { coolFrom: cold })
     await cluster.form("a", "b")
@@ -27,7 +27,7 @@ describe("processes that wait", { timeout: TIMEOUT_MS }, () => {
     assert.lengthOf(linesOf(cluster, "a"), 2)
   })
 
-  it("because their start fails are reported on all nodes until they run", async () => {
+  it("because of an error are reported on all nodes until they run", async () => {
     let isBroken = false
     const init = () => Effect.suspend(() => isBroken ? Effect.die(new Error("no database")) : Effect.void)
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { init }))

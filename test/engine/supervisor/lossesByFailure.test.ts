@@ -66,7 +66,7 @@ const reportsOf = async (
   return { events, lines: warnings.filter((line) => /^"x" of "Counters" has (lost its|dropped a) state/.test(line)) }
 }
 
-describe("a state is reported as lost only if it is, and only once:", () => {
+describe("a state is reported as lost only if it really is lost, and only once,", () => {
   it.each<readonly [string, Setup, ReadonlyArray<Step>, ReadonlyArray<string>]>([
     ["a crash after a change", {}, ["Add", "Crash", "Crash"], ["StateLost"]],
     ["a crash without a change", {}, ["Crash"], []],
@@ -79,20 +79,23 @@ describe("a state is reported as lost only if it is, and only once:", () => {
     ["a temporary process with snapshots", { restart: "temporary", ...PERIODIC }, ["Add", "pause", "Crash"], [
       "StateLost"
     ]]
-  ])("%s", async (_, setup, steps, expected) => {
+  ])("in this scenario: %s", async (_, setup, steps, expected) => {
     const { events, lines } = await reportsOf(setup, steps)
     expect([events, lines.length]).toEqual([expected, expected.length])
   })
 
-  it.each([5, 0])("a link to a process that crashes, and may restart %i times", async (maxRestarts) => {
+  it.each([5, 0])("if a linked process crashes (restart limit: %i)", async (maxRestarts) => {
     expect((await reportsOf({ maxRestarts }, ["Add", "Crash"], true)).events).toEqual(["StateLost"])
   })
 
-  it.each([5, 0])("a link, while an unfinished handler hides the changes (%i restarts)", async (maxRestarts) => {
-    expect((await reportsOf({ maxRestarts }, ["Add", "Flush", "Crash"], true)).events).toEqual(["StateLost"])
-  })
+  it.each([5, 0])(
+    "if a linked process crashes while an unfinished handler hides the changes (%i restarts)",
+    async (maxRestarts) => {
+      expect((await reportsOf({ maxRestarts }, ["Add", "Flush", "Crash"], true)).events).toEqual(["StateLost"])
+    }
+  )
 })
 
-it("a sworm with durable: false emits the event of a loss, but doesn't log it", async () => {
+it("a sworm with durable: false emits an event for a lost state, but doesn't log it", async () => {
   expect(await reportsOf({ durable: false }, ["Add", "Crash"])).toEqual({ events: ["StateLost"], lines: [] })
 })

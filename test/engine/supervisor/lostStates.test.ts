@@ -75,7 +75,7 @@ describe.each([1, 2, 3])(
         ["at whose beginning its holder dies", 0],
         ["in which its holder dies without a lease", 7000]
       ] as const
-    )("%s", async ([, crashAtMs]) => {
+    )("in this case: an outage %s", async ([, crashAtMs]) => {
       const { add, cluster, heldBy } = await startFeeds({ snapshot: "eachCall" }, { seed, strict })
       assert.isNotEmpty(heldBy("c"))
       cluster.world.stores.change({ away: "refusing" }, { store: "strict" })

@@ -104,7 +104,7 @@ describe.each(
     ["a partition", "a strict backend", { strict }],
     ["an outage", "a strict backend", { strict }]
   ] as const
-)("after %s on %s, in which no node could run a process,", (fault, _, options) => {
+)("after a period in which no node could run processes (%s, on %s)", (fault, _, options) => {
   it("each process continues from its state between two turns, and no loss is reported", async () => {
     const { cluster, losses, names, states, suspend } = await open(["a", "b"], 6, options)
     const slow = { id: "slow", pauseMs: 60_000 }
@@ -123,7 +123,7 @@ describe.each(
 })
 
 it.each([false, true])(
-  "a state that the other side has replaced is reported once (deleted since: %s)",
+  "a state that the other side of a partition has replaced is reported as lost once (deleted since: %s)",
   async (isDeleted) => {
     const { cluster, each, losses, names } = await open(["a", "b", "c"], 20)
     const held = names.filter((name) => cluster.whereis("a", name) === "c")
@@ -151,7 +151,7 @@ it("restoring ten times as many states after an outage takes at most ten times a
 })
 
 it.each([["gossip", {}], ["a strict backend", { strict }]] as const)(
-  "a state survives on %s if the target of its move has prepared an instance when the partition begins",
+  "a state survives a partition that begins when its move's target node has prepared the new instance (%s)",
   async (_, options) => {
     const { cluster, losses, names, states, suspend } = await open(["a", "b"], 1, options)
     const source = cluster.whereis("a", names[0]!)!
@@ -168,25 +168,28 @@ it.each(
     ["keeps the state if no other side has a quorum", ["a", "b", "c"], AFTER_ONE, 0],
     ["reports the loss if the other side has started the process", ["a", "b", "c", "d"], { from: 100, to: 0 }, 1]
   ] as const
-)("a prepared instance that loses its quorum while its source leaves %s", async (_, ids, state, lossCount) => {
-  const { cluster, losses, names, states } = await open(ids, 1)
-  const source = cluster.whereis("a", names[0]!)!
-  const [target, ...others] = ids.filter((id) => id !== source)
-  for (const id of others) await cluster.get(id, () => Handoff.Handoff.use((handoff) => handoff.cordon()))
-  await cluster.pass(1000)
-  const left = cluster.world.leave(source)!
-  await cluster.pass(RESTORE_MS + RELEASE_MS / 2)
-  cluster.world.network.partition([target!], [source, ...others])
-  await cluster.ended(left)
-  for (const id of others) await cluster.get(id, () => Handoff.Handoff.use((handoff) => handoff.uncordon()))
-  await cluster.pass(15_000)
-  await cluster.heal()
-  await cluster.pass(5000)
-  await cluster.form(source)
-  expect([await states(), losses.length]).toEqual([[state], lossCount])
-})
+)(
+  "a move's target node that loses its quorum while the old node leaves never loses the state silently: it %s",
+  async (_, ids, state, lossCount) => {
+    const { cluster, losses, names, states } = await open(ids, 1)
+    const source = cluster.whereis("a", names[0]!)!
+    const [target, ...others] = ids.filter((id) => id !== source)
+    for (const id of others) await cluster.get(id, () => Handoff.Handoff.use((handoff) => handoff.cordon()))
+    await cluster.pass(1000)
+    const left = cluster.world.leave(source)!
+    await cluster.pass(RESTORE_MS + RELEASE_MS / 2)
+    cluster.world.network.partition([target!], [source, ...others])
+    await cluster.ended(left)
+    for (const id of others) await cluster.get(id, () => Handoff.Handoff.use((handoff) => handoff.uncordon()))
+    await cluster.pass(15_000)
+    await cluster.heal()
+    await cluster.pass(5000)
+    await cluster.form(source)
+    expect([await states(), losses.length]).toEqual([[state], lossCount])
+  }
+)
 
-it("a change that a stream has made during an interrupted handler survives", async () => {
+it("a state change that a stream makes while a handler runs survives the interruption of that handler", async () => {
   const { cluster, suspend } = await open(["a", "b"], 0, { strict })
   await cluster.get("a", (accounts) => accounts.register("feed", Feed, {}))
   const feed = (accounts: Accounts["Service"]) => accounts.client(Feed, "feed", { timeout: "1 minute" })

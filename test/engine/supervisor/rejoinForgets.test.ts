@@ -42,7 +42,7 @@ it.each(
     ["early", { maxTombs: 0, tombAge: "5 seconds" }]
   ] as const
 )(
-  "[R11] a process that waits for its quorum survives if its node is evicted %s, and returns immediately",
+  "[R11] a process that waits for its quorum survives if its node is evicted (%s) and returns immediately",
   async (_, settings) => {
     for (let seed = 1; seed <= 6; seed++) {
       const things = thingsOf(new Stage(), { placement: Placement.quorum(2) })

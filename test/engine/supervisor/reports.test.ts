@@ -106,7 +106,7 @@ describe("an event, a metric and a log line report", () => {
 
 describe("log lines that the rate limit suppresses", () => {
   for (const end of ["time passes", "the node ends"]) {
-    it(`are counted, even if no other follows and ${end}`, async () => {
+    it(`are counted in the log even if no further line follows (${end})`, async () => {
       const { lines, cluster } = await formed()
       for (const name of ["1@a", "2@a", "3@a", "4@a"]) {
         await cluster.get("a", (lots) => lots.register(name, Kept, {}))
@@ -120,7 +120,7 @@ describe("log lines that the rate limit suppresses", () => {
   }
 })
 
-it("the history has timers, crashes, and why a process went to another node", async () => {
+it("the history of a process shows its timers, its crashes, and why it went to another node", async () => {
   const { history, cluster } = await formed()
   await cluster.get("a", (lots) => lots.register("one@a", Kept, {}))
   await cluster.get("a", (lots) => Effect.andThen(lots.client(Kept, "one@a").Add(), lots.client(Kept, "one@a").Plan()))

@@ -159,7 +159,7 @@ describe("a partition that heals", () => {
   itVirtual("[D1] leaves one instance over slow links, too", () => run({ seed: 7, delay: { minMs: 0, maxMs: 3 } }))
 
   itVirtual(
-    "[P63] [P110] [P111] leaves exactly the ten workers in their group, and both sides see the same ones",
+    "[P63] [P110] [P111] leaves a group with exactly its ten original members, and both sides see the same members",
     () =>
       Effect.gen(function* () {
         const { a, b, copies, holders, members, names } = yield* split

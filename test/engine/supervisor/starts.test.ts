@@ -19,7 +19,7 @@ const RoomsLayer = Layer.provide(
   })
 )
 
-it("Started reports a process that a send has started", async () => {
+it("a Started event is emitted for a process that a send has started", async () => {
   const cluster = new TestCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
   await cluster.form("a")
   const started = cluster.begin("a", ({ events }) =>
@@ -33,7 +33,7 @@ it("Started reports a process that a send has started", async () => {
   assert.deepStrictEqual(Effect.runSync(await cluster.ended(started)), ["queue", "match"])
 })
 
-it("all singletons run on one node, and daemons with a size of 1 on several", async () => {
+it("all singletons run on the same node, whereas daemons with a size of 1 are spread over several nodes", async () => {
   const cluster = new TestCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
   await cluster.form("a", "b", "c")
   const names = ["janitor", "billing", "mail", "reports", "imports", "exports"]

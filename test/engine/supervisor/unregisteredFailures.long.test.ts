@@ -28,7 +28,7 @@ const layer = Layer.provide(
 const NAME = "feed@c"
 
 describe.each(["strict", "gossip"] as const)(
-  "unregister of a failed process (%s)",
+  "unregister of a permanently failed process (%s)",
   { timeout: TIMEOUT_MS },
   (backend) => {
     /** The process has failed on node c. */
@@ -58,7 +58,7 @@ describe.each(["strict", "gossip"] as const)(
       return { cluster, expectDeleted, failed, unregister }
     }
 
-    it("drops the record and the stored state", async () => {
+    it("deletes the record of the failure and the stored state", async () => {
       const { cluster, expectDeleted, unregister } = await withFailure()
       await unregister()
       await expectDeleted()
@@ -107,7 +107,7 @@ describe.each(["strict", "gossip"] as const)(
       same(await failed("b"), [])
     })
 
-    it("can be omitted: the record stays, and reset works after the node has returned", async () => {
+    it("is optional: without it, the failure stays recorded, and reset works after the node has returned", async () => {
       const { cluster } = await withFailure()
       cluster.world.hold("c", true)
       await cluster.pass(30_000)

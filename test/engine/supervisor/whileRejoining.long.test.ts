@@ -69,7 +69,7 @@ describe("[R11] while a node rejoins after it was evicted", () => {
     for (const { exit } of asked) assert.strictEqual(exit?._tag, "Success")
   }, TIMEOUT_MS)
 
-  it("groups get the members that join", async () => {
+  it("processes can still join groups", async () => {
     const names = namesAt("x", 6)
     const cluster = await beginning(names)
     for (const name of names) cluster.begin("x", (things) => things.join("red", name))

@@ -5,7 +5,7 @@ import { TestClock } from "effect/testing"
 import { afterInScope, type Alarm, Alarms } from "../../../src/util/alarms.ts"
 import { makeSetClock } from "../setClock.ts"
 
-describe("alarms", () => {
+describe("the engine's internal timers (alarms)", () => {
   const make = () => {
     const made = makeSetClock()
     const rung: Array<string> = []
@@ -13,7 +13,7 @@ describe("alarms", () => {
     return { ...made, add, rung }
   }
 
-  it("ring at their time, in whatever order they were set", () => {
+  it("fire at their time, in whatever order they were set", () => {
     const { add, rung, runTo } = make()
     add(50, "c")
     add(10, "a")
@@ -28,7 +28,7 @@ describe("alarms", () => {
     assert.deepStrictEqual(rung, ["a", "b", "c"])
   })
 
-  it("don't ring once cancelled, and keep nothing in memory; one that has rung can't be cancelled", () => {
+  it("don't fire once cancelled, keep nothing in memory, and can't be cancelled after they have fired", () => {
     const { add, alarms, rung, runTo } = make()
     const first = add(10, "first")
     const second = add(10, "second")
@@ -43,7 +43,7 @@ describe("alarms", () => {
     assert.deepStrictEqual([alarms.nextMs, alarms.size], [Infinity, 0])
   })
 
-  it("need a single timer for thousands that are cancelled in time", () => {
+  it("use a single system timer for thousands of alarms that are cancelled before they are due", () => {
     const { add, alarms, clock, runTo, timers } = make()
     for (let i = 0; i < 10_000; i++) {
       alarms.cancel(add(5000, "never"))
@@ -62,7 +62,7 @@ describe("alarms", () => {
     assert.deepStrictEqual(rung, ["first"])
   })
 
-  it("ring within a minute if their clock was set forward past them, and otherwise at their time", () => {
+  it("fire within a minute if their clock was set forward past them, and otherwise at their time", () => {
     const { add, alarms, clock, rung, timers } = make()
     add(3_600_000, "hour")
     add(86_400_000, "day")
@@ -121,7 +121,7 @@ describe("alarms", () => {
     assert.deepStrictEqual(rung.toSorted(), expected.toSorted())
   })
 
-  it.effect("run fibers for their timers, and none without an alarm", () =>
+  it.effect("keep fibers running only while an alarm is set", () =>
     Effect.gen(function* () {
       const clock = yield* Clock.Clock
       const alarms = new Alarms(() => clock.currentTimeMillisUnsafe(), yield* afterInScope)

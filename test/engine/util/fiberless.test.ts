@@ -39,7 +39,7 @@ describe("an effect that needs no fiber", () => {
   })
 
   for (const how of ["by itself", "in a fiber"]) {
-    it(`calls each step with its object and its argument, in each run: ${how}`, () => {
+    it(`passes each step its target object and its argument each time it runs (${how})`, () => {
       const request = makeRequest()
       const owner = { base: 100 }
       const add = function (this: typeof owner, n: number, more: number) {
@@ -75,7 +75,7 @@ describe("an effect that needs no fiber", () => {
   })
 
   for (const how of ["by itself", "in a fiber"]) {
-    it(`that has its result interrupts the next step, and not the request: ${how}`, () => {
+    it(`cancels only the second of two requests if it is interrupted after the first has completed (${how})`, () => {
       const [first, second] = [makeRequest(), makeRequest()]
       const both = Fiberless.andThen(first.effect, undefined, (_, next) => Effect.asVoid(next), second.effect)
       const { exits, interrupt } = start(how === "by itself" ? both : Effect.suspend(() => both))
@@ -86,8 +86,8 @@ describe("an effect that needs no fiber", () => {
   }
 })
 
-describe("the lock of commits", () => {
-  it.effect("stays held when a commit that waits is interrupted", () =>
+describe("the lock that serializes commits", () => {
+  it.effect("stays with its holder when a commit that waits for the lock is interrupted", () =>
     Effect.gen(function* () {
       const lock = new CommitLock()
       const [first, second] = [makeRequest(), makeRequest()]

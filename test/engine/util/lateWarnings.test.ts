@@ -15,7 +15,7 @@ const afterClose = Effect.gen(function* () {
   return { lines, warn: throttledWarnings(() => clock.currentTimeMillisUnsafe(), fork) }
 })
 
-itVirtual("a burst of warnings after the close is counted without a delay", () =>
+itVirtual("a burst of warnings after a node has shut down is counted without a delay", () =>
   Effect.gen(function* () {
     const { lines, warn } = yield* afterClose
     for (let count = 1; count <= 1000; count++) warn("loss", `loss ${count}`)
@@ -24,7 +24,7 @@ itVirtual("a burst of warnings after the close is counted without a delay", () =
   }))
 
 itVirtual(
-  "warnings that keep coming after the close are rate-limited, and all are counted",
+  "warnings that keep coming after a node has shut down are rate-limited, and all are counted",
   () =>
     Effect.gen(function* () {
       const { lines, warn } = yield* afterClose

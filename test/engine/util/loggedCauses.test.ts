@@ -19,7 +19,7 @@ it.each<[string, Cause.Cause<unknown>]>([
   ["a name", Cause.die(Object.assign(new Error("no"), { name: FORGED }))],
   ["a nested cause", Cause.die(new Error("outer", { cause: new Error(FORGED) }))],
   ["a second error", Cause.combine(Cause.die(new Error("first")), Cause.die(new Error(FORGED)))]
-])("%s is escaped in the log", (_, cause) => {
+])("unsafe characters in a logged error are escaped (%s)", (_, cause) => {
   const text = Cause.pretty(loggedCause(cause))
   expect(text).toContain("hat\\u001b[2J")
   expect(text).not.toContain("\u001b")
@@ -30,7 +30,7 @@ it("an escaped error keeps its stack trace", () => {
   expect(Cause.pretty(loggedCause(Cause.die(new Error(FORGED))))).toMatch(/\n +at .*loggedCauses\.test\.ts/)
 })
 
-it("a harmless error reaches the logger unchanged", () => {
+it("an error that needs no escaping reaches the logger unchanged", () => {
   const error = new TypeError("no price")
   expect(Cause.squash(loggedCause(Cause.die(error)))).toBe(error)
 })

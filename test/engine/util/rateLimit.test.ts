@@ -3,7 +3,7 @@ import { assert, describe, it } from "vitest"
 import { RateLimit } from "../../../src/util/rateLimit.ts"
 
 describe("a rate limit", () => {
-  it("lets each kind pass once per period, and can be checked without being used up", () => {
+  it("lets each kind of event pass once per period, and can be checked without being used up", () => {
     let now = 5
     const limit = new RateLimit(10, () => now)
     const steps: ReadonlyArray<readonly [atMs: number, kind: string, isTaken: boolean]> = [
@@ -21,7 +21,7 @@ describe("a rate limit", () => {
     }
   })
 
-  it("remembers the latest kinds, so that many new ones don't reset all the others", () => {
+  it("remembers the most recent kinds of event, so that many new kinds don't reset the limits of all others", () => {
     const limit = new RateLimit(10, () => 0)
     for (let i = 0; i < 1001; i++) limit.take(`${i}`)
     assert.deepStrictEqual(["0", "1", "1000"].map((kind) => limit.isDue(kind)), [true, false, false])

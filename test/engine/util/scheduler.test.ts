@@ -66,7 +66,7 @@ describe("the scheduler for Deno", () => {
     assert.strictEqual(loop.nowMs, 7)
   })
 
-  it("pauses once for all fibers, each time they have been busy for the limit", () => {
+  it("yields to the event loop once for all fibers, each time they have been busy for the time limit", () => {
     const loop = new Loop()
     loop.chain(50, MAX_BUSY_MS / 10)
     loop.chain(50, MAX_BUSY_MS / 10)
@@ -74,7 +74,7 @@ describe("the scheduler for Deno", () => {
     assert.deepStrictEqual([loop.nowMs, loop.pauses], [10 * MAX_BUSY_MS, 9])
   })
 
-  it("counts the time of microtasks between two rounds", () => {
+  it("counts the microtasks between two rounds of tasks as busy time", () => {
     const loop = new Loop()
     loop.chain(1, 0)
     loop.turn()
@@ -84,7 +84,7 @@ describe("the scheduler for Deno", () => {
     assert.strictEqual(loop.pauses, 1)
   })
 
-  it("never delays a node that is idle in between", () => {
+  it("never pauses a node that is idle between its tasks", () => {
     const loop = new Loop()
     for (let round = 0; round < 10; round++) {
       loop.chain(2, MAX_BUSY_MS / 2)

@@ -32,7 +32,7 @@ describe("a time limit", () => {
       assert.deepStrictEqual(interrupted, [10, 1001])
     }))
 
-  it.effect("still applies if its scope has closed while its timer ran", () =>
+  it.effect("still times out an operation after the scope in which its timer started has closed", () =>
     Effect.gen(function* () {
       const { alarms, begin, scope } = yield* start
       yield* begin(1)

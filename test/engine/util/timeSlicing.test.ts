@@ -4,7 +4,7 @@ import { inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/timeSlicing.
 
 const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
 
-describe("an iteration in slices", () => {
+describe("an iteration that is divided into time slices", () => {
   it.effect("visits each item once and in order, and yields to other fibers in between", () =>
     Effect.gen(function* () {
       const items = numbers(5 * SLICE_SIZE + 1)
@@ -26,7 +26,7 @@ describe("an iteration in slices", () => {
       assert.lengthOf(seen, SLICE_SIZE - 1)
     }))
 
-  it("reviews all items again after a change in the middle, however many changes there were", () => {
+  it("visits all items once more if they change during the iteration, however many changes there were", () => {
     const background: Array<Effect.Effect<unknown>> = []
     const seen = new Map<number, number>()
     let generation = 1

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Stream } from "effect"
 import { Topic } from "../../../src/util/topic.ts"
 
-describe("a topic", () => {
+describe("a publish-subscribe topic", () => {
   it.effect("has subscribers while a stream of it runs, and delivers what is published meanwhile", () =>
     Effect.gen(function* () {
       const topic = yield* Topic.make<number>(16)

@@ -64,9 +64,9 @@ const sizeOf = ({ then, when = [] }: Transaction): number =>
   [...when.map(({ key }) => key), ...then.flatMap((step) => "put" in step ? [step.put, step.value] : [])]
     .reduce((sum, part) => sum + Buffer.byteLength(part), 0)
 
-describe("a batch of changes", () => {
+describe("a batch of registry writes to a strict backend", () => {
   for (const [maxSteps, changesEach] of [[undefined, 30], [0, 30], [NaN, 30], [960, 240]] as const) {
-    it.effect(`has ${changesEach} claims if the store's maxSteps is ${maxSteps}`, () =>
+    it.effect(`holds ${changesEach} registry entries if the store's transaction limit (maxSteps) is ${maxSteps}`, () =>
       Effect.gen(function* () {
         for (const batches of [1, 10]) {
           const { accepted, sent } = yield* write(claims(batches * changesEach), maxSteps)
@@ -81,14 +81,14 @@ describe("a batch of changes", () => {
     "names outside ASCII": { prefix: "名".repeat(100) }
   }
   for (const [what, shape] of Object.entries(shapes)) {
-    it.effect(`with ${what} grows beyond the standard size only up to 64 KiB`, () =>
+    it.effect(`takes more than the standard number of writes only while it stays within 64 KiB (${what})`, () =>
       Effect.gen(function* () {
         const { sent } = yield* write(claims(240, shape), 960)
         assert.strictEqual(Math.round(Math.max(...sent.map(sizeOf)) / (4 * KIB)), 16)
       }))
   }
 
-  it.effect("of the standard size holds up to 512 KiB", () =>
+  it.effect("holds up to 512 KiB if it has the standard number of writes", () =>
     Effect.gen(function* () {
       const { sent } = yield* write(claims(20, { entryBytes: 50 * KIB }), 960)
       assert.deepStrictEqual(sent.map((transaction) => Math.floor(sizeOf(transaction) / (50 * KIB))), [10, 10])

@@ -126,7 +126,7 @@ const restated = (told: Told): NameEntry | undefined => {
 
 const mine = entry(claim(10, ["r1"]))
 
-describe("a node that has a new lease", () => {
+describe("a node that gets a new lease after losing its old one", () => {
   it("releases the names that it had", () => {
     assert.deepStrictEqual(restated({ record: held(SELF), stored: mine, said: mine }), entry(released(10, ["r1"])))
   })
@@ -141,7 +141,7 @@ describe("a node that has a new lease", () => {
     }
   })
 
-  it("repeats the deletion of keys that are still there", () => {
+  it("deletes registry keys again if the store still has them", () => {
     assert.deepStrictEqual(restated({ record: held(OTHER), stored: mine }), entry(released(10, ["r1"])))
     const { mirror, replica, sections } = make()
     const kvs = [kv(layout.entry(SELF, swormKey("Bells")), encodeEntry(swormKey("Bells"), 1, undefined))]
@@ -169,10 +169,10 @@ describe("a node that has a new lease", () => {
   })
 })
 
-describe("a name that was handed to a node which doesn't start its process", () => {
+describe("a name that was handed to a node which doesn't start the process", () => {
   const others = entry(released(19, ["r1"], SELF))
 
-  it("is released, so that its home starts it", () => {
+  it("is released, so that the process can start on its home node", () => {
     for (const stored of [undefined, entry(released(5, ["r1"]))]) {
       const { mirror, names, replica } = make()
       if (stored !== undefined) replica.write(KEY, stored)
@@ -220,8 +220,8 @@ describe("a pending write that a later write of the same name replaces", () => {
     }))
 })
 
-describe("a name that this node has acquired", () => {
-  it("isn't released before all earlier writes about it have arrived", () => {
+describe("a name that this node has reserved in a strict backend", () => {
+  it("isn't released until all earlier writes for that name have reached the store", () => {
     const { commits, mirror, names, replica } = make()
     mirror.reset({ kvs: [], count: 0, revision: 9 })
     // a look at this name alone was faster than the watch
@@ -241,7 +241,7 @@ describe("a name that this node has acquired", () => {
   })
 
   for (const ends of ["at once", "after another has begun to take it"]) {
-    it.effect(`for a start that has timed out is released if it arrives ${ends}`, () =>
+    it.effect(`is released if the start has timed out before the reservation is confirmed (${ends})`, () =>
       Effect.gen(function* () {
         const { busy, commits, mirror, names } = make()
         mirror.reset({ kvs: [], count: 0, revision: 9 })
@@ -266,7 +266,7 @@ describe("a name that this node has acquired", () => {
       }))
   }
 
-  it.effect("is kept for the duration of a lease, since etcd may be unavailable for as long", () =>
+  it.effect("stays reserved for the duration of a lease, since etcd may be unavailable for that long", () =>
     Effect.gen(function* () {
       const { names } = make({ deadlines: yield* makeDeadlines, ttlSeconds: 30 })
       const taken = yield* Effect.forkChild(Effect.flip(names.acquire("Bells", "bell", 1)), { startImmediately: true })
@@ -276,7 +276,7 @@ describe("a name that this node has acquired", () => {
       assert.include(JSON.stringify(yield* Fiber.join(taken)), "within 30000 ms")
     }))
 
-  it.effect("is released if nobody starts it any more", () =>
+  it.effect("is released if nothing is going to start its process any more", () =>
     Effect.gen(function* () {
       const { busy, commits, mirror, names } = make()
       mirror.reset({ kvs: [], count: 0, revision: 12 })
@@ -297,7 +297,7 @@ describe("a name that this node has acquired", () => {
     }))
 })
 
-describe("a claim that is rejected because another node has the name", () => {
+describe("if the store rejects a node's registry entry because another node has the name, the node", () => {
   const refused = (others: NameEntry | undefined, wanted: NameEntry): NameEntry | undefined => {
     const { commits, mirror, replica, sections } = make()
     const change = (value: NameEntry) => {
@@ -312,17 +312,17 @@ describe("a claim that is rejected because another node has the name", () => {
   }
   const above = entry(claim(15, ["r1"]))
 
-  it("keeps this node's earlier claim until a higher claim exists", () => {
+  it("keeps its earlier entry until a newer one exists", () => {
     assert.deepStrictEqual(refused(undefined, above), entry(released(10, ["r1"])))
     assert.isUndefined(refused(entry(claim(20, ["r1"])), above))
   })
 
-  it("leaves nothing of an instance that was only prepared for a move", () => {
+  it("keeps no entry for an instance that was only prepared for a move", () => {
     assert.isUndefined(refused(undefined, entry(prepared(15, ["r1"]))))
   })
 })
 
-describe("a node's registry section that is deleted after the node was lost", () => {
+describe("the delayed cleanup of a lost node's registry data", () => {
   it("keeps what the node has written after its return", () => {
     const { mirror, replica } = make()
     const kvs = listing({ record: held(OTHER), others: mine })
@@ -355,8 +355,8 @@ describe("a node's registry section that is deleted after the node was lost", ()
   })
 })
 
-describe("the periodic sweep", () => {
-  it.each([100, 1000])("looks only at the name that has changed, among %i", (count) => {
+describe("the periodic check of a node's names against the store", () => {
+  it.each([100, 1000])("examines only the one name that has changed among %i names", (count) => {
     const { commits, mirror, names, replica } = make()
     mirror.reset({ kvs: [], count: 0, revision: 9 })
     for (const key of [KEY, ...Array.from({ length: count }, (_, at) => KEY + at)]) {
@@ -376,7 +376,7 @@ describe("data that was read before this node acquired the name", () => {
   const freed = (key: string) => (mirror: StoreMirror) =>
     mirror.apply({ revision: 11, events: [{ type: "delete", key: layout.name(key), revision: 11 }] })
   const cases: ReadonlyArray<[string, boolean, (mirror: StoreMirror) => void, NameRecord?]> = [
-    ["holds if only other names have had owners", true, freed(nameKey("S", "other"))],
+    ["is still valid if only other names have changed their owners", true, freed(nameKey("S", "other"))],
     ["is outdated if another node has freed the name", false, freed(nameKey("S", "lamp"))],
     ["is outdated if changes were missed", false, (mirror) => mirror.reset({ kvs: [], count: 0, revision: 11 })],
     ["is outdated if the name was taken from a lost node", false, () => {}, held(OTHER)]

@@ -151,8 +151,8 @@ const writesOf = (key: string, version: number): ReadonlyArray<Step> => [
 
 const held = (holder: string, epoch: number): NameRecord => ({ _tag: "Held", holder, epoch, isNew: false })
 
-describe("commits to the store", () => {
-  it.effect("are executed in order, and a section's version only rises", () =>
+describe("a node's registry writes to a strict backend", () => {
+  it.effect("are executed in order, and the version of the node's registry data only increases", () =>
     Effect.gen(function* () {
       const bed = yield* open({ drives: false })
       const versions: Array<number | undefined> = []
@@ -182,7 +182,7 @@ describe("commits to the store", () => {
       }
     }))
 
-  it.effect("share a few transactions if many are waiting, erased keys included", () =>
+  it.effect("are batched into a few transactions if many are waiting, including deletions", () =>
     Effect.gen(function* () {
       const bed = yield* open({ drives: false })
       const ids = Array.from({ length: 60 }, (_, at) => String(at + 1))
@@ -205,7 +205,7 @@ describe("commits to the store", () => {
       assert.strictEqual((yield* bed.other.range({ prefix: layout.name("") })).count, 0)
     }))
 
-  it.effect("don't wait for a rejected one, whose dependent changes are not executed either", () =>
+  it.effect("continue after a rejected write, except for those that depend on it", () =>
     Effect.gen(function* () {
       const bed = yield* open({ drives: false })
       yield* bed.other.put(layout.name(keyOf("taken")), encodeName(held(OTHER, 7)))
@@ -320,7 +320,7 @@ describe("commits to the store", () => {
       assert.strictEqual(bed.counts.lost, 0)
     }))
 
-  it.effect("aren't affected if the watch meanwhile updates the values that they compare", () =>
+  it.effect("aren't affected if an update from the store meanwhile changes the cached values in their conditions", () =>
     Effect.gen(function* () {
       const bed = yield* open({ watches: false })
       bed.add("take", { requests: [hold("x")] })
@@ -371,7 +371,7 @@ describe("commits to the store", () => {
       assert.strictEqual(bed.counts.lost, 1)
     }))
 
-  it.effect("write nothing without the member's key, or with that of another membership", () =>
+  it.effect("have no effect if the node's membership key is missing or belongs to another membership", () =>
     Effect.gen(function* () {
       for (const returns of [false, true]) {
         const bed = yield* open()
@@ -412,7 +412,7 @@ describe("commits to the store", () => {
 })
 
 describe("a free name", () => {
-  it.effect("is acquired in one transaction, with an epoch above that of an unseen deletion", () =>
+  it.effect("is acquired in one transaction, with a higher epoch than a deleted process that this node never saw", () =>
     Effect.gen(function* () {
       const bed = yield* open({ watches: false })
       const { revision } = yield* bed.other.put(layout.ended, "")

@@ -46,7 +46,7 @@ const open = async (start: "registration" | "adoption" | "failover", extraMs: nu
 }
 
 it.each(["registration", "adoption", "failover"] as const)(
-  "casts wait until the claim is confirmed (%s)",
+  "casts to a new process wait until the strict backend has confirmed its registration (%s)",
   async (start) => {
     const { cast, cluster, dropped, handled } = await open(start, 1000)
     await cast(1)
@@ -58,7 +58,7 @@ it.each(["registration", "adoption", "failover"] as const)(
   }
 )
 
-it("a waiting cast is reported as dropped if the node loses its lease before the confirmation", async () => {
+it("a waiting cast is reported as dropped if the node loses its lease before the registration is confirmed", async () => {
   const { cast, cluster, dropped, handled } = await open("failover", 120_000)
   await cast(1)
   await cluster.pass(1000)

@@ -41,7 +41,7 @@ const countFreesDuringStart = async (cluster: Cluster, name: string, initMs: num
   return freesDuringStart
 }
 
-it("the expiry of a part of a tombstone doesn't free the name of a starting process", async () => {
+it("a starting process keeps its name when part of an earlier deletion record for that name expires", async () => {
   const cluster = await clusterOf("a")
   for (let life = 0; life < 2; life++) {
     await cluster.get("a", (slows) => slows.register("x", Slow, { initMs: 0 }))
@@ -51,7 +51,7 @@ it("the expiry of a part of a tombstone doesn't free the name of a starting proc
   expect(await countFreesDuringStart(cluster, "x", 500_000)).toBe(0)
 })
 
-it("copying a dead node's tombstone doesn't free the name of a starting process", async () => {
+it("a starting process keeps its name when a dead node's deletion record for that name is copied", async () => {
   const cluster = await clusterOf("a", "b", "c")
   // The tombstone of "y@b" keeps the entries of "b" in the registry, including its released claim of "x@b".
   for (const name of ["x@b", "y@b"]) await cluster.get("a", (slows) => slows.register(name, Slow, { initMs: 0 }))
@@ -63,7 +63,7 @@ it("copying a dead node's tombstone doesn't free the name of a starting process"
   expect(await countFreesDuringStart(cluster, "x@b", 20_000)).toBe(0)
 })
 
-it("a process is offered to another node only once the store has its claim", async () => {
+it("a process can move to another node only once the store has its registry entry", async () => {
   const cluster = await clusterOf("a", "b")
   cluster.begin("a", (slows) => slows.register("x@a", Slow, { initMs: 200 }))
   await cluster.pass(150)

@@ -25,8 +25,8 @@ const sections = [sectionId("a", 1), sectionId("eu/west/1", 1_700_000_000_000), 
 const names = ["x", "", " ", "a b", "a/b", "s/1/a x", "two\nlines", "\0", "ключ", "🜁/🜂 🜃", "ended", "n/x"]
   .map((name) => nameKey("Things", name))
 
-describe("the keys of the store", () => {
-  it("decode to the location that they were encoded from", () => {
+describe("the database keys of a strict backend", () => {
+  it("decode to the registry item that they were encoded from", () => {
     for (const section of sections) {
       assert.deepStrictEqual(layout.parse(layout.member(section)), { _tag: "Member", section })
       assert.deepStrictEqual(layout.parse(layout.version(section)), { _tag: "Version", section })
@@ -41,7 +41,7 @@ describe("the keys of the store", () => {
     assert.deepStrictEqual(layout.parse(layout.ended), { _tag: "Ended" })
   })
 
-  it("differ for different locations", () => {
+  it("differ for different registry items", () => {
     const keys = [
       layout.ended,
       ...names.map((name) => layout.name(name)),
@@ -54,7 +54,7 @@ describe("the keys of the store", () => {
     assert.strictEqual(new Set(keys).size, keys.length)
   })
 
-  it("of one node's section never fall under the prefix of another", () => {
+  it("of one node's registry data never start with the prefix of another node", () => {
     // a prefix of the other, but for the space
     assert.isFalse(layout.entry(sectionId("ab", 1), "k").startsWith(layout.entries(sectionId("a", 1))))
     assert.isFalse(layout.entry(sectionId("a", 11), "k").startsWith(layout.entries(sectionId("a", 1))))
@@ -111,7 +111,7 @@ const records: ReadonlyArray<NameRecord> = [
   { _tag: "Alias", of: nameKey("Things", "two\nlines") }
 ]
 
-describe("the values of the store", () => {
+describe("the database values of a strict backend", () => {
   it("for members, names, entries and versions are decoded unchanged", () => {
     const variants: ReadonlyArray<MemberRecord> = [
       member,
@@ -130,7 +130,7 @@ describe("the values of the store", () => {
     }
   })
 
-  it("for a member without the cordon field are not cordoned", () => {
+  it("decode a member without the cordon field as not cordoned", () => {
     const { cordoned: _, ...rest } = member
     assert.deepStrictEqual(decodeMember(section, encodeMember(rest)), member)
   })

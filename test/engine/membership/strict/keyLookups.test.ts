@@ -93,7 +93,7 @@ describe("linearizable look-ups", () => {
       for (const asked of [first, second]) assert.strictEqual((yield* Fiber.join(asked)).reason, "Unreachable")
     }))
 
-  it.effect("fail together with their request, and the next one succeeds", () =>
+  it.effect("all fail if their shared request fails, and the next look-up succeeds", () =>
     Effect.gen(function* () {
       const { look, memory, other } = yield* open
       yield* other.put("name", "there")

@@ -129,21 +129,21 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
     }
   })
 
-describe("a tombstone for a name", () => {
-  it.effect("whose node has gone deletes the process", () =>
+describe("on a strict backend, writing a deletion record for a name", () => {
+  it.effect("deletes the process if its node has gone", () =>
     Effect.gen(function* () {
       const { end } = yield* open(GONE)
       assert.isTrue(yield* end)
     }))
 
-  it.effect("that another node has already deleted doesn't count as the deletion", () =>
+  it.effect("doesn't count as the deletion if another node has already deleted the process", () =>
     Effect.gen(function* () {
       const { end, endElsewhere } = yield* open(GONE)
       yield* endElsewhere
       assert.isFalse(yield* end)
     }))
 
-  it.effect("on this node deletes the process, even if the store's response was lost", () =>
+  it.effect("deletes a process on this node, even if the store's response was lost", () =>
     Effect.gen(function* () {
       const { end, memory } = yield* open(SELF)
       yield* memory.fault("answerLost", { client: "own" })
@@ -154,9 +154,9 @@ describe("a tombstone for a name", () => {
     }))
 })
 
-describe("the tombstone of an earlier registration", () => {
+describe("the deletion record of an earlier registration", () => {
   it.effect.each([GONE, "", SELF, sectionId("c", 1)])(
-    "doesn't free a name whose holder is '%s'",
+    "doesn't free a name that is registered again (holder: '%s')",
     (holder) =>
       Effect.gen(function* () {
         const { endEarlier, isRegistered, pass, rewrite } = yield* open(GONE)
@@ -165,7 +165,7 @@ describe("the tombstone of an earlier registration", () => {
       })
   )
 
-  it.effect("frees nothing with a new lease, even before the later claim is known", () =>
+  it.effect("doesn't free the name when its node gets a new lease, even before that node knows the later registration", () =>
     Effect.gen(function* () {
       const { end, isRegistered, pass, rewrite } = yield* open(GONE)
       yield* Effect.all([end, pass(""), rewrite])

@@ -22,7 +22,7 @@ const start = ({ hasBegun = true } = {}) => {
   return { clock, pass, leaseClock }
 }
 
-describe("the clock of a lease", () => {
+describe("a node's countdown of its lease", () => {
   it("has no time left before the lease is granted", () => {
     const { leaseClock } = start()
     assert.isFalse(leaseClock.holds())
@@ -60,7 +60,7 @@ describe("the clock of a lease", () => {
     assert.strictEqual(leaseClock.renewals, 1)
   })
 
-  it("starts at the request for the renewal, however late the response is", () => {
+  it("restarts from the time of the renewal request, however late the response is", () => {
     const { pass, leaseClock } = start()
     const asked = leaseClock.now()
     pass(3000)

@@ -10,7 +10,7 @@ const NAME = "job@a"
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
 class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], placement: steer }) {}
 
-it.each([1, 2])("a process handles no message until the store has its first claim (seed %i)", async (seed) => {
+it.each([1, 2])("a process handles no message until the store has its first registry entry (seed %i)", async (seed) => {
   let starts = 0
   const JobLive = Jobs.toLayer(Job, {
     init: () =>
@@ -39,7 +39,7 @@ it.each([1, 2])("a process handles no message until the store has its first clai
   expect(events).not.toContain("StateLost")
 })
 
-it("a local caller that finds the unstored claim gets its response as soon as the store has that claim", async () => {
+it("a local call to a process whose registry entry isn't stored yet is answered as soon as the entry is stored", async () => {
   const JobLive = Jobs.toLayer(Job, {
     init: () => Effect.succeed(0),
     handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }

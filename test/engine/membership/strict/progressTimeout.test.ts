@@ -14,7 +14,7 @@ describe("a wait for etcd", () => {
     ["with endless responses to other requests", Infinity, 30_000]
   ]
   for (const [what, answersUntilMs, endsAfterMs] of cases) {
-    it.effect(`${what}: ends after ${endsAfterMs} ms`, () =>
+    it.effect(`times out depending on whether etcd answers other requests (${what}: after ${endsAfterMs} ms)`, () =>
       Effect.gen(function* () {
         let answered = 0
         const waiting = yield* Effect.forkChild(

@@ -164,10 +164,10 @@ const conditions = (of: NamePlan): ReadonlyArray<string> =>
     )
     : []
 
-describe("the transaction for a change", () => {
+describe("the transaction that changes the owner of a name", () => {
   for (const [what, wish, expected] of table) {
     for (const [kind, record] of Object.entries(records)) {
-      it(`${what}, if the name is: ${kind}`, () => {
+      it(`has the outcome that the name's status allows (change: ${what}, status: ${kind})`, () => {
         assert.deepStrictEqual(outcomeOf(plan(record, wish)), expected[kind as Kind])
       })
     }
@@ -214,7 +214,7 @@ describe("the transaction for a change", () => {
 })
 
 it.each([[1, 2 ** 20], [4_700_000, 4_700_000 * 2 ** 20], [2 ** 23 + 1, 2 ** 43 + 8192], [1e12, 8_200_727_373_545_472]])(
-  "the epochs of revision %i begin at %i",
+  "the first epoch is derived from the store's revision (revision %i gives epoch %i)",
   (revision, epoch) => {
     assert.strictEqual(firstEpochOf(revision), epoch)
     assert.deepStrictEqual([epoch - 1, epoch, epoch + 8191].map(revisionOfEpoch), [revision - 1, revision, revision])

@@ -7,7 +7,7 @@ import type { WatchBatch } from "../../../../src/membership/strict/sharedStore.t
 
 const OTHER = "1/b"
 
-it("a key that was erased together with others is reported when it is erased again", () => {
+it("a node's cache of the store reports the second deletion of a key that was first deleted in a batch", () => {
   const layout = new KeyLayout("p/")
   const known = new Set<string>()
   const replica = new Replica(

@@ -28,13 +28,16 @@ it.each(Object.entries<(n: number) => unknown>({
   "a date": (n) => new Date(n),
   "bytes": (n) => Uint8Array.of(n),
   "an option": (n) => Option.some({ n })
-}))("%s keeps its identity unless it has changed", (_, make) => {
-  const [before, after] = [{ same: make(1), other: make(1) }, { same: make(1), other: make(2) }]
-  const result = shareUnchanged(before, after) as typeof after
-  assert.strictEqual(result.same, before.same)
-  assert.notStrictEqual(result.other, before.other)
-  assert.deepStrictEqual(JSON.stringify(result.other), JSON.stringify(make(2)))
-})
+}))(
+  "with structural sharing, an unchanged part of a value keeps its identity, and a changed part doesn't (%s)",
+  (_, make) => {
+    const [before, after] = [{ same: make(1), other: make(1) }, { same: make(1), other: make(2) }]
+    const result = shareUnchanged(before, after) as typeof after
+    assert.strictEqual(result.same, before.same)
+    assert.notStrictEqual(result.other, before.other)
+    assert.deepStrictEqual(JSON.stringify(result.other), JSON.stringify(make(2)))
+  }
+)
 
 it.each(Object.entries<(n: number) => unknown>({
   "a private field": (n) => new Money(n),
@@ -42,7 +45,7 @@ it.each(Object.entries<(n: number) => unknown>({
   "a URL": (n) => new URL(`http://here/${n}`),
   "a URL in an option": (n) => Option.some(new URL(`http://here/${n}`)),
   "the order of keys in an option": (n) => Option.some(n === 1 ? { a: 1, b: 1 } : { b: 1, a: 1 })
-}))("a change of %s appears in the result", (_, make) => {
+}))("structural sharing never hides a change (of %s)", (_, make) => {
   assert.strictEqual(JSON.stringify(shareUnchanged(make(1), make(2))), JSON.stringify(make(2)))
 })
 
@@ -75,7 +78,7 @@ it("structural sharing never mutates the earlier value", () =>
     assert.isTrue(partsOf(before).every((part, at) => part === parts[at]), seed)
   }))
 
-it("reordered rows keep their identity", () =>
+it("structural sharing keeps the identity of rows that are reordered", () =>
   forLists((before, after, seed) => {
     for (const row of shareUnchanged(before, after) as typeof after) {
       assert.strictEqual(before.includes(row), row.id >= 2, seed)

@@ -37,7 +37,7 @@ it.each([
   { due: "2026-05-06", at: "2026-05-06T10:00+01:00" },
   { lines: [{ cents: 1 }], bytes: "AQI=", birthday: "2000-01-01" },
   { any: { "~redacted": 0, "~date": "04.03.2026" } }
-])("the payload %j is accepted", (given) => expect(check(given)).toBeUndefined())
+])("a valid payload that an operator enters as JSON is accepted: %j", (given) => expect(check(given)).toBeUndefined())
 
 it.each([
   [{ due: "04.03.2026" }, /encoded as "2026-04-0.*due/s],
@@ -50,9 +50,12 @@ it.each([
   [{ isQuiet: true }, /would not be encoded: leave it out.*isQuiet/s],
   [{ valueOf: true }, /no such field.*valueOf/s],
   [{ lines: [{ cents: 1, tax: false }] }, /no such field.*tax/s]
-])("the payload %j is rejected", (given, why) => expect(check(given)).toMatch(why))
+])(
+  "an invalid payload that an operator enters as JSON is rejected: %j",
+  (given, why) => expect(check(given)).toMatch(why)
+)
 
-it("null for an optional field of a corrected state removes the field", () =>
+it("setting an optional field to null in an operator's state correction removes the field", () =>
   expect(unmask(plainCodec(Gift), { coupon: "old" }, { coupon: null })).toEqual(Result.succeed({})))
 
 it("null is accepted for a message without a payload", () => expect(check(null, Schema.Void)).toBeUndefined())

@@ -151,7 +151,7 @@ const valueOf = (exit: Exit.Exit<unknown, unknown>): unknown =>
   Exit.isSuccess(exit) ? exit.value : assert.fail(String(exit.cause))
 
 describe("unions with similar members", () => {
-  it("decode to the same value", () => {
+  it("decode to the value that was encoded", () => {
     for (const { arrives, older, schema, value, what, written } of cases) {
       const codec = plainCodec(schema)
       const data = valueOf(codec.encode(value))
@@ -220,7 +220,7 @@ describe("unions with similar members", () => {
     return Effect.scoped(test)
   })
 
-  it("don't change the names of keys", () => {
+  it("don't change the process names that keys encode to", () => {
     const keys = makeKeys(Schema.Union([Id, Named, nullable]))
     assert.strictEqual(keys.nameOf({ id: 1, name: "x" }), `{"id":1}`)
     assert.strictEqual(keys.nameOf({ a: undefined }), `{"a":null}`)

@@ -100,9 +100,9 @@ const whole: ReadonlyArray<readonly [what: string, Schema.Top, data: unknown]> =
   ["a number", Schema.Int, 1]
 ]
 
-describe("fields that this node doesn't know", () => {
+describe("fields of a value that this node's schema doesn't declare", () => {
   for (const [what, schema, data, expected = data, change] of cases) {
-    it(`are kept: ${what}`, () => {
+    it(`survive decoding and encoding again: ${what}`, () => {
       const arrived = through(schema, data, change)
       assert.deepStrictEqual(JSON.stringify(arrived), JSON.stringify(expected))
       assert.strictEqual(JSON.stringify(msgpack.decode(msgpack.encode(arrived))), JSON.stringify(expected))

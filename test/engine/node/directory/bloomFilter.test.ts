@@ -4,7 +4,7 @@ import { NameSlot } from "../../../../src/node/directory/nameSlot.ts"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
 import { SwormNames } from "../../../../src/node/directory/swormNames.ts"
 
-it("a name filter matches every added name, and almost no other", () => {
+it("a Bloom filter of names matches every added name, and almost no other", () => {
   const random = seededRandom(1)
   const texts = ["", "é", "日本", "a/b", "thing:"]
   const nameOf = (at: number): string =>

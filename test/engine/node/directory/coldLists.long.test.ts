@@ -10,7 +10,7 @@ const registerAll = (names: ReadonlyArray<string>) => (things: ThingsClient) =>
 
 const listed = (things: ThingsClient) => Stream.runCollect(Stream.map(things.list(), ({ name }) => name))
 
-it("a list has the names that this node or another has registered since the last list", async () => {
+it("listing processes includes the names that any node has registered since the previous listing", async () => {
   const cluster = new TestCluster(thingsOf(new Stage()), { coolFrom: 0 })
   await cluster.form("a", "b")
   const names: Array<string> = []

@@ -95,7 +95,7 @@ describe("the cache of sorted names", () => {
     }
   )
 
-  it.each([1000, 10_000])("reads %i names once, a slice at a time, however many pages follow", (count) => {
+  it.each([1000, 10_000])("reads its %i names only once, in time slices, however many pages are requested", (count) => {
     let read = 0
     const sortedNames = new SortedNameCache(function* () {
       for (const name of numbered(count)) yield (read++, name)
@@ -107,7 +107,7 @@ describe("the cache of sorted names", () => {
     assert.strictEqual(read, count)
   })
 
-  it("is not kept for a few names", () => {
+  it("is not kept if there are only a few names", () => {
     const sortedNames = new SortedNameCache(() => ["b", "a"])
     assert.deepStrictEqual(pageOf(sortedNames, {}), ["a", "b"])
     assert.isTrue(sortedNames.isEmpty)

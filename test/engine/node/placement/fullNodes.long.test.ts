@@ -22,7 +22,7 @@ const register = (cluster: TestCluster<Things>, asked: string, name: string) =>
 
 const countOn = (cluster: TestCluster<Things>, id: string): number => cluster.running(id).length
 
-describe("a full node is skipped", () => {
+describe("a node that has no room for more processes is skipped", () => {
   const placements: ReadonlyArray<Placement.Placement> = [
     Placement.rendezvous,
     Placement.weighted(),
@@ -38,7 +38,7 @@ describe("a full node is skipped", () => {
     steer
   ]
   for (const placement of placements) {
-    it(`by ${placement.name}, until no node has room`, async () => {
+    it(`by the placement strategy, until no node has room (${placement.name})`, async () => {
       const cluster = clusterOf({ a: 4, b: 6 }, { placement })
       await cluster.form("a", "b")
       const names = Array.from({ length: 10 }, (_, i) => `thing-${i}`)
@@ -71,7 +71,7 @@ describe("a full node is skipped", () => {
     assert.deepStrictEqual(["a", "b", "c"].map((id) => countOn(cluster, id)), [1, 1, 1])
   }, TIMEOUT_MS)
 
-  it("unless placement accepts no other", async () => {
+  it("unless the placement strategy allows no other node", async () => {
     const cluster = clusterOf({ a: 1, b: 1 }, { placement: Placement.pin(() => "a") })
     await cluster.form("a", "b")
     assert.strictEqual(failureOf(await cluster.ended(register(cluster, "b", "one"))), undefined)
@@ -93,7 +93,7 @@ describe("a full node is skipped", () => {
   }, TIMEOUT_MS)
 
   for (const how of ["leaves", "is drained"]) {
-    it(`when a node ${how}, and each of its processes continues where there is room`, async () => {
+    it(`when another node gives up its processes (it ${how}), and each continues where there is room`, async () => {
       const cluster = clusterOf({ a: 3, b: 20, c: 20 })
       await cluster.form("a", "b", "c")
       const names = Array.from({ length: 12 }, (_, i) => `thing-${i}@c`)

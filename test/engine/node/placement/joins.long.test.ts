@@ -34,7 +34,7 @@ const CASES = [
 ] as const
 
 it.each(CASES.flatMap((one) => [{ ...one, backend: "gossip" }, { ...one, backend: "strict" }]))(
-  "$strategy on $backend keeps a state when the nodes $joining join the nodes $running",
+  "a process keeps its state when nodes join ($strategy on $backend, joining: $joining, running: $running)",
   async ({ backend, joining, running, strategy }) => {
     const { cluster, increment, stops } = await open(Placement[strategy](), backend === "strict", running)
     await cluster.form(...joining)
@@ -54,7 +54,7 @@ it("downAll stops a process if a node that has joined through the store is cut o
 it.each(
   (["keepMajority", "keepOldest"] as const).flatMap((strategy) => [0, 1000, 2500].map((ms) => ({ strategy, ms })))
 )(
-  "$strategy starts nothing on a node that joins the minority $ms ms into a partition",
+  "a node that joins the minority side of a partition starts no process ($strategy, after $ms ms)",
   async ({ ms, strategy }) => {
     const { cluster } = await open(Placement[strategy](), false, ["a"])
     await cluster.form("b", "c", "d")

@@ -52,7 +52,7 @@ describe("a quorum of three out of five", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[T5] starts everything when the third node is there, however slowly nodes start",
+    "[T5] lets all processes start once the third node has joined, however slowly nodes start",
     async () => {
       const stage = new Stage()
       const cluster = clusterOf(3, {}, stage)

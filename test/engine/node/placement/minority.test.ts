@@ -8,7 +8,7 @@ import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.
 import type { FinalStates } from "../../../../src/storage/snapshots/finalStates.ts"
 import { SLICE_SIZE } from "../../../../src/util/timeSlicing.ts"
 
-describe("a minority side with many processes", () => {
+describe("the minority side of a partition, with many processes,", () => {
   it.effect("doesn't regain its quorum until each of its processes has begun to close", () =>
     Effect.gen(function* () {
       const hosted = { id: "Things", placement: { quorum: 1 } } as Hosted

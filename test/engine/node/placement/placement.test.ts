@@ -102,7 +102,7 @@ const onNetwork = <A, E>(effect: Effect.Effect<A, E, VirtualNetwork.VirtualNetwo
 
 describe("the default placement", () => {
   itVirtual(
-    "places a process on its name's registrar, so that a registration takes one request",
+    "places a process on the node that coordinates its name, so that a registration takes one request",
     () =>
       onNetwork(Effect.gen(function* () {
         const nodes = yield* cluster(units(Placement.rendezvous), { a: {}, b: {}, c: {} })
@@ -202,7 +202,7 @@ describe("placement by labels", () => {
 
 describe("placement with a quorum", () => {
   itVirtual(
-    "[P89] [D1] runs everything on three of five nodes during a partition, nothing on two, and everything on all afterwards",
+    "[P89] [D1] runs all processes on the majority side of a 3-2 partition, none on the minority, and uses all nodes afterwards",
     () =>
       onNetwork(Effect.gen(function* () {
         const network = yield* VirtualNetwork.VirtualNetwork

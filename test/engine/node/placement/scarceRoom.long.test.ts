@@ -6,7 +6,7 @@ import { itVirtual } from "../../../support/virtualTime.ts"
 import { nodeOf, running, Stage, startCluster, Thing, thingsOf, until } from "../../support.ts"
 
 describe("a full node", () => {
-  itVirtual("isn't tried again and again: processes without room there continue where they are", () => {
+  itVirtual("isn't offered processes repeatedly, and those that don't fit keep running where they are", () => {
     const stage = new Stage()
     const homeless = ["one@b", "two@b", "three@b"]
     const test = Effect.gen(function* () {

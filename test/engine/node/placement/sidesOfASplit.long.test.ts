@@ -41,37 +41,41 @@ const policies: ReadonlyArray<
   ["downAll, sides of 4 and 1", Placement.downAll(steer), [["a", "b", "c", "d"], ["e"]], []]
 ]
 
-describe("[H20] a partition with", () => {
-  it.each(policies)("%s: leaves the right side running", async (_, placement, sides, goesOn) => {
-    const cluster = await parted(placement, ...sides)
-    const never = (): void => {
-      for (const name of names) {
-        const at = cluster.running().filter((line) => line.startsWith(`${name} on`))
-        assert.isAtMost(at.length, 1, at.join(" and "))
+describe("[H20] in a network partition", () => {
+  it.each(policies)(
+    "only the side that the quorum policy selects keeps running (%s)",
+    async (_, placement, sides, goesOn) => {
+      const cluster = await parted(placement, ...sides)
+      const never = (): void => {
+        for (const name of names) {
+          const at = cluster.running().filter((line) => line.startsWith(`${name} on`))
+          assert.isAtMost(at.length, 1, at.join(" and "))
+        }
       }
-    }
-    const wanted = goesOn.length === 0 ? 0 : names.length
-    await cluster.until("the side that goes on has all, the others nothing", () => {
-      never()
-      return cluster.running().length === wanted &&
-        ids.every((id) => goesOn.includes(id) || cluster.running(id).length === 0)
-    })
-    await cluster.always("it stays so", () => cluster.running().length === wanted, 10_000)
-    cluster.world.network.heal()
-    await cluster.until("all run, once", () => {
-      never()
-      return cluster.running().length === names.length && cluster.isAgreed()
-    })
-  }, TIMEOUT_MS)
+      const wanted = goesOn.length === 0 ? 0 : names.length
+      await cluster.until("the side that goes on has all, the others nothing", () => {
+        never()
+        return cluster.running().length === wanted &&
+          ids.every((id) => goesOn.includes(id) || cluster.running(id).length === 0)
+      })
+      await cluster.always("it stays so", () => cluster.running().length === wanted, 10_000)
+      cluster.world.network.heal()
+      await cluster.until("all run, once", () => {
+        never()
+        return cluster.running().length === names.length && cluster.isAgreed()
+      })
+    },
+    TIMEOUT_MS
+  )
 
-  it("keepMajority of four: leaves the half with the lowest id running", () => {
+  it("of four nodes into halves, keepMajority keeps the half with the lowest node id running", () => {
     const all = ["d", "b", "c", "a"].map((id) => ({ id, boot: 1 }))
     const survives = Placement.keepMajority().survives!
     assert.isTrue(survives(new Set(["a", "d"]), all))
     assert.isFalse(survives(new Set(["b", "c"]), all))
   })
 
-  it("any policy: never leaves two sides running, however a cluster of up to five is divided", () => {
+  it("no policy leaves two sides running, however a cluster of up to five nodes is divided", () => {
     for (const placement of [Placement.keepMajority(), Placement.keepOldest(), Placement.downAll()]) {
       for (let count = 1; count <= 5; count++) {
         const all = ids.slice(0, count).map((id, at) => ({ id, boot: 10 - at }))
@@ -85,7 +89,7 @@ describe("[H20] a partition with", () => {
     }
   })
 
-  it("a suspended node: it handles no message after the others have taken over", async () => {
+  it("a suspended node handles no message after the others have taken over its processes", async () => {
     const cluster = await parted(Placement.quorum(3, steer))
     cluster.world.hold("e", true)
     await cluster.until("the others have it", () => cluster.running("a", "b", "c", "d").length === names.length)

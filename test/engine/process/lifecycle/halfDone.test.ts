@@ -11,7 +11,7 @@ const firstHalf = inOrder(note("first"), callItself, sleep(1000))
 const bothHalves = inOrder(firstHalf, note("second"))
 const keyed = ({ client }: Tools) => client.Keyed({ id: "key" })
 
-describe("a partly committed call", () => {
+describe("a call that has committed only some of its changes", () => {
   it.each(["strict", "gossip"] as const)("is not repeated after the loss of its node, on %s", async (backend) => {
     const { begin, cluster, outcome, words } = await openDiaries({ backend, nodes, work: bothHalves })
     const call = begin(({ client }) => client.Work())
@@ -36,7 +36,7 @@ describe("a partly committed call", () => {
     }
   )
 
-  it("remembers its real response once it finishes, even after a failover", async () => {
+  it("has its final response remembered for retries once it finishes, even after a failover", async () => {
     const { ask, cluster } = await openDiaries({ nodes, work: bothHalves })
     expect([await ask(keyed), await ask(keyed)]).toEqual(["first second", "first second"])
     cluster.world.crash("a")
@@ -44,31 +44,36 @@ describe("a partly committed call", () => {
   })
 })
 
-describe.each(["defect", "kill"])("a timer whose handler a %s interrupts after a reentrant call", (fault) => {
-  const cutShort = async (how: "after" | "every", before: Code) => {
-    const init: Init = onlyAt(1, ({ timers }) => timers[how]("Work", 5000))
-    const work = inOrder(before, fault === "defect" ? onlyAt(1, die) : sleep(0), note("second"))
-    const diaries = await openDiaries({ nodes, init, work })
-    await diaries.cluster.pass(5500)
-    if (fault === "kill") diaries.cluster.world.crash("a")
-    await diaries.cluster.pass(30_000)
-    return [await diaries.words(), diaries.failedTimers]
+describe.each(["defect", "kill"])(
+  "a timer whose handler is interrupted (by a %s) after it has made a reentrant call",
+  (fault) => {
+    const cutShort = async (how: "after" | "every", before: Code) => {
+      const init: Init = onlyAt(1, ({ timers }) => timers[how]("Work", 5000))
+      const work = inOrder(before, fault === "defect" ? onlyAt(1, die) : sleep(0), note("second"))
+      const diaries = await openDiaries({ nodes, init, work })
+      await diaries.cluster.pass(5500)
+      if (fault === "kill") diaries.cluster.world.crash("a")
+      await diaries.cluster.pass(30_000)
+      return [await diaries.words(), diaries.failedTimers]
+    }
+
+    it("is reported once, and not repeated", async () => {
+      expect(await cutShort("after", firstHalf)).toEqual(["first", ["Work"]])
+    })
+
+    it("continues with its next tick if it is a repeated one", async () => {
+      expect(await cutShort("every", firstHalf)).toEqual([expect.stringMatching(/^first( first second){2,}$/), [
+        "Work"
+      ]])
+    })
+
+    it("fires again if none of its changes was committed", async () => {
+      expect(await cutShort("after", inOrder(callItself, note("first"), sleep(1000)))).toEqual(["first second", []])
+    })
   }
+)
 
-  it("is reported once, and not repeated", async () => {
-    expect(await cutShort("after", firstHalf)).toEqual(["first", ["Work"]])
-  })
-
-  it("continues with its next tick if it is a repeated one", async () => {
-    expect(await cutShort("every", firstHalf)).toEqual([expect.stringMatching(/^first( first second){2,}$/), ["Work"]])
-  })
-
-  it("fires again if none of its changes was committed", async () => {
-    expect(await cutShort("after", inOrder(callItself, note("first"), sleep(1000)))).toEqual(["first second", []])
-  })
-})
-
-it("a partly committed timer that finishes is not reported, even after a failover", async () => {
+it("a timer handler that commits some changes early and then finishes is not reported as interrupted, even after a failover", async () => {
   const init: Init = onlyAt(1, ({ timers }) => timers.after("Work", 100))
   const { cluster, failedTimers, words } = await openDiaries({ nodes, init, work: bothHalves })
   await cluster.pass(3000)
@@ -79,7 +84,7 @@ it("a partly committed timer that finishes is not reported, even after a failove
 })
 
 it.each([["call", callItself], ["stream", readItself]])(
-  "a reentrant %s needs no store if nothing has changed",
+  "a reentrant message (a %s) needs no access to the store if nothing has changed",
   async (_, nested) => {
     let hasReturned = false
     const work = inOrder(nested, () => Effect.sync(() => hasReturned = true))
@@ -92,7 +97,7 @@ it.each([["call", callItself], ["stream", readItself]])(
   }
 )
 
-it("a handler fails if the rollback of a reentrant call removes the change of its fork", async () => {
+it("a handler fails if rolling back a reentrant call also removes a change made by a fiber that the handler forked", async () => {
   const { ask, words } = await openDiaries({
     inner: inOrder(note("inner"), sleep(5000)),
     work: inOrder(
@@ -105,7 +110,10 @@ it("a handler fails if the rollback of a reentrant call removes the change of it
   expect(await words()).toBe("")
 })
 
-it.each(nodes)("a stream that is interrupted after a change gives its reader on %s OutcomeUnknown", async (id) => {
-  const { ask } = await openDiaries({ nodes, inner: inOrder(note("taken"), sleep(100), () => Effect.interrupt) })
-  expect(await ask(({ client }) => Stream.runDrain(client.Flow()), id)).toBe("OutcomeUnknown")
-})
+it.each(nodes)(
+  "a stream that is interrupted after it has changed the state fails with OutcomeUnknown (reader on %s)",
+  async (id) => {
+    const { ask } = await openDiaries({ nodes, inner: inOrder(note("taken"), sleep(100), () => Effect.interrupt) })
+    expect(await ask(({ client }) => Stream.runDrain(client.Flow()), id)).toBe("OutcomeUnknown")
+  }
+)

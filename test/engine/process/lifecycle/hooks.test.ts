@@ -10,31 +10,34 @@ const publish: Code<unknown> = (_, { Diary, sworm }) => sworm.publish(Diary, "ro
 describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
   const sleepy = { backend, idleTimeout: 2000 }
 
-  describe.each([["cast", cast("hello")], ["publish", publish]])("a %s to the process itself", (_, greet) => {
-    it("doesn't block init during a wake", async () => {
-      const { cluster, words } = await openDiaries({ ...sleepy, init: inOrder(join, onlyAt(2, greet)) })
-      await cluster.until("it sleeps", () => cluster.names("a").length === 0)
-      const sinceMs = cluster.nowMs
-      await words()
-      expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
-      await cluster.pass(500)
-      expect(await words()).toBe("hello")
-    })
+  describe.each([["cast", cast("hello")], ["publish", publish]])(
+    "a message that a process sends to itself (by %s)",
+    (_, greet) => {
+      it("doesn't block init during a wake", async () => {
+        const { cluster, words } = await openDiaries({ ...sleepy, init: inOrder(join, onlyAt(2, greet)) })
+        await cluster.until("it sleeps", () => cluster.names("a").length === 0)
+        const sinceMs = cluster.nowMs
+        await words()
+        expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
+        await cluster.pass(500)
+        expect(await words()).toBe("hello")
+      })
 
-    it("from the stop hook wakes the process, which then sleeps again", async () => {
-      const { cluster, words } = await openDiaries({ ...sleepy, init: join, stop: onlyAt(1, greet) })
-      await cluster.until("it sleeps", () => cluster.names("a").length === 0)
-      expect(await words()).toBe("hello")
-    })
+      it("from the stop hook wakes the process, which then sleeps again", async () => {
+        const { cluster, words } = await openDiaries({ ...sleepy, init: join, stop: onlyAt(1, greet) })
+        await cluster.until("it sleeps", () => cluster.names("a").length === 0)
+        expect(await words()).toBe("hello")
+      })
 
-    it("arrives from the stop hook of a move", async () => {
-      const { cluster, words } = await openDiaries({ backend, nodes: ["a", "b"], init: join, stop: onlyAt(1, greet) })
-      cluster.moving(NAME, "b", "a")
-      await cluster.pass(1000)
-      expect(cluster.running()).toEqual([`${NAME} on b`])
-      expect(await words()).toBe("hello")
-    })
-  })
+      it("is delivered if the stop hook sends it during a move", async () => {
+        const { cluster, words } = await openDiaries({ backend, nodes: ["a", "b"], init: join, stop: onlyAt(1, greet) })
+        cluster.moving(NAME, "b", "a")
+        await cluster.pass(1000)
+        expect(cluster.running()).toEqual([`${NAME} on b`])
+        expect(await words()).toBe("hello")
+      })
+    }
+  )
 
   it("the casts of init arrive before later casts", async () => {
     const init = onlyAt(2, inOrder(cast("one"), cast("two")))
@@ -63,45 +66,48 @@ describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
   })
 })
 
-describe.each(["sleep", "crash"])("a stop hook that outlives shutdownTimeout after a %s", (cause) => {
-  const outlive = async (late: Code, early: Code = () => Effect.void) => {
-    let phase = "serving"
-    const enter = (next: string): Code => () => Effect.sync(() => phase = next)
-    const hook = inOrder(enter("stopping"), early, sleep(2000), late, enter("done"))
-    const stop = onlyAt(1, (self, tools) => Effect.uninterruptible(hook(self, tools)))
-    const { ask, cluster, words } = await openDiaries({ idleTimeout: 5000, shutdownTimeout: 500, stop, work: die })
-    if (cause === "crash") await ask(({ client }) => client.Work())
-    await cluster.until("the hook runs", () => phase === "stopping")
-    await ask(({ client }) => client.Note({ word: "next" }))
-    expect(phase).toBe("stopping")
-    await cluster.until("the hook has ended", () => phase === "done")
-    await cluster.pass(1500)
-    return words()
+describe.each(["sleep", "crash"])(
+  "a stop hook that is still running after shutdownTimeout (cause of the stop: %s)",
+  (cause) => {
+    const outlive = async (late: Code, early: Code = () => Effect.void) => {
+      let phase = "serving"
+      const enter = (next: string): Code => () => Effect.sync(() => phase = next)
+      const hook = inOrder(enter("stopping"), early, sleep(2000), late, enter("done"))
+      const stop = onlyAt(1, (self, tools) => Effect.uninterruptible(hook(self, tools)))
+      const { ask, cluster, words } = await openDiaries({ idleTimeout: 5000, shutdownTimeout: 500, stop, work: die })
+      if (cause === "crash") await ask(({ client }) => client.Work())
+      await cluster.until("the hook runs", () => phase === "stopping")
+      await ask(({ client }) => client.Note({ word: "next" }))
+      expect(phase).toBe("stopping")
+      await cluster.until("the hook has ended", () => phase === "done")
+      await cluster.pass(1500)
+      return words()
+    }
+
+    it.each<[string, Code]>([
+      ["state", note("late")],
+      ["timers", (self) => self.timers.after("Note", 10, { word: "late" })],
+      ["stop", (self) => self.stop]
+    ])("can't reach the next instance through self.%s", async (_, late) => {
+      expect(await outlive(late)).toBe("next")
+    })
+
+    it("keeps the epoch and the token of its own instance", async () => {
+      const seen: Array<unknown> = []
+      const look: Code = ({ epoch, token }) => Effect.sync(() => seen.push({ epoch, token }))
+      await outlive(look, look)
+      expect(seen).toEqual([seen[0], seen[0]])
+    })
+
+    it("keeps the resource of its own instance", async () => {
+      let held: unknown
+      await outlive((self) => Effect.sync(() => held = self.held))
+      expect(held).toBe(1)
+    })
   }
+)
 
-  it.each<[string, Code]>([
-    ["state", note("late")],
-    ["timers", (self) => self.timers.after("Note", 10, { word: "late" })],
-    ["stop", (self) => self.stop]
-  ])("can't reach the next instance through self.%s", async (_, late) => {
-    expect(await outlive(late)).toBe("next")
-  })
-
-  it("keeps the epoch and the token of its own instance", async () => {
-    const seen: Array<unknown> = []
-    const look: Code = ({ epoch, token }) => Effect.sync(() => seen.push({ epoch, token }))
-    await outlive(look, look)
-    expect(seen).toEqual([seen[0], seen[0]])
-  })
-
-  it("keeps the resource of its own instance", async () => {
-    let held: unknown
-    await outlive((self) => Effect.sync(() => held = self.held))
-    expect(held).toBe(1)
-  })
-})
-
-it("an early change of an overdue stop hook is stored, although the waking call is rolled back", async () => {
+it("a change that a stop hook makes before it times out is stored, even if the call that wakes the process is rolled back", async () => {
   let isStopping = false
   const stop = onlyAt(1, inOrder(note("early"), () => Effect.sync(() => isStopping = true), sleep(5000)))
   const { ask, cluster, words } = await openDiaries({
@@ -118,7 +124,7 @@ it("an early change of an overdue stop hook is stored, although the waking call 
   expect(await words()).toBe("early")
 })
 
-it("the snapshot for a change by `run` includes no change of an unfinished handler", async () => {
+it("the snapshot that stores a change of the `run` hook includes no change of an unfinished handler", async () => {
   const run = onlyAt(1, inOrder(sleep(500), note("loose")))
   const { begin, cluster, words } = await openDiaries({
     nodes: ["a", "b"],
@@ -131,7 +137,7 @@ it("the snapshot for a change by `run` includes no change of an unfinished handl
   expect(await words()).toBe("")
 })
 
-describe("a restart", () => {
+describe("the restart of a crashed process", () => {
   it("waits for a commit that is under way", async () => {
     const { ask, cluster, words } = await openDiaries({ run: onlyAt(1, inOrder(sleep(3500), die)), work: note("kept") })
     await cluster.pass(3000)
@@ -140,7 +146,7 @@ describe("a restart", () => {
     expect(await words()).toBe("kept")
   })
 
-  it("keeps a stored timer of `run`, and logs the loss of one that was set during the crashed turn", async () => {
+  it("keeps a stored timer that `run` has set, and logs the loss of a timer that was set during the crashed turn", async () => {
     const ring = (word: string): Code => (self) => self.timers.after("Note", 3000, { word }, { id: word })
     const run = onlyAt(1, inOrder(ring("stored"), sleep(1000), ring("unstored")))
     const { ask, cluster, warnings, words } = await openDiaries({ run, work: inOrder(sleep(1000), die) })
@@ -162,7 +168,7 @@ it("a process with periodic snapshots finishes its handler when the last node st
 })
 
 it.each([["gossip", ["a"]], ["strict", ["a"]], ["gossip", ["a", "b"]], ["strict", ["a", "b"]]] as const)(
-  "a name that is registered again sleeps, and its monitor sees no end: %s %j",
+  "when a process whose name was registered again falls asleep, its monitor doesn't report a deletion (%s, nodes %j)",
   async (backend, nodes) => {
     const { ask, begin, cluster, words } = await openDiaries({ backend, nodes, idleTimeout: 2000 })
     await ask(({ client }) => client.Note({ word: "old" }))

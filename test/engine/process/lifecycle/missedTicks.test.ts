@@ -14,20 +14,23 @@ it.each([
   ["just before the first tick", MINUTE_MS - 1000, 1],
   ["just after the first tick", MINUTE_MS + 1000, 1],
   ["just before the second tick", 2 * MINUTE_MS - 1000, 2]
-])("a process without a state gets each tick once if its node is killed %s", async (_, killMs, expected) => {
-  let ticks = 0
-  const code = Jobs.toLayer(Job, {
-    init: ({ timers }) => timers.every("Tick", MINUTE_MS),
-    handlers: { Tick: () => Effect.sync(() => void ticks++) }
-  })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, code) }, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true, leaseTtl: "10 seconds" })
-  })
-  await cluster.form("a", "b")
-  await cluster.get("a", (jobs) => jobs.register("job@a", Job, {}))
-  await cluster.pass(killMs)
-  cluster.world.crash("a")
-  await cluster.pass(MINUTE_MS / 2)
-  expect(ticks).toBe(expected)
-})
+])(
+  "a process without a state gets each tick of a repeated timer once if its node is killed (%s)",
+  async (_, killMs, expected) => {
+    let ticks = 0
+    const code = Jobs.toLayer(Job, {
+      init: ({ timers }) => timers.every("Tick", MINUTE_MS),
+      handlers: { Tick: () => Effect.sync(() => void ticks++) }
+    })
+    const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, code) }, {
+      transactions: true,
+      strict: () => ({ sleepingNames: true, leaseTtl: "10 seconds" })
+    })
+    await cluster.form("a", "b")
+    await cluster.get("a", (jobs) => jobs.register("job@a", Job, {}))
+    await cluster.pass(killMs)
+    cluster.world.crash("a")
+    await cluster.pass(MINUTE_MS / 2)
+    expect(ticks).toBe(expected)
+  }
+)

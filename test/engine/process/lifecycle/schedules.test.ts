@@ -36,7 +36,7 @@ describe("a deploy", () => {
     ["keeps the overdue run of an unchanged schedule", cron(EACH_MINUTE), "ran"],
     ["keeps a timer that init no longer sets", () => Effect.void, "ran"],
     ["removes a timer that init cancels", ({ timers }) => timers.cancel("Work"), ""]
-  ])("%s", async (_, deployed, expected) => {
+  ])("reconciles a stored cron timer with what the new init sets: it %s", async (_, deployed, expected) => {
     const init: Init = inOrder(onlyAt(1, cron(EACH_MINUTE)), onlyAt(2, deployed))
     const { cluster, words } = await openDiaries({ init, work: note("ran") })
     await cluster.leave("a")
@@ -48,7 +48,7 @@ describe("a deploy", () => {
 })
 
 it.each([["30 * * * *", "ran ran"], ["30 0-23 * * *", "ran ran"], ["30 2 * * *", "ran"]])(
-  "in the hour that repeats when daylight saving time ends, the cron job %s logs: %s",
+  "when daylight saving time ends, only hourly cron jobs run again in the repeated hour (schedule %s: %s)",
   async (schedule, expected) => {
     const { ask, cluster, words } = await openDiaries({
       backend: "gossip",
@@ -121,7 +121,7 @@ it("each side of a partition runs a job once at most for one due time", async ()
   expect(await words()).toBe("ran ran ran")
 })
 
-it("a handler that replaces a timer of init drops its waiting first tick", async () => {
+it("if a handler replaces a timer that init has set, the queued first message of the old timer is dropped", async () => {
   const every = (word: string): Init => ({ timers }) => timers.every("Note", 1000, { word })
   const { ask, cluster, words } = await openDiaries({ init: every("old"), work: inOrder(sleep(1500), every("new")) })
   await ask(({ client }) => client.Work())

@@ -55,15 +55,15 @@ const moveRoom = async ({ durable = false, onInit = slowOnB }: RoomOptions = {})
   return { Room, Rooms, Where, byNode, cluster, events, saved, warnings }
 }
 
-describe("a process that has moved without a state, and whose init is deferred,", () => {
-  it("shows its followers the state of init as their first value", async () => {
+describe("a process that has moved without its state, and whose init runs only after the move,", () => {
+  it("shows its followers the state that init returns as their first value", async () => {
     const { cluster, Where } = await moveRoom()
     expect(await cluster.get("b", (rooms) => Stream.runCollect(Stream.take(rooms.follow(Where, NAME), 1)))).toEqual([
       "b"
     ])
   })
 
-  it("stores nothing while init runs, although that sets a timer", async () => {
+  it("stores nothing while init runs, even if init sets a timer", async () => {
     const { cluster, warnings } = await moveRoom({
       durable: true,
       onInit: (node, setTimer) => node === "b" ? Effect.andThen(setTimer, slowOnB(node)) : Effect.void
@@ -72,14 +72,14 @@ describe("a process that has moved without a state, and whose init is deferred,"
     expect(warnings()).toEqual([])
   })
 
-  it("is indexed by the state of init before its first message", async () => {
+  it("is indexed by the state that init returns, before its first message", async () => {
     const { byNode, cluster, Rooms } = await moveRoom({ durable: true })
     await cluster.pass(2 * INIT_MS)
     const found = await cluster.get("b", () => Stream.runCollect(Index.find(Rooms, byNode!)) as Effect.Effect<unknown>)
     expect(found).toEqual([{ name: NAME, key: ["b"] }])
   })
 
-  it("rejects an operator's correction, which the state of init would replace", async () => {
+  it("rejects an operator's state correction, which the result of init would overwrite", async () => {
     const { cluster, Where } = await moveRoom({ durable: true })
     const answer = await cluster.get("b", () =>
       Effect.gen(function* () {
@@ -93,7 +93,7 @@ describe("a process that has moved without a state, and whose init is deferred,"
     expect({ answer, shown }).toEqual({ answer: expect.stringContaining("try again"), shown: ["b"] })
   })
 
-  it("reports no loss if it crashes with the state of init", async () => {
+  it("reports no lost state if it crashes with its initial state unchanged", async () => {
     const { cluster, events, Room } = await moveRoom()
     await cluster.pass(2 * INIT_MS)
     events.length = 0
@@ -167,8 +167,8 @@ const healDuringInit = async (crashesOnC: number) => {
   return { events, node: cluster.whereis("a", NAME), state }
 }
 
-describe("a conflict with an instance whose deferred init has not returned", () => {
-  it("reports no loss if that instance is superseded", async () => {
+describe("a conflict with an instance whose init is still running after a move", () => {
+  it("reports no lost state if that instance loses", async () => {
     const { events, ...survivor } = await healDuringInit(2)
     expect(survivor).toEqual({ node: "c", state: ["c"] })
     expect(events).not.toContain("StateLost")

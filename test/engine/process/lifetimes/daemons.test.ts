@@ -19,24 +19,27 @@ const startNode = async (daemon: Layer.Layer<never, never, Memory.Services>) => 
   return { world, warnings: (part: string) => machine.warnings.filter((line) => line.includes(part)).length }
 }
 
-describe.each(["singleton", "daemons"])("Sworm.%s", (kind) => {
+describe.each(["singleton", "daemons"])("a job that is run by Sworm.%s", (kind) => {
   it.each<[ShutdownTimeout, ReadonlyArray<string>, number]>([
     [undefined, ["open", "open", "closed"], 1],
     ["10 seconds", ["open", "closed", "open"], 0],
     ["brutal", ["open", "open", "closed"], 0]
-  ])("restarts within the shutdownTimeout %s", async (shutdownTimeout, expected, warningCount) => {
-    const log: Array<string> = []
-    const note = (line: string) => Effect.sync(() => log.push(line))
-    const job = Effect.acquireRelease(note("open"), () => Effect.delay(note("closed"), CLEANUP_MS)).pipe(
-      Effect.flatMap((count) => count === 1 ? Effect.void : Effect.never)
-    )
-    const { warnings } = await startNode(
-      kind === "singleton"
-        ? Sworm.singleton("job", job, { shutdownTimeout })
-        : Sworm.daemons("job", { size: 1, shutdownTimeout }, () => job)
-    )
-    expect([log, warnings("has not ended within 5000 ms")]).toEqual([expected, warningCount])
-  })
+  ])(
+    "waits for its cleanup before it restarts, but no longer than its shutdownTimeout (%s)",
+    async (shutdownTimeout, expected, warningCount) => {
+      const log: Array<string> = []
+      const note = (line: string) => Effect.sync(() => log.push(line))
+      const job = Effect.acquireRelease(note("open"), () => Effect.delay(note("closed"), CLEANUP_MS)).pipe(
+        Effect.flatMap((count) => count === 1 ? Effect.void : Effect.never)
+      )
+      const { warnings } = await startNode(
+        kind === "singleton"
+          ? Sworm.singleton("job", job, { shutdownTimeout })
+          : Sworm.daemons("job", { size: 1, shutdownTimeout }, () => job)
+      )
+      expect([log, warnings("has not ended within 5000 ms")]).toEqual([expected, warningCount])
+    }
+  )
 })
 
 describe("a daemon on each node", () => {
@@ -44,18 +47,23 @@ describe("a daemon on each node", () => {
     [undefined, CLEANUP_MS, 0],
     ["2 seconds", 2000, 1],
     ["brutal", 0, 0]
-  ])("delays its node's stop for the shutdownTimeout %s", async (shutdownTimeout, delayMs, warningCount) => {
-    const job = Effect.ensuring(Effect.never, Effect.sleep(CLEANUP_MS))
-    const { warnings, world } = await startNode(Sworm.daemons("job", { size: "each node", shutdownTimeout }, () => job))
-    const sinceMs = world.timeline.nowMs
-    const leaving = world.leave("a")!
-    await world.timeline.pass(sinceMs + 60_000, () => leaving.exit !== undefined)
-    expect(world.timeline.nowMs - sinceMs).toBeCloseTo(delayMs, -3)
-    expect(warnings("has not ended within")).toBe(warningCount)
-  })
+  ])(
+    "delays its node's shutdown for its cleanup, but no longer than its shutdownTimeout (%s)",
+    async (shutdownTimeout, delayMs, warningCount) => {
+      const job = Effect.ensuring(Effect.never, Effect.sleep(CLEANUP_MS))
+      const { warnings, world } = await startNode(
+        Sworm.daemons("job", { size: "each node", shutdownTimeout }, () => job)
+      )
+      const sinceMs = world.timeline.nowMs
+      const leaving = world.leave("a")!
+      await world.timeline.pass(sinceMs + 60_000, () => leaving.exit !== undefined)
+      expect(world.timeline.nowMs - sinceMs).toBeCloseTo(delayMs, -3)
+      expect(warnings("has not ended within")).toBe(warningCount)
+    }
+  )
 })
 
-it.each([1, "each node"] as const)("an invalid shutdownTimeout is reported, with the size %s", async (size) => {
+it.each([1, "each node"] as const)("an invalid shutdownTimeout of a daemon is reported (size: %s)", async (size) => {
   const { warnings } = await startNode(Sworm.daemons(`job ${size}`, { size, shutdownTimeout: NaN }, () => Effect.never))
   expect(warnings(`shutdownTimeout of "daemons/job ${size}"`)).toBe(1)
 })

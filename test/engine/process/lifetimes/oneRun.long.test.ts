@@ -17,7 +17,7 @@ import {
 /** Makes each move to `b` fail after it has interrupted `run`. */
 const onlyOnA = (node: string): Hooks => node === "a" ? {} : { init: Effect.fail("a setting is missing") }
 
-describe("the scope of `run`", () => {
+describe("the scope of the `run` hook", () => {
   it("stays open after `run` returns, until `run` restarts or the stop hook has ended", async () => {
     const { cluster, log, move } = await openWorkers((note, node) => ({
       ...onlyOnA(node),
@@ -43,7 +43,7 @@ describe("the scope of `run`", () => {
   })
 
   it.each([["init", "Success"], ["run", "Success"], ["run", "Failure"]])(
-    "logs a finalizer of %s that dies, in a move that ends with %s",
+    "logs a finalizer that dies during a move (added by %s, outcome of the move: %s)",
     async (hook, outcome) => {
       const opening = Effect.as(Effect.addFinalizer(() => Effect.die("the disk is full")), 0)
       const { cluster, move, warnings } = await openWorkers((_, node) => ({
@@ -87,7 +87,7 @@ describe("the scope of `run`", () => {
     expect(open).toBe(1)
   })
 
-  it("may commit in a finalizer while the next `run` waits", async () => {
+  it("lets a finalizer commit a change while the next `run` waits to start", async () => {
     const { call, cluster, move } = await openWorkers((_, node) => ({
       ...onlyOnA(node),
       run: (self) => Effect.addFinalizer(() => Effect.ignore(Process.commit(self, Ref.set(self.state, 10))))
@@ -99,29 +99,36 @@ describe("the scope of `run`", () => {
 })
 
 describe("a `run` that fails while its process is paused for a move", () => {
-  it.each(["Success", "Failure"])("is logged, and keeps the state in a move that ends with %s", async (outcome) => {
-    const frozen = Latch.makeUnsafe()
-    const { call, cluster, events, log, move, warnings } = await openWorkers((note, node) => ({
-      ...outcome === "Failure" && onlyOnA(node),
-      run: () =>
-        Effect.andThen(
-          note("run"),
-          frozen.isOpen() ? Effect.never : Effect.andThen(frozen.await, Effect.fail("the feed has closed"))
-        ),
-      beginHandoff: ({ state }) =>
-        frozen.open.pipe(Effect.andThen(Effect.sleep(100)), Effect.andThen(Ref.get(state)), Effect.map(Handoff.resume))
-    }))
-    await call("Add")
-    expect(await move()).toBe(outcome)
-    await cluster.until("run has started again", () => log.length === 2)
-    expect([await call("Add"), events.includes("Crashed")]).toEqual([2, false])
-    expect(warnings().join()).toMatch(/The run of "worker@a" of "Workers" has failed.*the feed has closed/)
-  })
+  it.each(["Success", "Failure"])(
+    "is logged, and the process keeps its state (outcome of the move: %s)",
+    async (outcome) => {
+      const frozen = Latch.makeUnsafe()
+      const { call, cluster, events, log, move, warnings } = await openWorkers((note, node) => ({
+        ...outcome === "Failure" && onlyOnA(node),
+        run: () =>
+          Effect.andThen(
+            note("run"),
+            frozen.isOpen() ? Effect.never : Effect.andThen(frozen.await, Effect.fail("the feed has closed"))
+          ),
+        beginHandoff: ({ state }) =>
+          frozen.open.pipe(
+            Effect.andThen(Effect.sleep(100)),
+            Effect.andThen(Ref.get(state)),
+            Effect.map(Handoff.resume)
+          )
+      }))
+      await call("Add")
+      expect(await move()).toBe(outcome)
+      await cluster.until("run has started again", () => log.length === 2)
+      expect([await call("Add"), events.includes("Crashed")]).toEqual([2, false])
+      expect(warnings().join()).toMatch(/The run of "worker@a" of "Workers" has failed.*the feed has closed/)
+    }
+  )
 })
 
 describe("the restart of `run` after a failed move", () => {
   it.each(["strict", "gossip"] as const)(
-    "waits for the previous `run` while handlers serve, on %s",
+    "waits for the previous `run` to end, while messages are still handled (%s)",
     async (backend) => {
       const run = openWorkers((note) => ({ run: () => Effect.forever(batch(note, 45 * SECOND_MS)) }), { backend })
       const { call, cluster, log, move, overdue } = await run
@@ -135,20 +142,23 @@ describe("the restart of `run` after a failed move", () => {
   it.each([
     ["a minute", undefined, MINUTE_MS],
     ["a longer shutdownTimeout", 90 * SECOND_MS, 90 * SECOND_MS]
-  ])("waits for %s at most, whatever moves follow, and warns", async (_, shutdownTimeout, limitMs) => {
-    const { cluster, log, move, overdue } = await openWorkers(
-      (note) => ({ run: () => Effect.andThen(resource(note), batch(note, 10 * MINUTE_MS)) }),
-      { shutdownTimeout }
-    )
-    await move()
-    const dueMs = cluster.nowMs + limitMs
-    await move()
-    await cluster.pass(dueMs - cluster.nowMs - 100)
-    expect([log.length, overdue()]).toEqual([2, []])
-    await cluster.pass(200)
-    expect(log).toEqual(["open on a", "begin on a", "closed on a", "open on a", "begin on a"])
-    expect(overdue()).toEqual([expect.stringContaining(`The previous run of "${NAME}" of "Workers" has not ended`)])
-  })
+  ])(
+    "waits a limited time for the previous `run` (%s), even if more moves follow, and then warns",
+    async (_, shutdownTimeout, limitMs) => {
+      const { cluster, log, move, overdue } = await openWorkers(
+        (note) => ({ run: () => Effect.andThen(resource(note), batch(note, 10 * MINUTE_MS)) }),
+        { shutdownTimeout }
+      )
+      await move()
+      const dueMs = cluster.nowMs + limitMs
+      await move()
+      await cluster.pass(dueMs - cluster.nowMs - 100)
+      expect([log.length, overdue()]).toEqual([2, []])
+      await cluster.pass(200)
+      expect(log).toEqual(["open on a", "begin on a", "closed on a", "open on a", "begin on a"])
+      expect(overdue()).toEqual([expect.stringContaining(`The previous run of "${NAME}" of "Workers" has not ended`)])
+    }
+  )
 
   it("waits a minute for a finalizer that never ends, and warns", async () => {
     const { cluster, log, move, overdue } = await openWorkers((note, node) => ({
@@ -163,20 +173,23 @@ describe("the restart of `run` after a failed move", () => {
   })
 })
 
-describe("a merge", () => {
-  it.each(["a", "b"])("keeps the state and warns, if the `run` on %s doesn't end", async (stuck) => {
-    const { call, cluster, events, warnings } = await openWorkers(
-      (note, node) => ({ run: () => node === stuck ? batch(note, Infinity) : Effect.never }),
-      { backend: "gossip" }
-    )
-    await call("Add")
-    await cluster.part(["a"], ["b"])
-    await cluster.until("both sides run the process", () => cluster.running().length === 2)
-    await cluster.heal()
-    await cluster.pass(15 * SECOND_MS)
-    expect([cluster.running().length, await call("Add"), events.includes("StateLost")]).toEqual([1, 2, false])
-    expect(warnings()).toContainEqual(expect.stringContaining("has not ended in time for a merge"))
-  })
+describe("the merge of two conflicting instances", () => {
+  it.each(["a", "b"])(
+    "keeps the state and logs a warning if the `run` hook of one instance doesn't end (on %s)",
+    async (stuck) => {
+      const { call, cluster, events, warnings } = await openWorkers(
+        (note, node) => ({ run: () => node === stuck ? batch(note, Infinity) : Effect.never }),
+        { backend: "gossip" }
+      )
+      await call("Add")
+      await cluster.part(["a"], ["b"])
+      await cluster.until("both sides run the process", () => cluster.running().length === 2)
+      await cluster.heal()
+      await cluster.pass(15 * SECOND_MS)
+      expect([cluster.running().length, await call("Add"), events.includes("StateLost")]).toEqual([1, 2, false])
+      expect(warnings()).toContainEqual(expect.stringContaining("has not ended in time for a merge"))
+    }
+  )
 })
 
 describe("the `run` of the next instance", () => {
@@ -195,14 +208,17 @@ describe("the `run` of the next instance", () => {
     }
   )
 
-  it.each([[4, 0], [6, 1]])("waits for shutdownTimeout after a crash: a batch of %i s", async (seconds, warnings) => {
-    const { call, cluster, log, overdue } = await openWorkers((note) => ({
-      run: () => batch(note, seconds * SECOND_MS)
-    }))
-    await call("Crash")
-    await cluster.until("the process has restarted", () => log.lastIndexOf("begin on a") > 0)
-    expect([log.includes("end on a"), overdue().length]).toEqual([warnings === 0, warnings])
-  })
+  it.each([[4, 0], [6, 1]])(
+    "waits no longer than shutdownTimeout for the `run` of a crashed instance (which needs %i s)",
+    async (seconds, warnings) => {
+      const { call, cluster, log, overdue } = await openWorkers((note) => ({
+        run: () => batch(note, seconds * SECOND_MS)
+      }))
+      await call("Crash")
+      await cluster.until("the process has restarted", () => log.lastIndexOf("begin on a") > 0)
+      expect([log.includes("end on a"), overdue().length]).toEqual([warnings === 0, warnings])
+    }
+  )
 
   it('doesn\'t wait or warn with a "brutal" shutdownTimeout', async () => {
     const run = openWorkers((note) => ({ run: () => batch(note, MINUTE_MS) }), { shutdownTimeout: "brutal" })
@@ -230,17 +246,20 @@ describe("a node that leaves", () => {
     ["a finalizer", (note) => ({ run: () => resource(note, Infinity) }), false],
     ["the finalizer of an earlier move", (note) => ({ run: () => resource(note, Infinity) }), true],
     ["a run", (note) => ({ run: () => batch(note, Infinity) }), false]
-  ])("stops waiting for %s in time, and warns", async (_, hooks, hasMoved) => {
-    const { call, cluster, overdue } = await openWorkers(hooks, { shutdownTimeout: "infinite" })
-    if (hasMoved) cluster.moving(NAME, "b", "a")
-    await cluster.pass(15 * SECOND_MS)
-    const sinceMs = cluster.nowMs
-    await cluster.leave("a")
-    expect(cluster.nowMs - sinceMs).toBeLessThanOrEqual(30 * SECOND_MS)
-    expect([await call("Where"), overdue().length]).toEqual(["b", 1])
-  })
+  ])(
+    "doesn't wait beyond its time limit for process code that hangs, and logs a warning (%s)",
+    async (_, hooks, hasMoved) => {
+      const { call, cluster, overdue } = await openWorkers(hooks, { shutdownTimeout: "infinite" })
+      if (hasMoved) cluster.moving(NAME, "b", "a")
+      await cluster.pass(15 * SECOND_MS)
+      const sinceMs = cluster.nowMs
+      await cluster.leave("a")
+      expect(cluster.nowMs - sinceMs).toBeLessThanOrEqual(30 * SECOND_MS)
+      expect([await call("Where"), overdue().length]).toEqual(["b", 1])
+    }
+  )
 
-  it("still runs the stop hook of a stored process whose `run` is overdue", async () => {
+  it("still runs the stop hook of a stored process whose `run` doesn't end in time", async () => {
     const { cluster, log, overdue } = await openWorkers(
       (note) => ({ run: () => batch(note, MINUTE_MS), stop: () => note("stop") }),
       { durable: true, nodes: ["a"] }
@@ -251,7 +270,7 @@ describe("a node that leaves", () => {
 })
 
 it.each(["run", "stop"] as const)(
-  "a move of a process that is falling asleep carries the last change of its %s",
+  "a process that is moved while it falls asleep keeps the last change made by its %s hook",
   async (hook) => {
     const lastChange = (note: Note, { state }: Self): Effect.Effect<void> =>
       Effect.andThen(note("ending"), Effect.delay(Ref.set(state, 10), SECOND_MS))

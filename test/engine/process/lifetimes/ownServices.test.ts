@@ -69,22 +69,22 @@ const openFeeds = async () => {
   return { cluster, services, traces }
 }
 
-describe("the services of a layer, and not those of the caller,", () => {
-  it("reach acquire, init and its forks, which continue the caller's trace", async () => {
+describe("the services of the process's layer, and not those of the caller,", () => {
+  it("are provided to acquire, init and the fibers it forks, which continue the caller's trace", async () => {
     const { services, traces } = await openFeeds()
     expect(services).toEqual({ acquire: OWN, init: OWN, fork: OWN })
     expect([traces["acquire"], traces["init"]]).toEqual([TRACE_ID, TRACE_ID])
   })
 
-  it("reach beginHandoff", async () => {
+  it("are provided to beginHandoff", async () => {
     const { cluster, services } = await openFeeds()
     await cluster.get("a", () => asCaller(Handoff.Handoff.use((handoff) => handoff.move("Feeds", NAME, "b"))))
     expect(services["beginHandoff"]).toBe(OWN)
   })
 
-  describe.each(["a", "b"])("with a reader on %s,", (reader) => {
+  describe.each(["a", "b"])("with a reader on node %s,", (reader) => {
     it.each([["Read", "stream"], ["ReadAsUser", "ada"]] as const)(
-      "reach the stream %s, and its finalizer when the reader leaves",
+      "are provided to a stream (%s), and to its finalizer when the reader leaves",
       async (tag, element) => {
         const { cluster, services, traces } = await openFeeds()
         const first = await cluster.get(reader, (feeds) => asCaller(Stream.runHead(feeds.client(Feed, NAME)[tag]())))
@@ -94,7 +94,7 @@ describe("the services of a layer, and not those of the caller,", () => {
       }
     )
 
-    it("reach the middleware of a view", async () => {
+    it("are provided to the middleware of a view", async () => {
       const { cluster, services } = await openFeeds()
       await cluster.get(reader, (feeds) => asCaller(Stream.runHead(feeds.follow(Count, NAME))))
       expect(services["middleware"]).toBe(OWN)

@@ -16,27 +16,30 @@ it("a node that regains its lease restarts a process only after the old instance
   expect([log, await call("Add"), overdue()]).toEqual([["open on a", "closed on a", "open on a"], 2, []])
 })
 
-it.each([[3, 0], [60, 1]])("a move waits for a superseded instance that closes in %i s", async (seconds, warnings) => {
-  let loser: string | undefined
-  const { cluster, log, move, overdue } = await openWorkers((note, node) => ({
-    run: () => note("run"),
-    stop: () =>
-      Effect.suspend(() => {
-        if (loser !== undefined) return Effect.void
-        loser = node
-        return Effect.delay(note("stop"), seconds * SECOND_MS)
-      })
-  }), { backend: "gossip" })
-  await cluster.part(["a"], ["b"])
-  await cluster.until("both sides run the process", () => cluster.running().length === 2)
-  cluster.world.network.heal()
-  await cluster.until("one instance is superseded", () => loser !== undefined)
-  await cluster.until(
-    "the loser has found the winner",
-    () => ![undefined, loser].includes(cluster.whereis(loser!, NAME))
-  )
-  expect(await move(loser)).toBe("Success")
-  await cluster.pass(100)
-  expect(log.at(-1)).toBe(`run on ${loser}`)
-  expect([log.includes(`stop on ${loser}`), overdue().length]).toEqual([warnings === 0, warnings])
-})
+it.each([[3, 0], [60, 1]])(
+  "a move waits a limited time for an outdated instance on the target to close (%i s)",
+  async (seconds, warnings) => {
+    let loser: string | undefined
+    const { cluster, log, move, overdue } = await openWorkers((note, node) => ({
+      run: () => note("run"),
+      stop: () =>
+        Effect.suspend(() => {
+          if (loser !== undefined) return Effect.void
+          loser = node
+          return Effect.delay(note("stop"), seconds * SECOND_MS)
+        })
+    }), { backend: "gossip" })
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both sides run the process", () => cluster.running().length === 2)
+    cluster.world.network.heal()
+    await cluster.until("one instance is superseded", () => loser !== undefined)
+    await cluster.until(
+      "the loser has found the winner",
+      () => ![undefined, loser].includes(cluster.whereis(loser!, NAME))
+    )
+    expect(await move(loser)).toBe("Success")
+    await cluster.pass(100)
+    expect(log.at(-1)).toBe(`run on ${loser}`)
+    expect([log.includes(`stop on ${loser}`), overdue().length]).toEqual([warnings === 0, warnings])
+  }
+)

@@ -9,7 +9,7 @@ const init = (note: Note, fails = () => false): NonNullable<Hooks["init"]> =>
 
 const slowStop = (note: Note): Hooks => ({ stop: () => Effect.delay(note("stop"), 100) })
 
-describe.each(["strict", "gossip"] as const)("a move without a state, on %s,", (backend) => {
+describe.each(["strict", "gossip"] as const)("a move that doesn't carry the state (%s)", (backend) => {
   it.each(["a move", "a leave"])("lets init load what the stop hook has saved: %s", async (event) => {
     let saved = 0
     const { call, cluster, move } = await openWorkers(() => ({
@@ -21,20 +21,23 @@ describe.each(["strict", "gossip"] as const)("a move without a state, on %s,", (
     expect([await call("Where"), await call("Add")]).toEqual(["b", 2])
   })
 
-  it.each(["init", "run"])("runs the finalizers of %s before the next init", async (hook) => {
-    const { call, log, move } = await openWorkers(
-      (note) =>
-        hook === "init"
-          ? { init: Effect.tap(init(note), resource(note, 100)) }
-          : { init: init(note), run: () => resource(note, 100) },
-      { backend, handoff: false }
-    )
-    await move()
-    await call("Where")
-    expect(log).toEqual(["init on a", "open on a", "closed on a", "init on b", "open on b"])
-  })
+  it.each(["init", "run"])(
+    "runs the old instance's finalizers (of %s) before the new instance's init",
+    async (hook) => {
+      const { call, log, move } = await openWorkers(
+        (note) =>
+          hook === "init"
+            ? { init: Effect.tap(init(note), resource(note, 100)) }
+            : { init: init(note), run: () => resource(note, 100) },
+        { backend, handoff: false }
+      )
+      await move()
+      await call("Where")
+      expect(log).toEqual(["init on a", "open on a", "closed on a", "init on b", "open on b"])
+    }
+  )
 
-  it("disturbs nothing if init fails and the instance has neither a hook nor a finalizer", async () => {
+  it("leaves the old instance running if the new init fails and there is no stop hook or finalizer", async () => {
     const run = openWorkers((note, node) => ({ init: init(note, () => node === "b") }), { backend, handoff: false })
     const { call, log, move } = await run
     expect([await call("Add"), await move(), await call("Add")]).toEqual([1, "Failure", 2])
@@ -52,7 +55,7 @@ describe.each(["strict", "gossip"] as const)("a move without a state, on %s,", (
 })
 
 describe("a move", () => {
-  it("runs init before the stop hook if it carries the state", async () => {
+  it("runs the new instance's init before the old instance's stop hook if it carries the state", async () => {
     const { log, move } = await openWorkers((note) => ({ init: init(note), ...slowStop(note) }))
     await move()
     expect(log).toEqual(["init on a", "init on b", "stop on a"])
@@ -69,7 +72,7 @@ describe("a move", () => {
   })
 
   it.each([["is running", 0], ["has ended", SECOND_MS]])(
-    "leaves a passive process in place, and runs init after its stop hook, if that hook %s",
+    "leaves a passive process in place, whose next init waits for its stop hook (the hook %s)",
     async (_, afterMs) => {
       const { cluster, log, move } = await openWorkers((note, node) => ({
         init: init(note, () => node === "b"),
@@ -82,7 +85,7 @@ describe("a move", () => {
     }
   )
 
-  it("runs init with a warning once shutdownTimeout has passed", async () => {
+  it("stops waiting for the old instance after shutdownTimeout, logs a warning, and runs init", async () => {
     const { call, log, move, overdue } = await openWorkers(
       (note) => ({ init: init(note), stop: () => Effect.delay(note("stop"), MINUTE_MS) }),
       { handoff: false }
@@ -92,7 +95,7 @@ describe("a move", () => {
   })
 })
 
-describe("a process whose deferred init has yet to return", () => {
+describe("a process whose init is still running after a move", () => {
   it("gets no call of beginHandoff", async () => {
     const { call, log, move } = await openWorkers((note, node) => ({
       init: init(note, () => node === "b"),
@@ -104,7 +107,7 @@ describe("a process whose deferred init has yet to return", () => {
   })
 
   it.each([[2 * SECOND_MS, 0], [20 * SECOND_MS, 1]])(
-    "releases what it acquires within %i ms before a second move calls init, or logs a warning",
+    "releases its resources before a second move calls init, or logs a warning (acquiring takes %i ms)",
     async (acquireMs, warningCount) => {
       const { call, cluster, log, move, overdue } = await openWorkers((note, node) => {
         const connect = Effect.andThen(note("connecting"), Effect.sleep(node === "b" ? acquireMs : 0))
@@ -131,7 +134,7 @@ describe("a process whose deferred init has yet to return", () => {
   })
 })
 
-describe.each(["init", "acquire"] as const)("a process whose %s fails on every node after a move", (hook) => {
+describe.each(["init", "acquire"] as const)("a process whose %s hook fails on every node after a move", (hook) => {
   const breakEverywhere = async (options: Parameters<typeof openWorkers>[1]) => {
     const outage = { isOn: false }
     const workers = await openWorkers(

@@ -60,7 +60,7 @@ const started = async (
   return { ...cluster, stored, losses: () => warnings().filter((line) => line.includes("outside a turn")).join("\n") }
 }
 
-describe("a change outside a turn", () => {
+describe("a state change that is made outside a message handler", () => {
   it.each([10, 100])("is stored within a second, by one write for %i changes", async (times) => {
     const act = forked((self) => Effect.repeat(Effect.delay(add(self), 5), { times: times - 1 }))
     const { pass, stored, world } = await started({ act })
@@ -71,7 +71,7 @@ describe("a change outside a turn", () => {
     assert.strictEqual(await stored(), times)
   })
 
-  it.each(["run", "stream"])("keeps its deadline while a shutdown waits for a finalizer (%s)", async (place) => {
+  it.each(["run", "stream"])("is still stored on time while a shutdown waits for a finalizer (%s)", async (place) => {
     const endsSlowly: Code = () => Effect.ensuring(Effect.never, Effect.sleep(4000))
     const { pass, stored, world } = await started({ act: forked(add), [place]: endsSlowly })
     world.run("a", Effect.flatMap(Tallies, (all) => Stream.runDrain(all.client(Tally, "ada").Follow())))
@@ -81,7 +81,7 @@ describe("a change outside a turn", () => {
     assert.strictEqual(await stored(), 1)
   })
 
-  it("is stored after a slow commit that lacks it", async () => {
+  it("is stored by a further write if it was made during a slow commit", async () => {
     const { pass, run, stored, world } = await started({ act: (self) => Effect.andThen(add(self), forked(add)(self)) })
     await pass(200)
     world.stores.change({ delay: { minMs: 700, maxMs: 700 } }, { store: "snapshots" })
@@ -103,7 +103,7 @@ describe("a change outside a turn", () => {
     }
   )
 
-  it("is stored at a shutdown if the store returns in time", async () => {
+  it("is stored at a shutdown if the store recovers from an outage in time", async () => {
     const { leave, losses, pass, stored, world } = await started({ act: forked(add) }, "gossip")
     world.stores.change({ away: "refusing" }, { store: "snapshots" })
     world.run("a", Effect.forkDetach(Effect.delay(Effect.sync(() => world.stores.heal()), 2000)))
@@ -126,7 +126,7 @@ describe("a change outside a turn", () => {
     assert.strictEqual(await stored(), 1)
   })
 
-  it("that calls `stop` behind a hanging handler deletes the process at a shutdown", async () => {
+  it("deletes the process at a shutdown if it calls `stop` while a handler hangs", async () => {
     const { leave, pass, stored, world } = await started({ act: forked(({ stop }) => stop) })
     world.run("a", call("Hang"))
     await pass(200)
@@ -156,13 +156,16 @@ describe("a change outside a turn", () => {
     assert.strictEqual(await run("a", call("Get")), 1)
   })
 
-  it.each(["leaves", "loses its lease"])("is logged if its node %s during an outage", async (end) => {
-    const { leave, losses, pass, world } = await started({ act: forked(add) })
-    world.stores.change({ away: "refusing" })
-    await pass(200)
-    await (end === "leaves" ? leave("a") : pass(15_000))
-    assert.include(losses(), "closed (Shutdown)")
-  })
+  it.each(["leaves", "loses its lease"])(
+    "is logged as lost if its node gives up during a store outage (it %s)",
+    async (end) => {
+      const { leave, losses, pass, world } = await started({ act: forked(add) })
+      world.stores.change({ away: "refusing" })
+      await pass(200)
+      await (end === "leaves" ? leave("a") : pass(15_000))
+      assert.include(losses(), "closed (Shutdown)")
+    }
+  )
 
   it("is logged if its fiber has outlived the process", async () => {
     const { losses, pass } = await started({ act: (self) => Effect.forkDetach(Effect.delay(add(self), 2 * IDLE_MS)) })
@@ -184,7 +187,7 @@ describe("a change outside a turn", () => {
   })
 
   it.each(["Idle", "Shutdown"])(
-    "that the stop hook commits is stored before a sleep, but only causes a warning at a shutdown (%s)",
+    "by a commit in the stop hook is stored if the process falls asleep, but only logs a warning at a shutdown (%s)",
     async (reason) => {
       const commit: Code = (self) => Effect.orDie(Process.commit(self, Effect.suspend(() => add(self))))
       const { leave, pass, stored, warnings } = await started({ [reason]: commit })

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { makeProgram, Subject } from "./program.ts"
 import { durableWorld } from "./world.ts"
 
-it("a shutdown stores 1,000 processes that have had no turn, and logs the number of the others", async () => {
+it("a shutdown stores at most 1,000 processes that have handled no message yet, and logs how many it skips", async () => {
   const { layer, Subjects } = makeProgram("a handler", "change the state", Effect.void)
   const { leave, run, start, warnings, world } = durableWorld(layer)
   await start("a")

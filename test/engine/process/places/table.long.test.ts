@@ -140,7 +140,7 @@ describe("the manual's table of what is stored when", () => {
   })
 
   for (const [place, cells] of TABLE) {
-    it.each(FAULTS)(`is correct for ${place}, in the scenario: %s`, async (fault) => {
+    it.each(FAULTS)(`matches what is really stored (code in: ${place}, scenario: %s)`, async (fault) => {
       const { programs, run, warnings } = await play(place, fault)
       const wrong: Array<string> = []
       for (const program of programs) {

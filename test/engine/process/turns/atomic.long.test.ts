@@ -5,7 +5,7 @@ import { SwormError } from "@sworm/sworm"
 import { Account, AccountCluster, NAME, Plain, textOf } from "./accounts.ts"
 
 describe("a handler whose caller stops waiting", () => {
-  it.each(["a", "b"])("commits nothing, neither state nor timer nor stop, for a caller on %s", async (id) => {
+  it.each(["a", "b"])("commits no state change, timer or stop (caller on node %s)", async (id) => {
     const books = await new AccountCluster().open()
     await books.done(id, "+first")
     const steps = ["+half", "after 50 +rang", "stop", "sleep 500"]
@@ -14,12 +14,15 @@ describe("a handler whose caller stops waiting", () => {
     assert.deepStrictEqual(await books.lines(id), ["first"])
   })
 
-  it.each([Account, Plain])("is rolled back, so that a keyed retry takes effect once, for $name", async (type) => {
-    const books = await new AccountCluster().open(type)
-    const steps = ["+paid", "sleep 500"]
-    await books.cluster.ask("b", (bank) => books.client(bank, 100).Pay({ steps }))
-    assert.deepStrictEqual(await books.cluster.get("b", (bank) => books.client(bank).Pay({ steps })), ["paid"])
-  })
+  it.each([Account, Plain])(
+    "is rolled back, so that a retry with the same idempotency key takes effect once ($name)",
+    async (type) => {
+      const books = await new AccountCluster().open(type)
+      const steps = ["+paid", "sleep 500"]
+      await books.cluster.ask("b", (bank) => books.client(bank, 100).Pay({ steps }))
+      assert.deepStrictEqual(await books.cluster.get("b", (bank) => books.client(bank).Pay({ steps })), ["paid"])
+    }
+  )
 
   it("commits if it is uninterruptible", async () => {
     const books = await new AccountCluster().open()
@@ -44,29 +47,32 @@ describe("a turn", () => {
   it.each([
     ["a timer", "after 40000 +rang", ["set", "rang"]],
     ["a stop", "stop", "NotRegistered"]
-  ])("with %s is stored completely or not at all, whenever all nodes are lost", async (_, step, whole) => {
-    const outcomes = new Set<string>()
-    for (let atMs = 0; atMs < 30; atMs++) {
-      const books = await new AccountCluster({ seed: atMs }).open(Account, ["a"])
-      await books.done("a")
-      books.cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+set", step] }))
-      await books.cluster.pass(atMs)
-      // no call wakes the account for its timer
-      await books.restart(41_000)
-      await books.cluster.pass(2000)
-      const rang = books.count("+rang")
-      const exit = await books.cluster.ask("a", (bank) => books.client(bank).Read())
-      outcomes.add(
-        JSON.stringify(exit._tag === "Success" ? exit.value : /NotRegistered/.exec(textOf(exit))?.[0] ?? textOf(exit))
-      )
-      assert.strictEqual(rang, exit._tag === "Success" && exit.value.includes("rang") ? 1 : 0, `lost at ${atMs} ms`)
+  ])(
+    "is stored completely or not at all, at whichever moment all nodes are lost (a turn with %s)",
+    async (_, step, whole) => {
+      const outcomes = new Set<string>()
+      for (let atMs = 0; atMs < 30; atMs++) {
+        const books = await new AccountCluster({ seed: atMs }).open(Account, ["a"])
+        await books.done("a")
+        books.cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+set", step] }))
+        await books.cluster.pass(atMs)
+        // no call wakes the account for its timer
+        await books.restart(41_000)
+        await books.cluster.pass(2000)
+        const rang = books.count("+rang")
+        const exit = await books.cluster.ask("a", (bank) => books.client(bank).Read())
+        outcomes.add(
+          JSON.stringify(exit._tag === "Success" ? exit.value : /NotRegistered/.exec(textOf(exit))?.[0] ?? textOf(exit))
+        )
+        assert.strictEqual(rang, exit._tag === "Success" && exit.value.includes("rang") ? 1 : 0, `lost at ${atMs} ms`)
+      }
+      assert.sameMembers([...outcomes], ["[]", JSON.stringify(whole)])
     }
-    assert.sameMembers([...outcomes], ["[]", JSON.stringify(whole)])
-  })
+  )
 })
 
 describe("a message that fails before its handler", () => {
-  it.each([Account, Plain])("because a middleware dies doesn't crash a process of $name", async (type) => {
+  it.each([Account, Plain])("because a middleware dies doesn't crash the process ($name)", async (type) => {
     const books = await new AccountCluster().open(type)
     await books.done("b", "+kept")
     for (let times = 0; times < 5; times++) {
@@ -113,7 +119,7 @@ describe("an outdated instance", () => {
 })
 
 describe("a read-only message", () => {
-  it("doesn't wait for a slow handler, and sees nothing of it", async () => {
+  it("doesn't wait for a slow handler, and sees none of its changes", async () => {
     const books = await new AccountCluster().open()
     await books.done("b", "+stored")
     const slow = books.cluster.begin("b", (bank) => books.client(bank).Do({ steps: ["+half", "sleep 2000"] }))
@@ -121,7 +127,7 @@ describe("a read-only message", () => {
     assert.deepStrictEqual([await books.lines("b"), slow.exit], [["stored"], undefined])
   })
 
-  it("waits while the state that its process has started from is not stored", async () => {
+  it("waits until the initial state of its process is stored", async () => {
     const books = await new AccountCluster().open()
     await books.done("b", "+stored")
     books.stores.cut.add("all")
@@ -134,7 +140,7 @@ describe("a read-only message", () => {
   })
 })
 
-it("a response from a replica's snapshot is not sent before the store has the change", async () => {
+it("a response that is restored from a replica is sent only once the store has the call's change", async () => {
   let isWritable = true
   const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
   const books = await new AccountCluster({

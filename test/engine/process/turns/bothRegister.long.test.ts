@@ -30,7 +30,7 @@ const withSlowRecord = async (
 }
 
 describe.each([["a", "b", true], ["b", "a", true], ["a", "b", false], ["b", "a", false]])(
-  "a process that %s has registered first, but %s has stored first (store known as shared: %s),",
+  "a process that both sides of a partition register (first on %s, stored first by %s, store known as shared: %s)",
   (slow, fast, isShared) => {
     const acknowledged = async () => {
       const { books, release } = await withSlowRecord(slow, isShared)

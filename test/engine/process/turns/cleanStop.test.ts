@@ -17,12 +17,12 @@ const writesOf = async ({ cluster, writes }: Lists, call: Call): Promise<Readonl
 }
 
 describe("a graceful shutdown", () => {
-  it("stores nothing of a handler that has changed the state in place beside `run`", async () => {
+  it("stores no in-place mutation of an unfinished handler, even if the process has a `run` hook", async () => {
     const lists = await openLists(options, () => Effect.never)
     assert.notInclude(await writesOf(lists, lists.turn(addInPlace("half"), sleep(9000))), "half")
   })
 
-  it("stores nothing of a handler that waits for a reentrant call", async () => {
+  it("stores no change of a handler that waits for a reentrant call", async () => {
     const lists = await openLists(options)
     const inner: Step = (_, sworm) => lists.turn(sleep(9000))(sworm)
     assert.notInclude(await writesOf(lists, lists.turn(add("half"), inner)), "half")
@@ -35,7 +35,7 @@ describe("a graceful shutdown", () => {
     assert.deepStrictEqual(await writesOf(lists, lists.turn(add("1"), emptyAtEnd)), ["1"])
   })
 
-  it("stores the collection entry of a stream that waits for its source", async () => {
+  it("stores a collection entry written by a stream that is still waiting for its next element", async () => {
     const lists = await openLists(options)
     const job = lists.jobOf((self) => Effect.andThen(lists.notes!.set(self, "n", 1), Effect.never))
     assert.lengthOf(await writesOf(lists, (sworm) => Stream.runDrain(sworm.client(lists.List, NAME).Flow(job))), 1)

@@ -80,7 +80,7 @@ const open = async (durable: boolean, setBy: "init" | "a handler") => {
 }
 
 describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
-  it("keeps its times while it is idle, moves and loses its node", async () => {
+  it("fires on schedule although its process becomes idle, moves and loses its node", async () => {
     const { cluster, ran, seconds } = await open(durable, "a handler")
     await cluster.form("b")
     await ran(2)
@@ -118,7 +118,7 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     same(seconds(), [0, 61])
   })
 
-  it("needs a date that exists, and is not due once it is cancelled", async () => {
+  it("rejects a date that doesn't exist, and no longer fires once it is cancelled", async () => {
     const { cluster } = await open(durable, "a handler")
     same(await cluster.get("a", (jobs) => jobs.client(Job, NAME).Ask()), [5, 7, null])
     const set = await cluster.ask("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "0 0 30 2 *" }))
@@ -127,7 +127,7 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
 })
 
 describe("a cron timer", () => {
-  it.each(["init", "a handler"] as const)("of %s fires once for all runs that it has missed", async (setBy) => {
+  it.each(["init", "a handler"] as const)("fires only once for all the runs that it has missed (%s)", async (setBy) => {
     const { cluster, ran, seconds } = await open(true, setBy)
     cluster.world.crash("a")
     await cluster.pass(190_000)
@@ -136,7 +136,7 @@ describe("a cron timer", () => {
     same(seconds().map((second) => Math.floor(second / 60)), [0, 3, 4])
   })
 
-  it("keeps a schedule of seconds while all runs fail", async () => {
+  it("that is due every few seconds stays on schedule although every run fails", async () => {
     const { cluster, job, ran, seconds } = await open(true, "a handler")
     await cluster.get("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "*/5 * * * * *" }))
     job.dies = true
@@ -178,7 +178,7 @@ describe("a cron timer", () => {
     ["an offset", "0 6 * * *", "+05:30", ["01-01T00:30", "01-02T00:30"]],
     ["a day or a weekday", "0 0 5 * 1", undefined, ["01-04T00:00", "01-05T00:00", "01-11T00:00"]],
     ["a day and a weekday", "0 0 */2 * 1", undefined, ["01-11T00:00", "01-25T00:00"]]
-  ])("follows its stored schedule with %s", (_, cron, zone, times) => {
+  ])("computes the right next times from its stored schedule (with %s)", (_, cron, zone, times) => {
     const schedule = encodeSchedule(Cron.parseUnsafe(cron, zone))
     const runsMs = times.map((time) => Date.parse(`2027-${time}Z`))
     same(runsMs.slice(0, -1).map((ms) => nextInSchedule(schedule, ms)), runsMs.slice(1))

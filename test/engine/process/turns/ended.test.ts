@@ -36,7 +36,7 @@ const reopened = async (books: AccountCluster): Promise<ReadonlyArray<string>> =
   return books.lines("a")
 }
 
-describe.each([true, false])("with conditional writes %s,", (isFenced) => {
+describe.each([true, false])("when a process is deleted (conditional writes: %s)", (isFenced) => {
   it("a write in flight during a deletion does not bring the state back", async () => {
     const { books, delays } = withDelays("memory", isFenced)
     await books.open()
@@ -80,18 +80,21 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     assert.deepStrictEqual(books.cluster.running("a"), [])
   })
 
-  it.each(["unregister", "stop"])("a slow removal after %s deletes no data of the next registration", async (how) => {
-    const { books, delays } = withDelays("memory", isFenced)
-    await books.open()
-    await books.done("a", "+old")
-    delays.remove = 1000
-    await (how === "stop" ? books.done("a", "stop") : close(books, "a"))
-    await books.cluster.pass(100)
-    await books.register("b")
-    await books.done("b", "+new")
-    await books.cluster.pass(2000)
-    assert.deepStrictEqual(await reopened(books), ["new"])
-  })
+  it.each(["unregister", "stop"])(
+    "a slow removal of its state deletes no data of the name's next registration (after %s)",
+    async (how) => {
+      const { books, delays } = withDelays("memory", isFenced)
+      await books.open()
+      await books.done("a", "+old")
+      delays.remove = 1000
+      await (how === "stop" ? books.done("a", "stop") : close(books, "a"))
+      await books.cluster.pass(100)
+      await books.register("b")
+      await books.done("b", "+new")
+      await books.cluster.pass(2000)
+      assert.deepStrictEqual(await reopened(books), ["new"])
+    }
+  )
 
   it("the state is removed when unregister returns", async () => {
     const { books, delays } = withDelays("memory", isFenced)
@@ -102,7 +105,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     assert.deepStrictEqual(await reopened(books), [])
   })
 
-  it("the state is removed when the store is back", async () => {
+  it("during a store outage, the state is removed once the store is available again", async () => {
     const { books } = withDelays("memory", isFenced)
     await books.open()
     await books.done("a", "+old")

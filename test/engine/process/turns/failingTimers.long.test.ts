@@ -65,17 +65,20 @@ const openCron = async (fault: typeof faults[number] | "reads" | undefined) => {
 }
 
 describe("a one-shot timer of a durable sworm", () => {
-  it.each(faults)("whose handler %s is reported after seven tries, and then retried slowly", async (fault) => {
-    const { cluster, job, reports, runs } = await openCron(fault)
-    await cluster.pass(130_000)
-    assert.match(reports().join(), /7 times. It is kept, and fires again after 1m\./)
-    job.fault = undefined
-    await cluster.pass(120_000 + PERIOD_MS)
-    const pauses = job.triesMs.slice(1).map((ms, at) => Math.floor((ms - job.triesMs[at]!) / 1000))
-    assert.deepStrictEqual([pauses, await runs()], [[1, 2, 4, 8, 16, 32, 60, 120, 100], 2])
-  })
+  it.each(faults)(
+    "whose handler never succeeds (it %s) is reported after seven tries, and then retried slowly",
+    async (fault) => {
+      const { cluster, job, reports, runs } = await openCron(fault)
+      await cluster.pass(130_000)
+      assert.match(reports().join(), /7 times. It is kept, and fires again after 1m\./)
+      job.fault = undefined
+      await cluster.pass(120_000 + PERIOD_MS)
+      const pauses = job.triesMs.slice(1).map((ms, at) => Math.floor((ms - job.triesMs[at]!) / 1000))
+      assert.deepStrictEqual([pauses, await runs()], [[1, 2, 4, 8, 16, 32, 60, 120, 100], 2])
+    }
+  )
 
-  it.each(["leave", "crash"] as const)("that keeps failing is retried on the next node after a %s", async (how) => {
+  it.each(["leave", "crash"] as const)("that keeps failing is retried on the next node (after a %s)", async (how) => {
     const { cluster, job, runs } = await openCron("dies")
     await cluster.pass(70_000)
     await cluster.form("b")
@@ -86,7 +89,7 @@ describe("a one-shot timer of a durable sworm", () => {
     assert.deepStrictEqual([job.triesMs.length, await runs("b")], [15, 1])
   })
 
-  it("uses up no tries while the store is unavailable", async () => {
+  it("doesn't count failures towards its retry limit while the store is unavailable", async () => {
     const { cluster, reports, runs } = await openCron("reads")
     cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
     await cluster.pass(140_000)
@@ -95,7 +98,7 @@ describe("a one-shot timer of a durable sworm", () => {
     assert.deepStrictEqual([reports(), await runs()], [[], 1])
   })
 
-  it("pauses for a day at most", () => {
+  it("waits at most a day between two retries", () => {
     const process = {}
     const minutes = Array.from({ length: 2000 }, () => countFailure(process, wakeAt(0), 0, true).untilMs / 60_000)
     assert.deepStrictEqual([...new Set(minutes.slice(6))], [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1440])

@@ -36,17 +36,20 @@ describe("with groupCommit, turns that end during a write", () => {
     same(witnessed, ["1", "1 2 3", "1 2 3", "1 2 3"])
   })
 
-  it("don't occur without groupCommit", async () => {
+  it("don't exist if groupCommit is off, because each turn waits for the previous write", async () => {
     const { burst, turn, witness, witnessed } = await openLists({ snapshot: "eachCall" })
     await burst("a", turn(add("1")), turn(witness, add("2")), turn(witness))
     same(witnessed, ["1", "1 2"])
   })
 
-  it.each(changes)("are stored without the changes of a later handler, which has made %s", async (_, change) => {
-    const { burst, turn, writes } = await openLists()
-    await burst("a", turn(change("1")), turn(change("2")), turn(change("3"), sleep(1000)))
-    same(writes, ["1", "1 2", "1 2 3"])
-  })
+  it.each(changes)(
+    "are stored without the changes of a later handler that is still running (%s)",
+    async (_, change) => {
+      const { burst, turn, writes } = await openLists()
+      await burst("a", turn(change("1")), turn(change("2")), turn(change("3"), sleep(1000)))
+      same(writes, ["1", "1 2", "1 2 3"])
+    }
+  )
 
   it("are limited to the capacity of the mailbox", async () => {
     const { burst, turn, witness, witnessed } = await openLists({ mailboxCapacity: 2 })
@@ -113,7 +116,7 @@ describe("a state that is not stored yet", () => {
     "unregister": ({ witness }) => (_, sworm) => Effect.tap(sworm.unregister(OTHER), witness)
   }
 
-  it.each(Object.keys(outputs))("doesn't leak through %s", async (output) => {
+  it.each(Object.keys(outputs))("can't be observed through any message that the process sends (%s)", async (output) => {
     const lists = await openLists()
     const { burst, cluster, turn, witnessed } = lists
     await burst("a", (sworm) => sworm.join("readers", OTHER))
@@ -123,18 +126,21 @@ describe("a state that is not stored yet", () => {
   })
 })
 
-describe("no deadlock arises", () => {
-  it.each([OTHER, "near@a"])("if a handler calls %s, which waits for an uncommitted turn's response", async (name) => {
-    const { burst, List, to, turn } = await openLists()
-    await burst("a", (sworm) => sworm.whereisOrRegister(name, List, {}))
-    const answers = await burst(
-      "a",
-      turn(add("1")),
-      to(name, calling(turn(add("2")))),
-      turn(calling(to(name)), add("3"))
-    )
-    same(answers, ["1", "", "1 2 3"])
-  })
+describe("groupCommit causes no deadlock", () => {
+  it.each([OTHER, "near@a"])(
+    "if a handler calls a process (%s) that waits for the response of an uncommitted turn",
+    async (name) => {
+      const { burst, List, to, turn } = await openLists()
+      await burst("a", (sworm) => sworm.whereisOrRegister(name, List, {}))
+      const answers = await burst(
+        "a",
+        turn(add("1")),
+        to(name, calling(turn(add("2")))),
+        turn(calling(to(name)), add("3"))
+      )
+      same(answers, ["1", "", "1 2 3"])
+    }
+  )
 
   it("if a handler waits for the caller of an earlier turn", async () => {
     const { burst, turn } = await openLists()
@@ -144,7 +150,7 @@ describe("no deadlock arises", () => {
   })
 
   it.each([[true, "1 2 3", "1 2 3 4"], [false, "Reentrant", "1 2 4"]])(
-    "in a cycle, with reentrant: %s",
+    "if processes call each other in a cycle (reentrant: %s)",
     async (reentrant, inner, last) => {
       const { burst, stored, to, turn } = await openLists({ reentrant })
       let answer: unknown
@@ -173,7 +179,7 @@ describe("no deadlock arises", () => {
   })
 })
 
-describe.each(changes)("after %s, a handler loses only its own turn", (_, change) => {
+describe.each(changes)("with groupCommit, a handler that doesn't finish after making a change (%s)", (_, change) => {
   const endings: ReadonlyArray<readonly [string, ReadonlyArray<Step>, string]> = [
     ["dies immediately", [die], "Crashed"],
     ["dies during the second write", [sleep(WRITE_MS), die], "Crashed"],
@@ -182,7 +188,7 @@ describe.each(changes)("after %s, a handler loses only its own turn", (_, change
     ["is interrupted during the second write", [sleep(WRITE_MS), () => Effect.interrupt], "Timeout"],
     ["outlasts its caller", [() => Effect.never], "Timeout"]
   ]
-  it.each(endings)("if it %s", async (_, ending, reason) => {
+  it.each(endings)("has only its own turn rolled back (it %s)", async (_, ending, reason) => {
     const { burst, jobOf, send, cluster, turn, witness, witnessed, writes } = await openLists()
     const lost = turn(
       change("lost"),
@@ -208,7 +214,7 @@ it("a reentrant call that dies rolls back the waiting handler's turn, and no ear
   same([first, last], ["1", "1 2"])
 })
 
-it("a delivery during a sender's restart doesn't store the change of its crashed handler", async () => {
+it("delivering a send while its sender restarts doesn't store the change of the sender's crashed handler", async () => {
   const { burst, send, to, cluster, turn, witness, witnessed, writes } = await openLists({
     backoff: Schedule.spaced(2000)
   })
@@ -234,18 +240,21 @@ describe("a write that the store rejects", () => {
     await cluster.always("no timer fires", () => witnessed.length === 0, 1000)
   })
 
-  it.each([0, 2 * WRITE_MS])("keeps an uninterruptible handler from calling after %d ms", async (ms) => {
-    const { burst, loseStore, read, to, turn, witness, witnessed } = await openLists()
-    const regain = await loseStore()
-    const insist: Step = (self, sworm) =>
-      Effect.uninterruptible(Effect.all([Effect.sleep(ms), add("2")(self, sworm), to(OTHER, witness)(sworm)]))
-    same(await burst("a", turn(add("1")), turn(insist)), [UNKNOWN, UNKNOWN])
-    await regain()
-    same([witnessed, await burst("a", read, turn(add("3")))], [[], ["", "3"]])
-  })
+  it.each([0, 2 * WRITE_MS])(
+    "prevents a later uninterruptible handler from calling other processes (after %d ms)",
+    async (ms) => {
+      const { burst, loseStore, read, to, turn, witness, witnessed } = await openLists()
+      const regain = await loseStore()
+      const insist: Step = (self, sworm) =>
+        Effect.uninterruptible(Effect.all([Effect.sleep(ms), add("2")(self, sworm), to(OTHER, witness)(sworm)]))
+      same(await burst("a", turn(add("1")), turn(insist)), [UNKNOWN, UNKNOWN])
+      await regain()
+      same([witnessed, await burst("a", read, turn(add("3")))], [[], ["", "3"]])
+    }
+  )
 
   it.each([true, false])(
-    "keeps the handler of a later send from calling, with groupCommit: %s",
+    "prevents the handler of a later send from calling other processes (groupCommit: %s)",
     async (groupCommit) => {
       const { burst, List, loseStore, send, to, cluster, turn, witness, witnessed } = await openLists({
         snapshot: { every: "call", groupCommit }
@@ -283,39 +292,45 @@ describe("a write that the store rejects", () => {
   })
 })
 
-describe("turns that wait for their write", () => {
+describe("with groupCommit, turns that wait to be stored", () => {
   it("are answered before a stop, after which no handler runs", async () => {
     const { burst, cluster, turn, witness, witnessed } = await openLists()
     const answers = await burst("a", turn(add("1")), turn(add("2")), turn(add("3"), ({ stop }) => stop), turn(witness))
     same([answers.slice(0, 3), witnessed, cluster.isRegistered("a", NAME)], [["1", "1 2", "1 2 3"], [], false])
   })
 
-  it.each(["its move", "its node's leaving"])("are stored and answered before %s", async (what) => {
-    const { burst, cluster, turn } = await openLists()
-    const go = () =>
-      Effect.sync(() => void (what === "its move" ? cluster.moving(NAME, "b", "a") : cluster.world.leave("a")))
-    const answers = await burst("b", turn(add("1")), turn(add("2")), go, later(20, turn(add("3"))))
-    same(answers, ["1", "1 2", "undefined", "1 2 3"])
-    await cluster.until("it has moved", () => cluster.whereis("b", NAME) === "b")
-    same(await burst("b", turn()), ["1 2 3"])
-  })
+  it.each(["its move", "its node's leaving"])(
+    "are stored and answered before the process is handed to another node (%s)",
+    async (what) => {
+      const { burst, cluster, turn } = await openLists()
+      const go = () =>
+        Effect.sync(() => void (what === "its move" ? cluster.moving(NAME, "b", "a") : cluster.world.leave("a")))
+      const answers = await burst("b", turn(add("1")), turn(add("2")), go, later(20, turn(add("3"))))
+      same(answers, ["1", "1 2", "undefined", "1 2 3"])
+      await cluster.until("it has moved", () => cluster.whereis("b", NAME) === "b")
+      same(await burst("b", turn()), ["1 2 3"])
+    }
+  )
 
-  it.each([{ away: "refusing" }, { lostAnswers: 1 }] as const)("survive a store fault with %o", async (condition) => {
-    const { burst, read, stored, cluster: { world }, turn } = await openLists()
-    world.stores.change(condition, SNAPSHOTS_OF_A)
-    const readAndHeal: Call = (sworm) => Effect.tap(read(sworm), Effect.sync(() => world.stores.heal()))
-    const answers = await burst(
-      "b",
-      turn(add("1")),
-      turn(add("2")),
-      turn(add("lost"), die),
-      turn(add("3")),
-      later(1000, readAndHeal)
-    )
-    same([answers, stored()], [["1", "1 2", "Crashed", "1 2 3", ""], "1 2 3"])
-  })
+  it.each([{ away: "refusing" }, { lostAnswers: 1 }] as const)(
+    "survive a fault of the store (%o)",
+    async (condition) => {
+      const { burst, read, stored, cluster: { world }, turn } = await openLists()
+      world.stores.change(condition, SNAPSHOTS_OF_A)
+      const readAndHeal: Call = (sworm) => Effect.tap(read(sworm), Effect.sync(() => world.stores.heal()))
+      const answers = await burst(
+        "b",
+        turn(add("1")),
+        turn(add("2")),
+        turn(add("lost"), die),
+        turn(add("3")),
+        later(1000, readAndHeal)
+      )
+      same([answers, stored()], [["1", "1 2", "Crashed", "1 2 3", ""], "1 2 3"])
+    }
+  )
 
-  it("delay a handler's call no longer than its timeout", async () => {
+  it("delay a call from a later handler no longer than that call's timeout", async () => {
     const { burst, jobOf, List, cluster, turn, witness, witnessed } = await openLists()
     cluster.world.stores.change({ away: "refusing" }, SNAPSHOTS_OF_A)
     let failure = ""
@@ -329,7 +344,7 @@ describe("turns that wait for their write", () => {
   })
 
   it.each([[20, "1"], [WRITE_MS + 20, "1 2 3"]])(
-    "are kept or lost together by a kill after %d ms",
+    "are all kept or all lost if the node is killed (after %d ms)",
     async (ms, kept) => {
       const { burst, stored, cluster, turn } = await openLists()
       // the write that is under way arrives before the next copy starts
@@ -365,7 +380,7 @@ it.each([false, true])(
 )
 
 it.each([["1 second", 1], ["call", 0]] as const)(
-  "groupCommit with every: %s logs %d warnings",
+  "groupCommit logs a warning if the snapshot setting makes it useless (every: %s, warnings: %d)",
   async (every, count) => {
     const Type = Process.make("Type", { state: Schema.Int, snapshot: { every, groupCommit: true }, protocol: [] })
     class Types extends Sworm.Service<Types>()("Types", { processes: [Type] }) {}

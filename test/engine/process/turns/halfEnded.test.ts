@@ -18,7 +18,7 @@ const assertWholeOrGone = async (books: AccountCluster): Promise<void> => {
   else assert.match(textOf(exit), /NotRegistered|Stopped/)
 }
 
-describe.each(["stop", "unregister"])("a process that is deleted by %s", (by) => {
+describe.each(["stop", "unregister"])("a process that is being deleted (by %s)", (by) => {
   it("is either intact or fully deleted, whenever its nodes are killed", async () => {
     for (let afterMs = 0; afterMs < 24; afterMs += 2) {
       const books = await new AccountCluster({ seed: afterMs + 1 }).open(Account, ["a"])

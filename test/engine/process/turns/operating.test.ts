@@ -46,7 +46,7 @@ class Faults {
 }
 
 describe("a timer whose handler has died seven times", () => {
-  it("is reported by another node until restart fires it, also for a passive process", async () => {
+  it("is reported as failing on another node until `restart` fires it again, even if its process is passive", async () => {
     const books = await new AccountCluster().open(Sleeper)
     await books.done("a", "after 100 +rang;flaky")
     await books.cluster.pass(70_000)
@@ -60,7 +60,7 @@ describe("a timer whose handler has died seven times", () => {
   })
 })
 
-describe("restart", () => {
+describe("an operator's `restart`", () => {
   it("says that a passive or sleeping process has nothing to restart", async () => {
     const books = await new AccountCluster().open(Sleeper)
     await books.done("a", "after 20000 +rang")
@@ -71,7 +71,7 @@ describe("restart", () => {
     assert.match(textOf(await restart(books, "b", "nobody")), /NotRegistered/)
   })
 
-  it("ends the pause of a process, which another node reports", async () => {
+  it("resumes a process that is paused after crashes, and that another node reports as paused", async () => {
     const books = await new AccountCluster().open()
     for (let times = 0; times < 4; times++) await books.do("a", "die")
     await books.cluster.pass(1500)
@@ -171,7 +171,7 @@ describe("a stored state that no node can read", () => {
     assert.strictEqual(textsOf(await doctor(books, "b"), "processes"), "")
   })
 
-  it("continues after a reset if its bytes are put back while no node runs", async () => {
+  it("can be restored after a reset by putting its bytes back while no node runs", async () => {
     let readable: Uint8Array | undefined
     const { books } = await unreadable((bytes) => ofAnotherSchema(readable = bytes))
     await books.cluster.get("a", (bank) => bank.reset(NAME))
@@ -182,7 +182,7 @@ describe("a stored state that no node can read", () => {
     assert.deepStrictEqual(await books.do("a", "+more"), Exit.succeed(["kept", "more"]))
   })
 
-  it("stays while its copy can't be written", async () => {
+  it("is not dropped by a reset while its backup can't be written", async () => {
     const { books, bytes, faults } = await unreadable(ofAnotherSchema)
     faults.put = (sworm) => sworm === "" ? new SwormError.SnapshotStoreError({ detail: "it is full" }) : Effect.void
     assert.match(textOf(await books.cluster.ask("a", (bank) => bank.reset(NAME))), /Unavailable/)

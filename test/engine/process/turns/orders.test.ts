@@ -10,7 +10,7 @@ const crashOften = async (books: AccountCluster, id: string): Promise<void> => {
 }
 
 describe("a process whose state is in the store", () => {
-  it.each([Account, Periodic])("waits for the store however long the outage lasts, for $name", async (type) => {
+  it.each([Account, Periodic])("waits for the store however long the outage lasts ($name)", async (type) => {
     const books = await new AccountCluster().open(type, ["a"])
     await books.done("a", "+kept")
     await books.cluster.pass(500)
@@ -60,15 +60,18 @@ describe("a durable process that exceeds its restart limit", () => {
 })
 
 describe.each(["durable", "memory"] as const)("reset of a permanently failed process, with %s names,", (names) => {
-  it.each([[false, ["kept"]], [true, []]])("with dropState %s restarts it, with %j", async (dropState, lines) => {
-    const books = await new AccountCluster({ names }).open()
-    await books.done("b", "+kept")
-    await crashOften(books, "b")
-    const sinceMs = books.cluster.nowMs
-    await books.cluster.get("b", (bank) => bank.reset(NAME, { dropState }))
-    assert.deepStrictEqual(await books.lines("b"), lines)
-    assert.isBelow(books.cluster.nowMs - sinceMs, 500)
-  })
+  it.each([[false, ["kept"]], [true, []]])(
+    "restarts the process, and keeps its state unless dropState is set (dropState: %s, state: %j)",
+    async (dropState, lines) => {
+      const books = await new AccountCluster({ names }).open()
+      await books.done("b", "+kept")
+      await crashOften(books, "b")
+      const sinceMs = books.cluster.nowMs
+      await books.cluster.get("b", (bank) => bank.reset(NAME, { dropState }))
+      assert.deepStrictEqual(await books.lines("b"), lines)
+      assert.isBelow(books.cluster.nowMs - sinceMs, 500)
+    }
+  )
 })
 
 it("a permanently failed process continues from its stored state when it is registered again", async () => {

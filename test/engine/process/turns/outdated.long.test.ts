@@ -26,7 +26,7 @@ const withHeldStore = (merges = false, names: "durable" | "memory" = "durable", 
   return { books, held }
 }
 
-it("a node that starts alone behind a partition overwrites no change that is acknowledged after its read", async () => {
+it("a node that starts isolated by a partition doesn't overwrite changes acknowledged after it has read the state", async () => {
   const { books, held } = withHeldStore()
   const { cluster } = books
   await books.open(Account, ["a"])
@@ -112,7 +112,7 @@ describe.each([true, false])(
 )
 
 it.each([false, true])(
-  "an instance that moves to where a newer one fell asleep gets the stored changes (resolveConflict: %s)",
+  "an outdated instance that moves to the node where a newer one fell asleep gets the stored changes (resolveConflict: %s)",
   async (merges) => {
     const books = new AccountCluster({ merges })
     const { cluster } = books
@@ -146,22 +146,25 @@ it("an instance takes over the stored groups of a conflicting instance that is l
 })
 
 describe.each([false, true])("without durable names, the survivor of two instances (resolveConflict: %s)", (merges) => {
-  it.each(["stays away", "restarts"])("loads the other's stored state if the other's node %s", async (then) => {
-    const books = await new AccountCluster({ names: "memory", merges }).open()
-    const { cluster } = books
-    await books.done("a", "+before")
-    await cluster.part(["a"], ["b"])
-    await books.done("b", "+there")
-    cluster.world.crash("b")
-    await books.do("a", "+refused")
-    if (then === "restarts") {
-      cluster.world.network.heal()
-      await cluster.form("b")
+  it.each(["stays away", "restarts"])(
+    "loads the state that the other instance has stored if that instance's node goes away (it %s)",
+    async (then) => {
+      const books = await new AccountCluster({ names: "memory", merges }).open()
+      const { cluster } = books
+      await books.done("a", "+before")
+      await cluster.part(["a"], ["b"])
+      await books.done("b", "+there")
+      cluster.world.crash("b")
+      await books.do("a", "+refused")
+      if (then === "restarts") {
+        cluster.world.network.heal()
+        await cluster.form("b")
+      }
+      await cluster.pass(20_000)
+      await books.done("a", "+after")
+      assert.includeMembers([...await books.lines("a")], ["before", "there", "after"])
     }
-    await cluster.pass(20_000)
-    await books.done("a", "+after")
-    assert.includeMembers([...await books.lines("a")], ["before", "there", "after"])
-  })
+  )
 })
 
 it("an instance that crashes before it has stored a merge restarts with the merged state", async () => {

@@ -31,11 +31,14 @@ it.each([1000, 1030, 1060, 1090])(
 it.each([
   ["Asia/Calcutta", true],
   ["Europe/Amsterdam", false]
-])("an overdue cron run in Asia/Kolkata carries over to the same schedule in %s: %s", (zone, isShared) => {
-  const [dueMs, hourMs] = [Date.parse("2027-03-02T12:00:00+05:30"), 3_600_000]
-  const schedule = encodeSchedule(Cron.parseUnsafe("0 12 * * *", "UTC"))
-  const timerIn = (zone: string, atMs: number, sinceMs: number) =>
-    ({ id: "job", atMs, cron: { schedule: schedule.replace("UTC", zone), sinceMs } }) as Timer
-  const next = withSharedRun([timerIn("Asia/Kolkata", dueMs, 0)], timerIn(zone, dueMs + 24 * hourMs, dueMs + hourMs))
-  expect(next.atMs === dueMs).toBe(isShared)
-})
+])(
+  "an overdue cron run is kept only if the new time zone is equivalent to the old Asia/Kolkata (%s, kept: %s)",
+  (zone, isShared) => {
+    const [dueMs, hourMs] = [Date.parse("2027-03-02T12:00:00+05:30"), 3_600_000]
+    const schedule = encodeSchedule(Cron.parseUnsafe("0 12 * * *", "UTC"))
+    const timerIn = (zone: string, atMs: number, sinceMs: number) =>
+      ({ id: "job", atMs, cron: { schedule: schedule.replace("UTC", zone), sinceMs } }) as Timer
+    const next = withSharedRun([timerIn("Asia/Kolkata", dueMs, 0)], timerIn(zone, dueMs + 24 * hourMs, dueMs + hourMs))
+    expect(next.atMs === dueMs).toBe(isShared)
+  }
+)

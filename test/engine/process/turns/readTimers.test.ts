@@ -16,13 +16,16 @@ const changes: Record<string, Code<void>> = {
   cancels: (self) => self.timers.cancel("Run")
 }
 
-it.each(Object.entries(changes))("a read sees only the stored timers while a turn %s a timer", async (_, change) => {
-  const depot = await openDepot(program)
-  const before = await depot.run(
-    turn((self) => Effect.andThen(self.timers.after("Run", "1 day", payload), dueTimes(self)))
-  )
-  const slow = turn((self) => Effect.andThen(change(self), Effect.delay(dueTimes(self), 200)))
-  const [after, during] = await depot.run(Effect.all([slow, Effect.delay(look, 100)], { concurrency: 2 }))
-  assert.notStrictEqual(after, before)
-  assert.deepStrictEqual([during, await depot.run(look)], [before, after])
-})
+it.each(Object.entries(changes))(
+  "a read-only handler sees only the stored timers while an unfinished turn changes one (it %s the timer)",
+  async (_, change) => {
+    const depot = await openDepot(program)
+    const before = await depot.run(
+      turn((self) => Effect.andThen(self.timers.after("Run", "1 day", payload), dueTimes(self)))
+    )
+    const slow = turn((self) => Effect.andThen(change(self), Effect.delay(dueTimes(self), 200)))
+    const [after, during] = await depot.run(Effect.all([slow, Effect.delay(look, 100)], { concurrency: 2 }))
+    assert.notStrictEqual(after, before)
+    assert.deepStrictEqual([during, await depot.run(look)], [before, after])
+  }
+)

@@ -10,7 +10,7 @@ const registerAgain = async (books: AccountCluster): Promise<void> => {
 
 describe("a name that is registered again on one side of a partition keeps its state", () => {
   it.each([false, true])(
-    "if the other side fails its earlier registration over (row of an earlier release: %s)",
+    "if the other side restarts the earlier process of that name in a failover (row of an earlier release: %s)",
     async (isEarlier) => {
       const books = await new AccountCluster().open()
       await books.done("a", "+first")

@@ -48,7 +48,7 @@ const repeated: Record<string, SetTimer> = {
 }
 
 describe("a timer", () => {
-  it("drops its waiting message if it is replaced for the same time", async () => {
+  it("has its queued message dropped if it is replaced by a timer with the same due time", async () => {
     const { Bell, cluster, rings } = await open({})
     const atMs = await cluster.get("a", () => Clock.currentTimeMillis) + 1000
     await cluster.get("a", (bells) => bells.client(Bell, "bell").Set({ text: "old", atMs, takesMs: 0 }))
@@ -57,14 +57,17 @@ describe("a timer", () => {
     assert.deepStrictEqual(rings, ["new"])
   })
 
-  it.each(["after", "every"] as const)("keeps its retry delays if `run` sets it again by %s", async (how) => {
-    const { cluster, program, rings } = await open({ run: (timers, text) => timers[how]("Ring", 500, { text }) })
-    program.fatal = "old"
-    await cluster.pass(10_000)
-    assert.lengthOf(rings, 4)
-  })
+  it.each(["after", "every"] as const)(
+    "that is failing keeps its retry delays if the `run` hook sets it again (by %s)",
+    async (how) => {
+      const { cluster, program, rings } = await open({ run: (timers, text) => timers[how]("Ring", 500, { text }) })
+      program.fatal = "old"
+      await cluster.pass(10_000)
+      assert.lengthOf(rings, 4)
+    }
+  )
 
-  it("fires even if it wakes its process, whose `run` then sets the same timer again", async () => {
+  it("that wakes its process still fires if the `run` hook sets the same timer again at each wake", async () => {
     const { cluster, rings } = await open({ run: repeated["every"]! }, 1000)
     await cluster.pass(12_000)
     assert.lengthOf(rings, 2)
@@ -78,17 +81,20 @@ describe("a timer", () => {
   })
 })
 
-describe.each(Object.keys(repeated))("a timer set by %s whose payload a deploy changes", (kind) => {
-  it.each(["unreadable", "fatal"] as const)("keeps firing despite an overdue message that is %s", async (fault) => {
-    const { cluster, count, program, rings } = await open({ init: repeated[kind]! })
-    await cluster.pass(6000)
-    await cluster.leave("a")
-    await cluster.pass(6000)
-    Object.assign(program, { text: "new", [fault]: "old" })
-    rings.length = 0
-    await cluster.form("b")
-    await cluster.pass(28_000)
-    assert.isAtLeast(count("new"), 5)
-    assert.strictEqual(count("old"), fault === "fatal" ? 5 : 0)
-  })
+describe.each(Object.keys(repeated))("a repeated timer (set by %s) whose payload changes in a deploy", (kind) => {
+  it.each(["unreadable", "fatal"] as const)(
+    "keeps firing although its overdue message with the old payload can't be handled (it is %s)",
+    async (fault) => {
+      const { cluster, count, program, rings } = await open({ init: repeated[kind]! })
+      await cluster.pass(6000)
+      await cluster.leave("a")
+      await cluster.pass(6000)
+      Object.assign(program, { text: "new", [fault]: "old" })
+      rings.length = 0
+      await cluster.form("b")
+      await cluster.pass(28_000)
+      assert.isAtLeast(count("new"), 5)
+      assert.strictEqual(count("old"), fault === "fatal" ? 5 : 0)
+    }
+  )
 })

@@ -18,12 +18,12 @@ const heal = async (books: AccountCluster): Promise<void> => {
   )
 }
 
-describe("a conflict", () => {
+describe("resolving a conflict between two instances", () => {
   const dropped = (books: AccountCluster): ReadonlyArray<string> =>
     books.events.flatMap((event) => event._tag === "TimerDropped" ? [`${event.timer} of ${event.ref.name}`] : [])
 
   it.each([[Account, false], [Account, true], [Periodic, false], [Plain, true]] as const)(
-    "reports a timer that it drops once (case %#)",
+    "reports each dropped timer once (case %#)",
     async (type, merges) => {
       const books = await withoutStore(merges).open(type)
       await books.done("a", "+both")
@@ -105,7 +105,7 @@ describe("a node that leaves while no other has room", () => {
   }
 
   it.each([[Account, 0], [Plain, 1]] as const)(
-    "reports a state as lost only if the store can't have it (case %#)",
+    "reports a state as lost only if it can't be restored from the store (case %#)",
     async (type, count) => {
       const { leave } = await opened({}, type, ["a", "b"])
       assert.lengthOf(await leave(), count)
@@ -134,7 +134,7 @@ describe("an instance whose state is too large to be sent after a partition", ()
   })
 })
 
-it("a stored state that a registration of another type replaces is reported", async () => {
+it("the loss of a stored state is reported if its name is registered with another process type", async () => {
   const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
   await books.done("a", "+old")
   await books.restart()

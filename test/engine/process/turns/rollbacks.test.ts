@@ -34,13 +34,16 @@ describe("a reentrant call that times out", () => {
     ["both change", addInPlace, addInPlace, ["OutcomeUnknown", "1"]],
     ["it changes", add, addInPlace, ["OutcomeUnknown", "1"]],
     ["the waiting handler changes", addInPlace, add, ["1 2 3", "1 2 3"]]
-  ])("commits nothing if %s the state in place", async (_, outer, inner, outcomes) => {
-    const { burst, tryFor, turn } = await open()
-    await burst("a", turn(add("1")))
-    same(await burst("a", turn(outer("2"), tryFor(500, NAME, inner("half"), hang), outer("3")), turn()), outcomes)
-  })
+  ])(
+    "commits none of its changes, even if the state was mutated in place (%s it)",
+    async (_, outer, inner, outcomes) => {
+      const { burst, tryFor, turn } = await open()
+      await burst("a", turn(add("1")))
+      same(await burst("a", turn(outer("2"), tryFor(500, NAME, inner("half"), hang), outer("3")), turn()), outcomes)
+    }
+  )
 
-  it("is not committed by its retry", async () => {
+  it("doesn't have its changes committed when it is retried", async () => {
     const { burst, tryFor, turn } = await open()
     const twice = [tryFor(500, NAME, add("half"), hangAndCleanUp), tryFor(1000, NAME, add("1"))]
     same(await burst("a", turn(tryFor(4000, OTHER, ...twice))), ["1"])
@@ -61,13 +64,13 @@ describe("a reentrant call that times out", () => {
     same([[...writes], await burst("a", turn())], [["1"], ["1"]])
   })
 
-  it("continues for a handler that can't be interrupted", async () => {
+  it("keeps running if its handler is uninterruptible", async () => {
     const { burst, tryFor, turn } = await open()
     const back = toItsEnd(tryFor(4000, NAME, sleep(2500), add("1")))
     same(await burst("a", turn(toItsEnd(tryFor(500, OTHER, back)), add("2"))), ["1 2"])
   })
 
-  it("commits nothing of a later message", async () => {
+  it("doesn't commit the changes of a later message", async () => {
     const { List, burst, tryFor, turn } = await open()
     await burst("a", (sworm) => sworm.register("near@a", List, {}))
     await burst("a", turn(tryFor(500, "near@a", toItsEnd(sleep(1000), tryFor(4000, NAME, add("1"))))))
@@ -83,7 +86,7 @@ describe("a reentrant call that times out", () => {
 })
 
 describe("a call with an idempotency key takes effect once", () => {
-  it("with an error that doesn't encode", async () => {
+  it("even if it fails with an error that can't be encoded", async () => {
     const { burst, once, turn } = await open()
     const pay = once(add("1"), () => Effect.fail(0.5))
     same(await burst("a", pay, pay, turn()), ["0.5", "Encoding", "1"])
@@ -106,10 +109,10 @@ describe("a call with an idempotency key takes effect once", () => {
   })
 })
 
-describe("a change in place by the first turn is rolled back", () => {
+describe("an in-place mutation of the state in a process's first turn is rolled back", () => {
   const NEW = "new@a"
 
-  it("if it is interrupted", async () => {
+  it("if the turn is interrupted", async () => {
     const { List, burst, to } = await open()
     await burst("a", (sworm) => sworm.register(NEW, List, {}))
     same(await burst("a", to(NEW, addInPlace("half"), () => Effect.interrupt), to(NEW)), ["Timeout", ""])

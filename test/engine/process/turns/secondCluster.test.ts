@@ -14,8 +14,8 @@ const withTwoCopies = async (options?: BankOptions): Promise<AccountCluster> => 
   return books
 }
 
-describe("an instance in a second cluster acknowledges nothing after a deletion", () => {
-  it("if it has written last", async () => {
+describe("if two clusters share a store and one deletes a process, the other's instance acknowledges no call", () => {
+  it("even if that instance made the latest write", async () => {
     const books = await withTwoCopies()
     await books.done("b", "+second")
     await books.cluster.get("a", (bank) => bank.unregister(NAME))
@@ -23,7 +23,7 @@ describe("an instance in a second cluster acknowledges nothing after a deletion"
   })
 
   it.each([["stop", true], ["unregister", true], ["unregister", false]])(
-    "by %s, if the first cluster has overtaken it (conditional writes: %s)",
+    "if the deleting cluster made the latest write (deleted by %s, conditional writes: %s)",
     async (end, isFenced) => {
       const books = await withTwoCopies({ store: (store) => isFenced ? store : { ...store, fenced: undefined } })
       await books.done("b", "+second")
@@ -72,7 +72,7 @@ it.each([false, true])(
 )
 
 it.each(["a", "c"])(
-  "a registration by %s whose registrar is lost returns only when its record is stored",
+  "a registration (by %s) returns only once it is stored, even if the node that coordinates it is lost",
   async (id) => {
     const books = new AccountCluster()
     const { stores, cluster } = books
@@ -92,7 +92,7 @@ it.each(["a", "c"])(
 )
 
 it.each([0, 3_600_000])(
-  "an instance can write despite the fencing token of a lost node that started days later, %i ms ahead",
+  "an instance can still write if a lost node that started days later has left a higher fencing token (%i ms ahead)",
   async (aheadMs) => {
     const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+first")
@@ -108,7 +108,7 @@ it.each([0, 3_600_000])(
   }
 )
 
-it("an instance that continues after its snapshot was merged loses nothing", async () => {
+it("an instance that keeps running after another has merged its snapshot loses no change", async () => {
   const books = await withTwoCopies({ merges: true })
   const { stores: { snapshots }, cluster } = books
   await books.done("b", "+second")

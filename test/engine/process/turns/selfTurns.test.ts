@@ -172,7 +172,7 @@ describe("a process that is marked as busy", () => {
   })
 })
 
-describe("a log", () => {
+describe("an append-only log of a process", () => {
   const lineOf = (n: number): string => `${n} \ud800\n`.padEnd(3000, "é")
   const first = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, n) => lineOf(n))
   const fill = async (shop: Workshop, from: number, to: number): Promise<void> => {
@@ -204,7 +204,7 @@ describe("a log", () => {
     assert.deepStrictEqual(await shop.lines(), first(5))
   })
 
-  it("keeps its entries in the state while parts can't be stored", async () => {
+  it("keeps its entries in the state while its segments can't be stored", async () => {
     const shop = await new Workshop().open()
     shop.refusesParts = true
     await fill(shop, 0, 7)
@@ -213,7 +213,7 @@ describe("a log", () => {
     assert.deepStrictEqual([await shop.lines(), shop.parts.size], [first(8), 2])
   })
 
-  it("reports a part that is missing", async () => {
+  it("reports a segment that is missing from the store", async () => {
     const shop = await new Workshop().open()
     await fill(shop, 0, 5)
     Effect.runSync(shop.stores.snapshots.remove("", [...shop.parts][0]!))
@@ -221,7 +221,7 @@ describe("a log", () => {
     assert.include(String(read), "is missing or damaged")
   })
 
-  it("deletes its parts when it is cleared, also one that no state refers to", async () => {
+  it("deletes its stored segments when it is cleared, including one that no state refers to", async () => {
     const shop = await new Workshop().open()
     await fill(shop, 0, 6)
     await shop.committed((self) => Effect.andThen(Lines.append(self, ["undone"]), Effect.interrupt))

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Account, AccountCluster, NAME } from "./accounts.ts"
 
-it("a conflict that takes most of settleTimeout keeps the responses of the superseded instance", async () => {
+it("a conflict whose resolution takes most of settleTimeout keeps the remembered responses of the losing instance", async () => {
   const settings = { settleTimeout: "5 seconds" } as const
   const books = await new AccountCluster({
     names: "memory",

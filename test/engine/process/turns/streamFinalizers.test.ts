@@ -33,24 +33,27 @@ const open = async (isStrict = true, run?: () => Effect.Effect<void>) => {
   }
 }
 
-describe.each([true, false])("the changes of a stream's finalizer, strict backend: %s,", (isStrict) => {
-  it.each(["a leave", "the last node's stop", "a move", "a failed move"])("are stored at %s", async (event) => {
-    const { burst, cluster, follow, jobOf, losses, move, notes, send, to, turn } = await open(isStrict)
-    const note: Step = (self) => notes!.set(self, "n", 1)
-    const timer: Step = (self) => self.timers.after("Do", 3000, jobOf(add("fired")))
-    if (event === "the last node's stop") await cluster.leave("b")
-    const finalizer = atEnd(sleep(300), add("left"), note, timer, send(OTHER, add("sent")))
-    await follow(event === "a leave" ? "b" : "a", add("joined"), finalizer)
-    if (event === "a failed move") cluster.world.hold("b", true)
-    if (event.endsWith("move")) same(await move(), event === "a move" ? "Success" : "Failure")
-    else await cluster.leave("a")
-    for (const { id } of cluster.world.running) cluster.world.crash(id)
-    await cluster.form("c")
-    await cluster.pass(30_000)
-    const hasNote: Step = (self) => Effect.flatMap(notes!.get(self, "n"), ({ _tag }) => Effect.fail(_tag))
-    same(await burst("c", turn(), turn(hasNote), to(OTHER)), ["joined left fired", "Some", "sent"])
-    same(losses(), [])
-  })
+describe.each([true, false])("the state changes of a stream's finalizer (strict backend: %s)", (isStrict) => {
+  it.each(["a leave", "the last node's stop", "a move", "a failed move"])(
+    "are stored when a move or a shutdown ends the stream (%s)",
+    async (event) => {
+      const { burst, cluster, follow, jobOf, losses, move, notes, send, to, turn } = await open(isStrict)
+      const note: Step = (self) => notes!.set(self, "n", 1)
+      const timer: Step = (self) => self.timers.after("Do", 3000, jobOf(add("fired")))
+      if (event === "the last node's stop") await cluster.leave("b")
+      const finalizer = atEnd(sleep(300), add("left"), note, timer, send(OTHER, add("sent")))
+      await follow(event === "a leave" ? "b" : "a", add("joined"), finalizer)
+      if (event === "a failed move") cluster.world.hold("b", true)
+      if (event.endsWith("move")) same(await move(), event === "a move" ? "Success" : "Failure")
+      else await cluster.leave("a")
+      for (const { id } of cluster.world.running) cluster.world.crash(id)
+      await cluster.form("c")
+      await cluster.pass(30_000)
+      const hasNote: Step = (self) => Effect.flatMap(notes!.get(self, "n"), ({ _tag }) => Effect.fail(_tag))
+      same(await burst("c", turn(), turn(hasNote), to(OTHER)), ["joined left fired", "Some", "sent"])
+      same(losses(), [])
+    }
+  )
 })
 
 /** Makes a change as the manual recommends for a finalizer. */
@@ -59,7 +62,7 @@ const committed = (step: Step): Step => (self, sworm) => {
   return Effect.catchIf(Process.commit(self, change), (error) => !error.mayHaveRun, () => change)
 }
 
-describe("a finalizer whose reader leaves during a turn that is rolled back", () => {
+describe("a stream's finalizer whose reader leaves during a turn that is rolled back", () => {
   const leaveDuringTurn = async (finalizer: Step) => {
     const { cluster, follow, leaveAfter, losses, stored, turn } = await open()
     await follow("b", add("joined"), atEnd(finalizer))
@@ -69,7 +72,7 @@ describe("a finalizer whose reader leaves during a turn that is rolled back", ()
     return [stored(), losses()] as const
   }
 
-  it("loses a direct change, and the warning recommends Process.commit", async () => {
+  it("loses a change that it makes without Process.commit, and a warning recommends Process.commit", async () => {
     const [words, losses] = await leaveDuringTurn(add("left"))
     same([words, losses.length], ["joined", 1])
     assert.include(losses[0], "In a finalizer, make changes with Process.commit")
@@ -80,7 +83,7 @@ describe("a finalizer whose reader leaves during a turn that is rolled back", ()
   })
 })
 
-describe("a finalizer that commits after a crash", () => {
+describe("a stream's finalizer that calls Process.commit after the process has crashed", () => {
   const crashWith = async (changeOf: (...args: Parameters<Step>) => Effect.Effect<unknown, unknown>) => {
     const { burst, cluster, jobOf, List, turn } = await open()
     let outcome: string | undefined
@@ -119,28 +122,31 @@ describe("a stream that begins after a crash", () => {
   })
 })
 
-describe.each([false, true])("a finalizer that commits, with a run %s,", (hasRun) => {
-  it.each(["a move", "a move that waits for a turn", "the last node's stop"])("is stored once at %s", async (event) => {
-    const { burst, cluster, follow, leaveAfter, losses, move, turn } = await open(
-      true,
-      hasRun ? () => Effect.never : undefined
-    )
-    await follow("a", add("joined"), atEnd(committed(add("left"))))
-    if (event === "a move that waits for a turn") {
-      cluster.begin("a", turn(sleep(500)))
-      leaveAfter(100)
-      await cluster.pass(10)
+describe.each([false, true])("a change that a stream's finalizer commits (with a `run` hook: %s)", (hasRun) => {
+  it.each(["a move", "a move that waits for a turn", "the last node's stop"])(
+    "is stored once when a move or a shutdown ends the stream (%s)",
+    async (event) => {
+      const { burst, cluster, follow, leaveAfter, losses, move, turn } = await open(
+        true,
+        hasRun ? () => Effect.never : undefined
+      )
+      await follow("a", add("joined"), atEnd(committed(add("left"))))
+      if (event === "a move that waits for a turn") {
+        cluster.begin("a", turn(sleep(500)))
+        leaveAfter(100)
+        await cluster.pass(10)
+      }
+      if (event === "the last node's stop") {
+        for (const id of ["b", "a"]) await cluster.leave(id)
+        await cluster.form("b")
+      } else same(await move(), "Success")
+      same([await burst("b", turn()), losses()], [["joined left"], []])
     }
-    if (event === "the last node's stop") {
-      for (const id of ["b", "a"]) await cluster.leave(id)
-      await cluster.form("b")
-    } else same(await move(), "Success")
-    same([await burst("b", turn()), losses()], [["joined left"], []])
-  })
+  )
 })
 
 describe("a stream", () => {
-  it("without changes survives a failed move, and its finalizer's change is kept at a leave", async () => {
+  it("that changes nothing survives a failed move, and its finalizer's change is kept when the node leaves", async () => {
     const { cluster, follow, move, stored } = await open()
     const reading = await follow("a", atEnd(add("left")))
     cluster.world.network.partition(["a"], ["b"])
@@ -150,7 +156,7 @@ describe("a stream", () => {
     same(stored(), "left")
   })
 
-  it("with a slow finalizer doesn't hold up a move, and the loss is logged", async () => {
+  it("with a slow finalizer doesn't delay a move, and the loss of the finalizer's change is logged", async () => {
     const { burst, cluster, follow, losses, move, turn } = await open()
     await follow("b", add("joined"), atEnd(sleep(3000), add("left")))
     same(await move(), "Success")
@@ -158,7 +164,7 @@ describe("a stream", () => {
     same([await burst("b", turn()), losses().length], [["joined"], 1])
   })
 
-  it("whose last changes can't be stored at a stop logs that", async () => {
+  it("logs the loss if its last changes can't be stored at a shutdown", async () => {
     const { cluster, follow, losses, notes } = await open()
     await cluster.leave("b")
     await follow("a", atEnd((self) => notes!.set(self, "n", 1)))

@@ -30,7 +30,7 @@ const open = async (options: Parameters<typeof openLists>[0] = {}) => {
 
 describe("the state changes that a stream makes", () => {
   it.each([["a", true], ["b", true], ["b", false]])(
-    "are stored before each element: reader on %s, strict backend: %s",
+    "are stored before each element is emitted: reader on %s, strict backend: %s",
     async (id, isStrict) => {
       const { burst, flow, witnessed, writes } = await open({ isStrict })
       same(await burst(id, flow(all(add("1"), sleep(2000), add("2")), all(), add("3"))), ["1 2,1 2,1 2 3"])
@@ -39,7 +39,7 @@ describe("the state changes that a stream makes", () => {
     }
   )
 
-  it("are stored before its error", async () => {
+  it("are stored before the reader gets the stream's error", async () => {
     const { burst, flow, writes } = await open()
     same(await burst("b", flow(all(add("1"), () => Effect.fail("declined")))), ["declined"])
     same(writes, ["1"])
@@ -66,7 +66,7 @@ describe("the state changes that a stream makes", () => {
     same(await burst("b", to(OTHER)), ["sent"])
   })
 
-  it("move with its collection entries, and stop when the move begins", async () => {
+  it("move to the next node with the stream's collection entries, and no more are made once the move begins", async () => {
     const { cluster, contents, flow, note } = await open()
     cluster.begin("a", flow(all(add("s"), note("n"), sleep(550), add("late"), note("late"), sleep(9000))))
     await cluster.pass(500)
@@ -74,7 +74,7 @@ describe("the state changes that a stream makes", () => {
     same(await contents(), ["s", "n"])
   })
 
-  it("don't move without its entries while the store is unavailable", async () => {
+  it("don't move to another node without the stream's collection entries while the store is unavailable", async () => {
     const { cluster, contents, flow, note } = await open()
     cluster.begin("a", flow(all(add("s"), note("n"), sleep(9000))))
     await cluster.pass(500)
@@ -134,11 +134,14 @@ describe("the state changes that a stream makes", () => {
     same([ends, stored()], [["1", "1 2", "1 2 3"], "1 2 3"])
   })
 
-  it.each([200, 9000])("can stop the process ahead of queued calls, if the reader stays for %i ms", async (ms) => {
-    const { burst, flow, turn } = await open()
-    const stopping: Call = (sworm) => Effect.timeout(flow(all(sleep(100), stop))(sworm), ms)
-    same((await burst("a", stopping, turn(sleep(300)), turn(add("1"))))[2], "Stopped")
-  })
+  it.each([200, 9000])(
+    "can stop the process before queued calls are handled (the reader stays for %i ms)",
+    async (ms) => {
+      const { burst, flow, turn } = await open()
+      const stopping: Call = (sworm) => Effect.timeout(flow(all(sleep(100), stop))(sworm), ms)
+      same((await burst("a", stopping, turn(sleep(300)), turn(add("1"))))[2], "Stopped")
+    }
+  )
 
   it("can delete the process by `stop` before the stream's last elements", async () => {
     const { burst, cluster, contents, flow } = await open()
@@ -148,9 +151,9 @@ describe("the state changes that a stream makes", () => {
   })
 })
 
-describe("a stream fails", () => {
+describe("a stream that changes its process's state fails", () => {
   it.each([["an undo", interrupt], ["a crash", die]])(
-    "if %s discards its changes, and makes no more",
+    "and makes no more changes if its changes are discarded (by %s)",
     async (_, end) => {
       const { burst, contents, flow, note, timer, turn, witnessed } = await open()
       const step = all(sleep(100), add("s"), note("n"), timer("fired"), sleep(1000), add("late"), note("late"))
@@ -159,14 +162,14 @@ describe("a stream fails", () => {
     }
   )
 
-  it("and its finalizer cleans up after a change that was stored", async () => {
+  it("and its finalizer's cleanup is stored if the stream's earlier change was stored", async () => {
     const { burst, contents, flow, note } = await open()
     const unfit: Step = (self, sworm) => Effect.catchCause(note("n", 0.5)(self, sworm), () => add("late")(self, sworm))
     same(await burst("a", flow(all(add("joined"), atEnd(add("left"))), unfit)), [UNKNOWN])
     same(await contents(), ["joined left", ""])
   })
 
-  it("and its finalizer doesn't clean up after a change that was discarded", async () => {
+  it("and its finalizer's cleanup is discarded if the stream's earlier change was discarded", async () => {
     const { burst, contents, flow, turn } = await open()
     await burst("a", flow(all(sleep(100), add("joined"), atEnd(add("left")))), turn(sleep(500), interrupt))
     same(await contents(), ["", ""])
@@ -203,7 +206,7 @@ describe("a stream fails", () => {
     same(await contents(), ["", ""])
   })
 
-  it("without saying that it has changed nothing, if a change is stored", async () => {
+  it("with OutcomeUnknown, and doesn't claim that nothing has changed, if one of its changes is stored", async () => {
     const { cluster, flow, note, stored, turn } = await open()
     const unfit = note("unfit", 0.5)
     const calls = [
@@ -227,7 +230,7 @@ describe("a stream fails", () => {
 })
 
 describe("a stream", () => {
-  it("doesn't hold the mailbox while it waits for its source or its reader", async () => {
+  it("doesn't block other messages while it waits for its source or its reader", async () => {
     const { burst, elements, turn } = await open()
     const slowly: Call = (sworm) =>
       Stream.runForEach(elements(sworm, all(add("1"), sleep(2000)), add("2"), add("3")), () => Effect.sleep(5000))

@@ -147,14 +147,17 @@ function* violations({ found, kind, setBy, tries, way }: Cell, rings: number): G
 }
 
 describe.each(["strict", "gossip"])("every kind of timer, on %s,", (backend) => {
-  it.each(["sleep", "a move", "a stop", "a kill"])("keeps its guarantees through %s", async (event) => {
-    const { cells, ringsOf } = await play(backend, event)
-    const wrong: Array<string> = []
-    for (const [name, cell] of cells) {
-      const broken = [...violations(cell, await ringsOf(name))]
-      const tries = cell.tries.map(({ atMs, fails }) => `${Math.round(atMs / 1000)}${fails ? "!" : ""}`)
-      if (broken.length > 0) wrong.push(`${name}: ${broken.join(", ")}. Tries: ${tries.join(" ")}`)
+  it.each(["sleep", "a move", "a stop", "a kill"])(
+    "fires as documented although its process is interrupted (by %s)",
+    async (event) => {
+      const { cells, ringsOf } = await play(backend, event)
+      const wrong: Array<string> = []
+      for (const [name, cell] of cells) {
+        const broken = [...violations(cell, await ringsOf(name))]
+        const tries = cell.tries.map(({ atMs, fails }) => `${Math.round(atMs / 1000)}${fails ? "!" : ""}`)
+        if (broken.length > 0) wrong.push(`${name}: ${broken.join(", ")}. Tries: ${tries.join(" ")}`)
+      }
+      assert.strictEqual(wrong.length, 0, wrong.join("\n"))
     }
-    assert.strictEqual(wrong.length, 0, wrong.join("\n"))
-  })
+  )
 })

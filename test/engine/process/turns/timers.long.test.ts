@@ -49,19 +49,22 @@ describe("a timer whose handler dies", () => {
     assert.deepStrictEqual([await books.lines("a"), books.told("GivenUp")], [["rang"], []])
   })
 
-  it.each(["a restart of its node", "a reset"])("seven times is reported and kept, and fires after %s", async (how) => {
-    const books = await new AccountCluster().open(Account, ["a"])
-    await books.done("a", "after 100 +rang;flaky")
-    await books.cluster.pass(100_000)
-    assert.strictEqual(books.count("flaky"), 7)
-    assert.match(books.told("TimerFailed").join("|"), /^has crashed its process 7 times. It is kept[^|]*$/)
-    books.isFlaky = false
-    await (how === "a reset" ? books.cluster.get("a", (bank) => bank.reset(NAME)) : books.restart())
-    await books.cluster.until("it has fired", () => books.count("flaky") === 8)
-    // a read doesn't wait for the turn, but the next message does
-    await books.done("a", "sleep 0")
-    assert.deepStrictEqual(await books.lines("a"), ["rang"])
-  })
+  it.each(["a restart of its node", "a reset"])(
+    "seven times is reported and kept, and can fire again later (after %s)",
+    async (how) => {
+      const books = await new AccountCluster().open(Account, ["a"])
+      await books.done("a", "after 100 +rang;flaky")
+      await books.cluster.pass(100_000)
+      assert.strictEqual(books.count("flaky"), 7)
+      assert.match(books.told("TimerFailed").join("|"), /^has crashed its process 7 times. It is kept[^|]*$/)
+      books.isFlaky = false
+      await (how === "a reset" ? books.cluster.get("a", (bank) => bank.reset(NAME)) : books.restart())
+      await books.cluster.until("it has fired", () => books.count("flaky") === 8)
+      // a read doesn't wait for the turn, but the next message does
+      await books.done("a", "sleep 0")
+      assert.deepStrictEqual(await books.lines("a"), ["rang"])
+    }
+  )
 
   it("seven times stops firing until a move, unless its process is durable", async () => {
     const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
@@ -71,7 +74,7 @@ describe("a timer whose handler dies", () => {
     assert.match(books.told("TimerFailed").join(), /fires again after a move/)
   })
 
-  it('is dropped and reported, without "eachCall"', async () => {
+  it('is dropped and reported if the process has no "eachCall" snapshots', async () => {
     const books = await new AccountCluster().open(Plain, ["a"])
     await books.done("a", "after 100 die")
     await books.cluster.pass(5000)
@@ -80,7 +83,7 @@ describe("a timer whose handler dies", () => {
   })
 })
 
-it.each([Account, Plain])("a timer of $name whose handler fails with an error is reported once", async (type) => {
+it.each([Account, Plain])("a timer whose handler fails with an error is reported once ($name)", async (type) => {
   const books = await new AccountCluster().open(type, ["a"])
   await books.done("a", "after 100 +rang;fail")
   await books.cluster.pass(60_000)
@@ -88,7 +91,7 @@ it.each([Account, Plain])("a timer of $name whose handler fails with an error is
   assert.match(books.told("TimerFailed").join("|"), /^was answered with an error[^|]*declined[^|]*$/)
 })
 
-describe.each([Sleeper, Periodic])("a sleeping process of $name", (type) => {
+describe.each([Sleeper, Periodic])("a sleeping process (of type $name)", (type) => {
   it("gets one message for each period of a repeated timer, and none when a call wakes it", async () => {
     const books = await new AccountCluster().open(type, ["a"])
     await books.done("a", "every 40000 +tick")
@@ -99,13 +102,16 @@ describe.each([Sleeper, Periodic])("a sleeping process of $name", (type) => {
     assert.strictEqual(books.count("+tick"), 2)
   })
 
-  it.each(["after", "every"])("gets an overdue message once, although init sets the timer by %s", async (verb) => {
-    const books = await new AccountCluster().open(type, ["a"], [`${verb} 40000 +rang`])
-    await books.cluster.pass(5000)
-    await books.restart(100_000)
-    await books.cluster.pass(3000)
-    assert.deepStrictEqual(await books.lines("a"), ["rang"])
-  })
+  it.each(["after", "every"])(
+    "gets the message of an overdue timer once, although init sets the timer again (by %s)",
+    async (verb) => {
+      const books = await new AccountCluster().open(type, ["a"], [`${verb} 40000 +rang`])
+      await books.cluster.pass(5000)
+      await books.restart(100_000)
+      await books.cluster.pass(3000)
+      assert.deepStrictEqual(await books.lines("a"), ["rang"])
+    }
+  )
 
   it("keeps the phase of a repeated timer that init sets at each wake-up", async () => {
     const books = await new AccountCluster().open(type, ["a"], ["every 40000 +tick"])

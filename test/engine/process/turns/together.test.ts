@@ -57,7 +57,7 @@ describe("a turn that is rolled back", () => {
     assert.strictEqual(await count(), 100)
   })
 
-  it("is followed by the periodic snapshot that came due during it", async () => {
+  it("doesn't skip a periodic snapshot that came due while the turn ran", async () => {
     const { ask, count, cluster } = await open({ type: periodic, handlers: { Keyed: () => Effect.sleep(5000) } }, three)
     await ask((counter) => counter.Add())
     await ask((counter) => Effect.timeout(counter.Keyed({ id: "x" }), 2000))
@@ -140,7 +140,7 @@ describe("an uninterruptible handler that outlives a restart of its process", ()
 })
 
 describe("a timer", () => {
-  it("that `init` sets at each start, and whose handler dies, stops crashing the process", async () => {
+  it("whose handler always dies eventually stops crashing the process, even if `init` sets it at each start", async () => {
     let deaths = 0
     const { cluster } = await open({
       type: eachCall,
@@ -212,7 +212,7 @@ describe("a timer", () => {
 describe("reset with dropState", () => {
   const sworm = { names: "durable" } as const
 
-  it("starts a process whose stored state kills `init`", async () => {
+  it("starts a process whose stored state makes `init` crash", async () => {
     let isPoison = false
     const init: Probe["init"] = ({ handoff }) =>
       isPoison && handoff !== undefined ? Effect.die("boom") : Effect.succeed(0)

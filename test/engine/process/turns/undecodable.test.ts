@@ -115,7 +115,7 @@ describe("a stored state that can't be decoded", () => {
     assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))
   })
 
-  it("of an instance that has died behind a partition is merged by a node that can decode it", async () => {
+  it("is merged by a node that can decode it, if its instance has died during a partition", async () => {
     const Any = Schema.Union([Schema.String, Schema.Int])
     const protocol = [Rpc.make("Add", { payload: { line: Any }, success: Schema.Array(Any) })]
     let initMs = 0

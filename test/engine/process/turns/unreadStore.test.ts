@@ -93,7 +93,7 @@ describe("a process with periodic snapshots that has started from a replica whil
   })
 })
 
-it("an instance in conflict with a dead one during a store outage merges the stored state later", async () => {
+it("an instance that conflicts with a dead instance during a store outage merges the stored state after the outage", async () => {
   const { books, link } = withLink(true)
   const { cluster } = books
   await books.open(Account, ["a", "b", "c", "d"])

@@ -6,7 +6,7 @@ import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOf, follow, type Follower, Game, isRising, Kept, KeptClock, streamsOn, turn, views } from "./games.ts"
 import { framesOf } from "../../../../src/messaging/calls/client.ts"
 
-describe("a follower", { timeout: TIMEOUT_MS }, () => {
+describe("a follower of a view", { timeout: TIMEOUT_MS }, () => {
   it("follows a changing process through ten moves, and never sees an older value", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
@@ -28,7 +28,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     for (const { turns } of followers) assert.isTrue(isRising(turns), turns.join())
   })
 
-  it("that wants to know about gaps learns of a lost connection, but not of a move", async () => {
+  it("that has asked to be told of gaps is notified of a lost connection, but not of a move", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     await cluster.get("a", (games) => games.register("one@a", Kept, {}))
@@ -46,7 +46,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     assert.isUndefined(patient!.exit)
   })
 
-  it("gets nothing new from a move alone", async () => {
+  it("gets no new value if the process only moves", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     await cluster.get("a", (games) => games.register("one@a", Game, {}))
@@ -118,7 +118,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     for (const { turns } of followers) assert.deepStrictEqual(turns, [0, 1, 2, 3])
   })
 
-  it("sees no change of `run` before it is stored", async () => {
+  it("sees no change of the `run` hook before it is stored", async () => {
     const memory = SnapshotStore.makeMemory()
     let isAway = false
     const put = (...args: Parameters<typeof memory.put>) =>

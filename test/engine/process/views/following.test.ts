@@ -28,7 +28,7 @@ const twoNodes = async (): Promise<GameCluster> => {
 const allEndOn = (cluster: GameCluster, followers: ReadonlyArray<Follower>, last: number) =>
   cluster.until(`all see ${last}`, () => followers.every(({ turns }) => turns.at(-1) === last))
 
-describe("a follower", { timeout: TIMEOUT_MS }, () => {
+describe("a follower of a view", { timeout: TIMEOUT_MS }, () => {
   it("gets the present value, then each change, on any node", async () => {
     const cluster = await twoNodes()
     await turn(cluster, "b", "one@a", 5)
@@ -75,7 +75,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     for (const { turns } of followers) assert.isTrue(isRising(turns))
   })
 
-  it("sees the changes from before it subscribed, even beside a slow follower", async () => {
+  it("sees the changes made before it subscribed, even if another follower is slow", async () => {
     const cluster = await twoNodes()
     const slow = ["a", "b"].map((id) => follow(cluster, id, "one@a", { atMost: "1 minute" }))
     await allEndOn(cluster, slow, 0)
@@ -154,7 +154,7 @@ describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("fails without an outdated value if the process has ended before it began", async () => {
+  it("fails, and emits no outdated value, if the process has ended before the stream began", async () => {
     const cluster = await twoNodes()
     await allEndOn(cluster, [follow(cluster, "b", "one@a")], 0)
     cluster.world.network.partition(["a"], ["b"])
@@ -177,7 +177,7 @@ describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
     await allEndOn(cluster, ["a", "b"].map((id) => follow(cluster, id, "one@a")), 2)
   })
 
-  it("fails if the view is larger than a frame, on another node", async () => {
+  it("fails on another node if the view's value is larger than a network frame", async () => {
     const cluster = await twoNodes()
     const Long = View.of(Game, "Long", Schema.String, ({ turn }) => "x".repeat(turn))
     await turn(cluster, "b", "one@a", 3_000_000)

@@ -58,7 +58,7 @@ describe("the latest value of a view", () => {
       assert.deepStrictEqual(frames[1], { all: [...lines.slice(1), "line 100"] })
     }))
 
-  it.effect("gives readers with the same value the same frame, which is made once", () =>
+  it.effect("is encoded once for all readers that have the same previous value", () =>
     Effect.gen(function* () {
       const latest = yield* latestValue()
       latest.set(players(0))
@@ -117,7 +117,7 @@ describe("a process", () => {
     assert.throws(declare, SwormError.InvalidInput, /"Game" has a view "Turn" already/)
   })
 
-  it.effect("shows a view to 1,024 nodes, and rejects others", () =>
+  it.effect("serves a view to at most 1,024 nodes, and rejects further nodes", () =>
     Effect.gen(function* () {
       const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const views = new PublishedViews(process, () => {})

@@ -50,7 +50,7 @@ const start = async (members: ReadonlySet<string> | undefined) => {
 }
 
 describe("a view with middleware", { timeout: TIMEOUT_MS }, () => {
-  it("admits each follower by its own headers, also beside one that is admitted", async () => {
+  it("checks each follower by its own headers, even if another follower is already admitted", async () => {
     const { add, follow, cluster } = await start(new Set(["ada"]))
     const members = [follow("a", "ada"), follow("b", "ada")]
     await cluster.until("they follow", () => members.every(({ counts }) => counts.length === 1))

@@ -16,7 +16,7 @@ const valueOf = (random: () => number, depth: number): Schema.Json => {
   return Object.fromEntries(keys.map((key) => [key, valueOf(random, depth - 1)]))
 }
 
-describe("a patch", () => {
+describe("a patch between two values of a view", () => {
   it("reproduces the new value, including its key order", () => {
     const random = seededRandom(1)
     for (let round = 0; round < 1000; round++) {
@@ -32,7 +32,7 @@ describe("a patch", () => {
     assert.deepStrictEqual(afters.map((after) => patchBetween(before, { ...after }).length), [0, 1, 1, 1, 1, 2])
   })
 
-  it("is sent if only the order has changed", () => {
+  it("is sent if only the order of keys has changed", () => {
     const latest = new LatestValue({ nowMs: () => 0, isJson: true })
     for (const value of [{ a: 1, b: 2 }, { b: 2, a: 1 }]) latest.set(value)
     assert.deepStrictEqual(Object.keys(latest.value!), ["b", "a"])

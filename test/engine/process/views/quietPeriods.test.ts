@@ -18,7 +18,7 @@ const ArenaLayer = Arenas.toLayer(Arena, {
 })
 
 it.effect.each([2557, 10_100])(
-  "a follower sees each change that `run` makes after %i quiet milliseconds",
+  "a follower sees each change that the `run` hook makes after %i ms without activity",
   (quietMs) =>
     Effect.gen(function* () {
       const arenas = yield* Arenas

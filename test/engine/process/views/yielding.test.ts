@@ -56,7 +56,7 @@ describe("a follower whose fiber yields at any step", () => {
       assert.deepStrictEqual(wrong, [])
     }))
 
-  itVirtual("leaves nothing behind on its own node", () =>
+  itVirtual("leaks no subscription on its own node", () =>
     Effect.gen(function* () {
       const wrong = yield* atEachStep(() => {
         let open = 0
@@ -79,7 +79,7 @@ describe("a follower whose fiber yields at any step", () => {
       assert.deepStrictEqual(wrong, [])
     }))
 
-  itVirtual("leaves nothing behind at the process", () =>
+  itVirtual("leaks no subscription at the process", () =>
     Effect.gen(function* () {
       const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const wrong = yield* atEachStep(() => {

@@ -57,7 +57,7 @@ describe("with a fenced store, the only instance of a process", { timeout: TIMEO
   it.each([
     { what: "the same ids", ids: ["a", "b", "c"] },
     { what: "new ids", ids: ["x", "y", "z"] }
-  ])("writes after a failover and a restart of all nodes, with $what", async ({ ids }) => {
+  ])("can write after a failover and a restart of all nodes ($what)", async ({ ids }) => {
     const { add, open, cluster } = clusterOn(newStore(), Placement.quorum(2))
     const { node } = await open("a", "b", "c")
     const survivor = node === "a" ? "b" : "a"
@@ -71,7 +71,7 @@ describe("with a fenced store, the only instance of a process", { timeout: TIMEO
     await cluster.until("all know its epoch", () => ids.every((id) => cluster.epoch(id, NAME)! > before))
   })
 
-  it("writes while a member is dead, if its side is the only one with a quorum", async () => {
+  it("can write while a member is dead, if its side is the only one with a quorum", async () => {
     const { add, addAt, open, cluster } = clusterOn(newStore(), Placement.quorum(2))
     const { epoch, node } = await open("a", "b", "c")
     addAt(epoch + 1_000_000)
@@ -91,7 +91,7 @@ describe("with a fenced store, the only instance of a process", { timeout: TIMEO
     assert.isTrue(Exit.isSuccess(await set("a", 21)))
   })
 
-  it("doesn't raise its epoch above a token that no cluster can have issued", async () => {
+  it("doesn't raise its epoch to overtake a stored fencing token that is impossibly high", async () => {
     const { add, addAt, open, cluster } = clusterOn(newStore())
     const { epoch } = await open("a", "b")
     addAt(Number.MAX_SAFE_INTEGER)
@@ -123,7 +123,7 @@ describe("a fenced store keeps rejecting an outdated instance", { timeout: TIMEO
     assert.notStrictEqual(cluster.status("a", "b"), "dead")
   })
 
-  it.each(["a", "x"])("of the earlier of two clusters on one store, whose node is %s", async (id) => {
+  it.each(["a", "x"])("that belongs to the older of two clusters that share the store (its node is %s)", async (id) => {
     const store = newStore()
     const [earlier, later] = [clusterOn(store), clusterOn(store)]
     await earlier.open("a")

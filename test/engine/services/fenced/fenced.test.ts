@@ -75,70 +75,74 @@ const isDone = (exit: Exit.Exit<unknown, { readonly _tag: string }>): boolean =>
   return false
 }
 
-describe("[T11] two instances of a process during a partition", { timeout: TIMEOUT_MS }, () => {
-  it("the older one can write until the newer one has written, and then gets StaleToken", async () => {
-    const { add, ops, set, token, cluster } = await form("one@a", "a", "b")
-    assert.isTrue(isDone(await add("b", "before")))
-    await cluster.part(["a"], ["b"])
-    await cluster.until("both run it", () => cluster.running().length === 2)
-    assert.isTrue(isDone(await add("a", "early")))
-    assert.isTrue(isDone(await add("b", "late")))
-    const refused = await add("a", "too late")
-    assert.strictEqual(failureOf(refused), "StaleToken")
-    const stale = Option.getOrThrow(Exit.findErrorOption(refused)) as SwormError.StaleToken
-    assert.deepStrictEqual([stale.name, stale.token, stale.newer], ["one@a", await token("a"), await token("b")])
-    assert.isFalse(isDone(await set("a", [])))
-    assert.deepStrictEqual(await ops("a"), ["before", "early", "late"], "what it reads is what there is")
-    await cluster.heal()
-    await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
-    for (const id of ["a", "b"]) assert.isTrue(isDone(await add(id, id)))
-    assert.deepStrictEqual(await ops("a"), ["before", "early", "late", "a", "b"])
-  })
+describe(
+  "[T11] when two instances of a process write to a fenced store during a partition",
+  { timeout: TIMEOUT_MS },
+  () => {
+    it("the older one can write until the newer one has written, and then gets StaleToken", async () => {
+      const { add, ops, set, token, cluster } = await form("one@a", "a", "b")
+      assert.isTrue(isDone(await add("b", "before")))
+      await cluster.part(["a"], ["b"])
+      await cluster.until("both run it", () => cluster.running().length === 2)
+      assert.isTrue(isDone(await add("a", "early")))
+      assert.isTrue(isDone(await add("b", "late")))
+      const refused = await add("a", "too late")
+      assert.strictEqual(failureOf(refused), "StaleToken")
+      const stale = Option.getOrThrow(Exit.findErrorOption(refused)) as SwormError.StaleToken
+      assert.deepStrictEqual([stale.name, stale.token, stale.newer], ["one@a", await token("a"), await token("b")])
+      assert.isFalse(isDone(await set("a", [])))
+      assert.deepStrictEqual(await ops("a"), ["before", "early", "late"], "what it reads is what there is")
+      await cluster.heal()
+      await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
+      for (const id of ["a", "b"]) assert.isTrue(isDone(await add(id, id)))
+      assert.deepStrictEqual(await ops("a"), ["before", "early", "late", "a", "b"])
+    })
 
-  it("with equal epochs, the first that writes locks the other out until one of them has ended", async () => {
-    const { add, ops, token, cluster } = await form("one@a", "a", "b", "c")
-    assert.isTrue(isDone(await add("b", "before")))
-    cluster.world.network.partition(["a"], ["b", "c"])
-    cluster.world.network.partition(["b"], ["c"])
-    await cluster.until("all run it", () => cluster.running().length === 3)
-    const tokens = [await token("b"), await token("c")]
-    assert.strictEqual(tokens[0]!.epoch, tokens[1]!.epoch)
-    assert.isTrue(isDone(await add("c", "c")))
-    assert.isFalse(isDone(await add("b", "b")))
-    assert.isFalse(isDone(await add("a", "a")))
-    assert.isTrue(isDone(await add("c", "c")))
-    await cluster.heal()
-    await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
-    for (const id of ["a", "b", "c"]) assert.isTrue(isDone(await add(id, id)))
-    assert.deepStrictEqual(await ops("b"), ["before", "c", "c", "a", "b", "c"])
-  })
+    it("with equal epochs, the first that writes locks the other out until one of them has ended", async () => {
+      const { add, ops, token, cluster } = await form("one@a", "a", "b", "c")
+      assert.isTrue(isDone(await add("b", "before")))
+      cluster.world.network.partition(["a"], ["b", "c"])
+      cluster.world.network.partition(["b"], ["c"])
+      await cluster.until("all run it", () => cluster.running().length === 3)
+      const tokens = [await token("b"), await token("c")]
+      assert.strictEqual(tokens[0]!.epoch, tokens[1]!.epoch)
+      assert.isTrue(isDone(await add("c", "c")))
+      assert.isFalse(isDone(await add("b", "b")))
+      assert.isFalse(isDone(await add("a", "a")))
+      assert.isTrue(isDone(await add("c", "c")))
+      await cluster.heal()
+      await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
+      for (const id of ["a", "b", "c"]) assert.isTrue(isDone(await add(id, id)))
+      assert.deepStrictEqual(await ops("b"), ["before", "c", "c", "a", "b", "c"])
+    })
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    "whatever both write, the store has what was acknowledged (seed %i)",
-    async (seed) => {
-      const random = seededRandom(seed)
-      const { add, ops, cluster } = await form("one@a", "a", "b")
-      const acknowledged: Array<string> = []
-      const some = async (count: number) => {
-        for (let n = 0; n < count; n++) {
-          const op = `op${acknowledged.length}.${n}`
-          if (isDone(await add(random() < 0.5 ? "a" : "b", op))) acknowledged.push(op)
+    it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+      "whatever both write, the store has what was acknowledged (seed %i)",
+      async (seed) => {
+        const random = seededRandom(seed)
+        const { add, ops, cluster } = await form("one@a", "a", "b")
+        const acknowledged: Array<string> = []
+        const some = async (count: number) => {
+          for (let n = 0; n < count; n++) {
+            const op = `op${acknowledged.length}.${n}`
+            if (isDone(await add(random() < 0.5 ? "a" : "b", op))) acknowledged.push(op)
+          }
         }
+        for (let round = 0; round < 2; round++) {
+          await some(4)
+          await cluster.part(["a"], ["b"])
+          await cluster.until("both run it", () => cluster.running().length === 2)
+          await some(12)
+          await cluster.heal()
+          await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
+        }
+        await some(2)
+        assert.deepStrictEqual(await ops("a"), acknowledged)
+        assert.isAtLeast(acknowledged.length, 10)
       }
-      for (let round = 0; round < 2; round++) {
-        await some(4)
-        await cluster.part(["a"], ["b"])
-        await cluster.until("both run it", () => cluster.running().length === 2)
-        await some(12)
-        await cluster.heal()
-        await cluster.until("one stays", () => cluster.running().length === 1 && cluster.isAgreed())
-      }
-      await some(2)
-      assert.deepStrictEqual(await ops("a"), acknowledged)
-      assert.isAtLeast(acknowledged.length, 10)
-    }
-  )
-})
+    )
+  }
+)
 
 // ---- without a cluster: copies as they see themselves
 
@@ -167,7 +171,7 @@ const addAs = (epoch: number, by: number, node?: string) =>
 describe("an update of a fenced value", () => {
   for (const before of [[], [1]]) {
     const what = before.length === 0 ? "nothing" : "something"
-    it.effect(`loses no write that another instance makes meanwhile, with ${what} before`, () =>
+    it.effect(`loses no write that another instance makes concurrently (initial content: ${what})`, () =>
       Effect.gen(function* () {
         const store = memory()
         for (const by of before) yield* run(store, addAs(1, by))
@@ -238,7 +242,7 @@ describe("a fenced value", () => {
       assert.isUndefined(yield* maybe.read)
     }))
 
-  it.effect("fails if it can't be decoded, and stays; a value that can't be encoded isn't written", () =>
+  it.effect("is kept if a read can't decode it, and isn't written if it can't be encoded", () =>
     Effect.gen(function* () {
       const store = memory()
       const text = yield* run(store, Fenced.make(copy(1), Schema.String))
@@ -267,7 +271,7 @@ describe("a fenced store that fails", () => {
       }
     }))
 
-  it("fails for the caller, and the process continues when it works again", async () => {
+  it("fails the call, and the process continues once the store works again", async () => {
     const store = memory()
     let isBroken = false
     const failing = <A>(effect: Effect.Effect<A, Fenced.FencedStoreError>) =>
@@ -288,7 +292,7 @@ describe("a fenced store that fails", () => {
     assert.strictEqual(cluster.epoch("a", "one@a"), epoch, "it has not crashed")
   }, TIMEOUT_MS)
 
-  it.effect("in a KeyValueStore: reports its errors, and entries that aren't its own", () =>
+  it.effect("reports the errors of its underlying KeyValueStore, and entries that it didn't write", () =>
     Effect.gen(function* () {
       const entries = yield* KeyValueStore.KeyValueStore
       const store = yield* Fenced.FencedStore

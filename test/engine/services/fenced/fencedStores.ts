@@ -39,7 +39,7 @@ export const fencedStore = (
     const given = (text: string, run: (store: Store) => Effect.Effect<void, Fenced.FencedStoreError>) =>
       test(text, () => Effect.scoped(Effect.flatMap(make, run)))
 
-    given("has nothing at first; takes the first write, under whatever token", (store) =>
+    given("is empty at first, and accepts the first write with any fencing token", (store) =>
       Effect.gen(function* () {
         assert.isUndefined(yield* store.read("k"))
         const written = { token: token(7), value: [1, "two", null, { three: 3.5 }] }
@@ -49,7 +49,7 @@ export const fencedStore = (
       }))
 
     given(
-      "takes a later epoch, and the same holder's; refuses an earlier one, and says what stands",
+      "accepts a write with a later epoch or from the same instance, and rejects an earlier epoch with the stored token",
       (store) =>
         Effect.gen(function* () {
           yield* store.write("k", { token: token(1, "b"), value: 1 })
@@ -66,7 +66,7 @@ export const fencedStore = (
     )
 
     given(
-      "without a value the token alone is written: the value stays, and earlier copies are out",
+      "stores only the token if a write has no value, which keeps the value and locks earlier instances out",
       (store) =>
         Effect.gen(function* () {
           assert.isUndefined((yield* store.write("k", { token: token(1) })).value)
@@ -81,7 +81,7 @@ export const fencedStore = (
         })
     )
 
-    given("keeps numbers as they are: epochs and boots are times in ms", (store) =>
+    given("stores large epochs and boot numbers without losing precision", (store) =>
       Effect.gen(function* () {
         const large = { token: { epoch: 4_102_444_800_001, node: "ü\"'; --", boot: Number.MAX_SAFE_INTEGER }, value: 1 }
         yield* store.write("k", large)
@@ -89,25 +89,28 @@ export const fencedStore = (
       }))
 
     for (const seed of SEEDS) {
-      given(`does as mayReplace says, one write after the other (seed ${seed})`, (store) =>
-        Effect.gen(function* () {
-          const expected = new Map<string, Fenced.Written>()
-          for (const { key, written } of anyWrites(seed, 60)) {
-            const before = expected.get(key)
-            if (Fenced.mayReplace(written.token, before?.token)) {
-              expected.set(key, { token: written.token, value: written.value ?? before?.value })
+      given(
+        `accepts exactly those sequential writes that the rule mayReplace allows (seed ${seed})`,
+        (store) =>
+          Effect.gen(function* () {
+            const expected = new Map<string, Fenced.Written>()
+            for (const { key, written } of anyWrites(seed, 60)) {
+              const before = expected.get(key)
+              if (Fenced.mayReplace(written.token, before?.token)) {
+                expected.set(key, { token: written.token, value: written.value ?? before?.value })
+              }
+              const after = yield* store.write(key, written)
+              assert.deepStrictEqual([after.token, after.value], [expected.get(key)!.token, expected.get(key)!.value])
             }
-            const after = yield* store.write(key, written)
-            assert.deepStrictEqual([after.token, after.value], [expected.get(key)!.token, expected.get(key)!.value])
-          }
-          for (const [key, { token, value }] of expected) {
-            const found = (yield* store.read(key))!
-            assert.deepStrictEqual([found.token, found.value], [token, value])
-          }
-        }))
+            for (const [key, { token, value }] of expected) {
+              const found = (yield* store.read(key))!
+              assert.deepStrictEqual([found.token, found.value], [token, value])
+            }
+          })
+      )
 
       given(
-        `no write of a lower epoch stands after a higher, in any order (seed ${seed})`,
+        `never lets a write with a lower epoch replace one with a higher epoch, in any order (seed ${seed})`,
         (store) =>
           Effect.gen(function* () {
             const writes = anyWrites(seed + 1000, 60)

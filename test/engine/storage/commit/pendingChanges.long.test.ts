@@ -23,9 +23,9 @@ const renewForThreeLeases = ({ on }: Opened, at: string) =>
   on(at, (all) => Effect.replicateEffect(Effect.andThen(all.renew(NAME), Effect.sleep(LEASE_MS / 5)), 15))
 
 eitherWay((start) => {
-  describe.each(["holder", "other"] as const)("on the %s's side of a partition", (side) => {
+  describe.each(["holder", "other"] as const)("on one side of a partition (the %s's)", (side) => {
     it.each([["durable", "heal"], ["memory", "heal"], ["durable", "restart"]] as const)(
-      "registration changes of a %s name survive a later turn and a %s",
+      "changes to a registration survive a later turn and the end of the partition (%s names, ended by a %s)",
       async (names, then) => {
         const wallet = await start({ names })
         await wallet.add("a", 1)
@@ -63,7 +63,7 @@ eitherWay((start) => {
   })
 
   it.each(["refusing", "silent"] as const)(
-    "registration changes succeed while the store is %s, and are committed later",
+    "changes to a registration succeed during a store outage (%s), and are stored later",
     async (away) => {
       const wallet = await start()
       await wallet.add("a", 1)
@@ -88,7 +88,7 @@ eitherWay((start) => {
     await assertRelabelled(wallet, [1], wallet.other)
   })
 
-  it("an expiry that reaches the store after a failover does not end the renewed lease", async () => {
+  it("a delayed write of a lease's expiry that reaches the store after a failover does not end the renewed lease", async () => {
     const wallet = await start({ merges: true }, LEASE_MS)
     const { holder, other, world } = wallet
     await wallet.add("a", 1)
@@ -108,7 +108,7 @@ eitherWay((start) => {
     await wallet.until(async () => (await wallet.traces()).length === 0)
   })
 
-  it("a lease expires with resolveConflict, although a lost instance has written the name record", async () => {
+  it("the lease of a process with resolveConflict expires, although a lost instance has written its name record", async () => {
     const wallet = await start({ merges: true }, LEASE_MS)
     await wallet.add("a", 1)
     await wallet.split()

@@ -18,32 +18,35 @@ eitherWay((start, transactions) => {
     ["a stop in run", ({ inRun }) => inRun("a", "stop")],
     ["a temporary crash", ({ inRun }) => inRun("a", "crash")],
     ["an expiry", ({ pass }) => pass(6000), 5000]
-  ])("no data of a deleted process remains after a kill at any write of %s", async (_, end, lease = undefined) => {
-    const left: Array<string> = []
-    for (let writes = 1, isKilled = true; isKilled; writes++) {
-      const wallet = await start({ ...ALONE, options: { restart: "temporary" } }, lease)
-      await wallet.pay("a", ...COINS)
-      assert.deepStrictEqual(await wallet.traces(), ["answers", "log", "row"])
-      isKilled = await wallet.killedAt(writes, () => end(wallet))
-      assert.isTrue(isKilled || writes > (transactions ? 1 : 2))
-      await wallet.restart()
-      await wallet.pass(120_000)
-      // the record is made due before a turn stores its `stop`, and without transactions before the process ends itself
-      if (writes === 1 && (end === close || (!transactions && end !== unregister && lease === undefined))) {
-        assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [COINS, COINS])
-        continue
+  ])(
+    "no data of a deleted process remains if its node is killed at any write of the deletion (%s)",
+    async (_, end, lease = undefined) => {
+      const left: Array<string> = []
+      for (let writes = 1, isKilled = true; isKilled; writes++) {
+        const wallet = await start({ ...ALONE, options: { restart: "temporary" } }, lease)
+        await wallet.pay("a", ...COINS)
+        assert.deepStrictEqual(await wallet.traces(), ["answers", "log", "row"])
+        isKilled = await wallet.killedAt(writes, () => end(wallet))
+        assert.isTrue(isKilled || writes > (transactions ? 1 : 2))
+        await wallet.restart()
+        await wallet.pass(120_000)
+        // the record is made due before a turn stores its `stop`, and without transactions before the process ends itself
+        if (writes === 1 && (end === close || (!transactions && end !== unregister && lease === undefined))) {
+          assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [COINS, COINS])
+          continue
+        }
+        left.push(...(await wallet.traces()).map((kind) => `${kind} after write ${writes}`))
+        await expect(wallet.coins("a"), `write ${writes}`).rejects.toThrow()
+        await wallet.until(async () => (await wallet.traces()).length === 0)
+        await wallet.until(() => wallet.register("a"))
+        await wallet.pay("a", 1)
+        assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [[1], [1]])
       }
-      left.push(...(await wallet.traces()).map((kind) => `${kind} after write ${writes}`))
-      await expect(wallet.coins("a"), `write ${writes}`).rejects.toThrow()
-      await wallet.until(async () => (await wallet.traces()).length === 0)
-      await wallet.until(() => wallet.register("a"))
-      await wallet.pay("a", 1)
-      assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [[1], [1]])
+      assert.isEmpty(left, `left until the next message: ${left}`)
     }
-    assert.isEmpty(left, `left until the next message: ${left}`)
-  })
+  )
 
-  it("a kill at any write of responses or logs causes no loss, duplicate or leftover", async () => {
+  it("killing a node at any write of remembered responses or logs leaves no data lost, duplicated or orphaned", async () => {
     const left: Array<string> = []
     for (let writes = 1, isKilled = true; isKilled; writes++) {
       const wallet = await start(ALONE)
@@ -60,7 +63,7 @@ eitherWay((start, transactions) => {
     assert.isEmpty(left.filter((one) => transactions || !one.startsWith("answers")), `left after the end: ${left}`)
   })
 
-  it("a reset with dropState erases the log and the responses", async () => {
+  it("a reset with dropState deletes the process's stored log and remembered responses", async () => {
     const { logged, on, pay, traces } = await start(ALONE)
     await pay("a", ...COINS)
     await on("a", (all) => all.reset(NAME, { dropState: true }))

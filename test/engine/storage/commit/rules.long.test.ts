@@ -3,7 +3,7 @@ import { assert, expect, it } from "@effect/vitest"
 import { eitherWay, NAME } from "./wallets.ts"
 
 eitherWay((start) => {
-  it("a commit replaces only the row that its writer has read, whatever its epoch", async () => {
+  it("a commit succeeds only if the stored row is the one that its instance has read, whatever the instance's epoch", async () => {
     const { add, entry, holder, inRun, other, row, split, until, world } = await start({
       names: "memory",
       options: { restartLimit: { max: 100, within: 1000 } }
@@ -19,7 +19,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await add(holder, 3), [1, 2, 3])
   })
 
-  it("a commit that arrives after later ones of its writer is rejected", async () => {
+  it("a delayed commit is rejected if later commits of the same instance have reached the store", async () => {
     const { add, coins, pass, pay, restart, until, world } = await start({ nodes: ["a"] })
     await add("a", 1)
     await pass(500)
@@ -61,7 +61,7 @@ eitherWay((start) => {
   })
 
   it.each(["stop", "crash"] as const)(
-    "an outdated instance can't delete its process by a %s from its `run` hook",
+    "a process is not deleted if the `run` hook of an outdated instance ends that instance (by a %s)",
     async (task) => {
       const { add, coins, heal, holder, inRun, other, split, traces, until } = await start({
         options: { restart: "temporary" }
@@ -89,7 +89,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await entry(holder), before)
   })
 
-  it("a commit without a response has an unknown outcome once another instance has written", async () => {
+  it("a commit whose response is lost fails with an unknown outcome if another instance has written since", async () => {
     const { add, coins, handled, heal, holder, other, world } = await start()
     await add(holder, 1)
     world.stores.change({ lostAnswers: 1 }, { node: holder })
@@ -103,18 +103,21 @@ eitherWay((start) => {
     assert.deepStrictEqual([await coins(holder), handled], [[1, 2, 3], [1, 2, 3]])
   })
 
-  it.each([false, true])("an outdated instance loads or merges the row (resolveConflict: %s)", async (merges) => {
-    const { add, coins, holder, on, other, pay, split, until, world } = await start({ merges })
-    await add(holder, 1)
-    await split()
-    await on(other, (all) => all.reset(NAME, { dropState: true }))
-    await add(other, 2)
-    world.crash(other)
-    await until(() => pay(holder, 3))
-    assert.sameMembers([...await coins(holder)], merges ? [1, 2, 3] : [2, 3])
-  })
+  it.each([false, true])(
+    "an outdated instance loads or merges the newer stored state (resolveConflict: %s)",
+    async (merges) => {
+      const { add, coins, holder, on, other, pay, split, until, world } = await start({ merges })
+      await add(holder, 1)
+      await split()
+      await on(other, (all) => all.reset(NAME, { dropState: true }))
+      await add(other, 2)
+      world.crash(other)
+      await until(() => pay(holder, 3))
+      assert.sameMembers([...await coins(holder)], merges ? [1, 2, 3] : [2, 3])
+    }
+  )
 
-  it("a process is deleted only by a stored deletion, not by a missing row", async () => {
+  it("a process counts as deleted only if the store records its deletion, not if its row is just missing", async () => {
     const { add, coins, inStore, restart } = await start({ nodes: ["a"] })
     const remove = () => inStore((store) => store.remove("Wallets", NAME))
     await add("a", 1)
@@ -126,7 +129,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await add("a", 3), [3])
   })
 
-  it("the instance with the lower epoch can't commit until the other has stopped writing", async () => {
+  it("of two instances of a process, the one with the lower epoch can't commit until the other has stopped writing", async () => {
     const { add, coins, holder, other, pay, split, until, world } = await start({ names: "memory" })
     await add(holder, 1)
     await split()

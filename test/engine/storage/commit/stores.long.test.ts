@@ -11,7 +11,7 @@ const inside = Effect.map(Membership.Membership, (membership) => nodeInternalsOf
 
 eitherWay((start, transactions) => {
   it.each([["put", false], ["restore", false], ["put", true], ["restore", true]])(
-    "a process continues after a %s of an earlier row (while it runs: %s)",
+    "a process keeps working after its stored row is replaced by a backup (by %s, while it runs: %s)",
     async (how, isRunning) => {
       const { add, bytes, coins, inStore, pay, restart, row, until } = await start({ nodes: ["a"] })
       await add("a", 1)
@@ -57,7 +57,7 @@ eitherWay((start, transactions) => {
     assert.strictEqual((await entry(other))!.metadata, "changed")
   })
 
-  it("a type that sets replicas has them, and they replace a missing row", async () => {
+  it("a process type with the `replicas` option gets replicas, which restore its state if its stored row is missing", async () => {
     const wallet = await start({ options: { snapshot: { every: "call", replicas: 1 } } })
     await wallet.add("a", 1)
     assert.deepStrictEqual(await keptBy(wallet), [wallet.other])
@@ -67,28 +67,31 @@ eitherWay((start, transactions) => {
     await wallet.until(async () => (await wallet.coins(wallet.other)).join() === "1")
   })
 
-  it.each(["by spread", "in place"])("a store that is wrapped %s sees all writes", async (how) => {
-    let [seen, arrived] = [0, 0]
-    const counted =
-      <Args extends Array<unknown>, A>(write: (...args: Args) => A) => (...args: Args) => (seen++, write(...args))
-    const { on, pass, pay, world } = await start({
-      hasLog: true,
-      store: (store) =>
-        Object.assign(how === "in place" ? store : { ...store }, {
-          put: counted(store.put),
-          remove: counted(store.remove),
-          fenced: { ...store.fenced!, put: counted(store.fenced!.put) }
-        })
-    })
-    await pass(500)
-    seen = 0
-    world.stores.observe(({ method }) => void (/commit|put|remove/.test(method) && arrived++))
-    await pay("a", 1, 2, 3, 4)
-    await on("a", (all) => all.unregister(NAME))
-    await pass(500)
-    assert.isAbove(arrived, 5)
-    assert.strictEqual(seen, arrived)
-  })
+  it.each(["by spread", "in place"])(
+    "a user's wrapper around a store's methods sees all writes (wrapped %s)",
+    async (how) => {
+      let [seen, arrived] = [0, 0]
+      const counted =
+        <Args extends Array<unknown>, A>(write: (...args: Args) => A) => (...args: Args) => (seen++, write(...args))
+      const { on, pass, pay, world } = await start({
+        hasLog: true,
+        store: (store) =>
+          Object.assign(how === "in place" ? store : { ...store }, {
+            put: counted(store.put),
+            remove: counted(store.remove),
+            fenced: { ...store.fenced!, put: counted(store.fenced!.put) }
+          })
+      })
+      await pass(500)
+      seen = 0
+      world.stores.observe(({ method }) => void (/commit|put|remove/.test(method) && arrived++))
+      await pay("a", 1, 2, 3, 4)
+      await on("a", (all) => all.unregister(NAME))
+      await pass(500)
+      assert.isAbove(arrived, 5)
+      assert.strictEqual(seen, arrived)
+    }
+  )
 
   it("a process with periodic snapshots stays in memory until a dead node is evicted", async () => {
     const { add, coins, holder, on, other, pass, run, until, world } = await start({
@@ -109,7 +112,7 @@ eitherWay((start, transactions) => {
   })
 
   it.each(["memory", "durable"] as const)(
-    "nodes with stores of their own warn, replicate, and lose nothing (%s names)",
+    "nodes that don't share a store log a warning, replicate their states, and lose nothing (%s names)",
     async (names) => {
       const stores = { a: SnapshotStore.makeMemory(), b: SnapshotStore.makeMemory() }
       const wallet = await start({

@@ -173,4 +173,8 @@ export type Opened = Awaited<ReturnType<typeof open>>
 /** Declares tests for both ways to commit. `start` returns once the wallet is registered. */
 export const eitherWay = (
   tests: (start: (setup?: Setup, lease?: number) => Promise<Opened>, transactions: boolean) => void
-): void => describe.each([true, false])("transactions: %s", (is) => tests((setup, lease) => open(is, setup, lease), is))
+): void =>
+  describe.each([true, false])(
+    "with a store (transactions: %s)",
+    (is) => tests((setup, lease) => open(is, setup, lease), is)
+  )

@@ -21,7 +21,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
     return { ...program, program, depot, add, summary, read: (id?: string) => depot.run(program.turn(summary), id) }
   }
 
-  describe(`collections, ${mode}`, () => {
+  describe(`collections (${mode})`, () => {
     it("behave like a Map", async () => {
       const { depot, program } = await open()
       for (const seed of upTo(6)) await depot.run(agreesWithMap(program, seed))
@@ -42,7 +42,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read(), "2: a,b")
     })
 
-    it("keep the turns before and after one that is rolled back", async () => {
+    it("keep the writes of the turns before and after a turn that is rolled back", async () => {
       const { add, depot, read, texts, turn } = await open()
       const undone = turn((self) => Effect.andThen(texts.clear(self), add("x".repeat(513))(self)))
       const calls = [turn(add("b")), turn(add("c")), Effect.flip(undone), turn(add("d")), turn(add("e"))]
@@ -107,7 +107,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
     })
 
     for (const kind of ["timer", "send"]) {
-      it(`handle a ${kind} once when the store is back`, async () => {
+      it(`let a message (a ${kind}) take effect once after a store outage has ended`, async () => {
         const { add, codeOf, depot, page, read, returned, summary, turn } = await open()
         let tries = 0
         const code = codeOf((self) => {
@@ -129,7 +129,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       })
     }
 
-    it("return a send that exceeds a limit, and continue with the next", async () => {
+    it("return a send to its sender if its handler exceeds a collection limit, and the next send is handled", async () => {
       const { add, codeOf, depot, read, returned, turn } = await open()
       await depot.run(
         turn((self) => Effect.forEach(["x".repeat(513), "b"], (key) => self.sendTo(ONE, codeOf(add(key)))), TWO)
@@ -140,7 +140,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read(), "2: a,b")
     })
 
-    it("log a timer that exceeds a limit, and try it again with pauses", async () => {
+    it("log a timer whose handler exceeds a collection limit, and the timer is retried with pauses", async () => {
       const { add, codeOf, depot, read, turn } = await open()
       let tries = 0
       const code = codeOf((self) => (tries++, add("x".repeat(513))(self)))
@@ -162,7 +162,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
         "unregister moved"
       ]
     ) {
-      it(`are empty after ${how}, and are removed from the store`, async () => {
+      it(`are empty and removed from the store after their data is dropped (by ${how})`, async () => {
         const { add, depot, fill, numbers, read, Shelves, texts, turn } = await open(
           ...how.endsWith("moved") ? ["b"] : []
         )
@@ -179,7 +179,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       })
     }
 
-    it("are cleaned up after a crash during the cleanup, and later entries are kept", async () => {
+    it("finish removing old entries after a crash during the cleanup, and keep the entries written later", async () => {
       const { depot, fill, numbers, turn } = await open()
       await depot.run(fill(upTo(3500), ""))
       await depot.run(turn((self) => Effect.andThen(numbers.clear(self), numbers.set(self, 1, "new"))))
@@ -219,7 +219,7 @@ describe("a collection rejects", () => {
     for (const code of [many(10_000, 0), many(31, 131_000), many(31, 131_000)]) await depot.run(turn(code))
   })
 
-  it("the self of another process type", async () => {
+  it("the `self` of a process of another type", async () => {
     const program = plainProgram()
     const foreign = Collection.of(Process.make("Other", { state: Schema.Int, protocol: [] }), "texts", Schema.Int)
     assert.match(

@@ -27,7 +27,7 @@ const costsAt = async (size: number) => {
   return { write, page, move, wake: await costOf(last) }
 }
 
-it("a write, a page, a move and a wake cost the same with 100 and 10,000 entries", async () => {
+it("writing an entry, reading a page, moving and waking cost the same with 100 and 10,000 collection entries", async () => {
   const [small, large] = [await costsAt(100), await costsAt(10_000)]
   assert.deepStrictEqual([small.write.methods, small.page.methods], [["commit"], ["items"]])
   assert.isAbove(small.move.sent, 0)
@@ -39,7 +39,7 @@ it("a write, a page, a move and a wake cost the same with 100 and 10,000 entries
   }
 })
 
-it("the tail of a log costs the same with 500 and 10,000 entries, and any index can be read", async () => {
+it("reading the end of a log costs the same with 500 and 10,000 entries, and any index can be read", async () => {
   const program = programOf({ schema: Schema.Struct({ lines: Log.schema }) }, { lines: Log.empty }, {
     schema: Schema.String
   })

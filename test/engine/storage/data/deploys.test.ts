@@ -36,7 +36,7 @@ describe("a program with a `down` migration", () => {
     same(await depot.run(later.get()), yen(400))
   })
 
-  it("writes entries in the version that their process has read", async () => {
+  it("writes collection entries in the state version that their process has read", async () => {
     const depot = await openDepot(later)
     const names = ["get", "list", "neither"]
     for (const name of names) await depot.run(later.turn((self) => later.texts.set(self, "k", yen(100)), name))

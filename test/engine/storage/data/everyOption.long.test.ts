@@ -93,7 +93,7 @@ const open = async (backend: string, { answer, registration, sworm, type }: Vari
 const GRACEFUL = ["move", "leave", "sleep", "restartOfAll"] as const
 
 describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
-  it.each(variants)("keeps its state with %j", async (variant) => {
+  it.each(variants)("keeps its state whichever options are set (%j)", async (variant) => {
     const events = [...GRACEFUL, "kill", "crash"] as const
     expect(await (await open(backend, variant))(events)).toEqual(events)
   })
@@ -103,7 +103,7 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
     { type: { restart: "temporary" } },
     { type: { snapshot: { every: "1 hour" }, handoff: false } },
     { type: { snapshot: { every: "1 hour" }, shutdownTimeout: "brutal" }, answer: Handoff.ignore }
-  ])("keeps its state through graceful stops with %j", async (variant) => {
+  ])("keeps its state through graceful shutdowns whichever options are set (%j)", async (variant) => {
     expect(await (await open(backend, variant))(GRACEFUL)).toEqual(GRACEFUL)
   })
 

@@ -30,7 +30,7 @@ const openAnswered = async (options?: Process.TypeOptions) => {
   return { ...program, depot, count, items, requests, sweepAfter }
 }
 
-describe("expired responses", () => {
+describe("remembered responses whose idempotency keys have expired", () => {
   it("are removed from the store without a wake, and all other data stays", async () => {
     const { codeOf, depot, get, items, page, requests, sweepAfter, texts, turn } = await openAnswered()
     same(requests.filter(({ args }) => String(Object(args[0]).items).includes("expiry")).length, 1)
@@ -65,7 +65,7 @@ describe("expired responses", () => {
     same([await depot.run(get()), depot.warnings()], [41, ""])
   })
 
-  it("are dropped by a write that never replaces a later turn", async () => {
+  it("are removed by a write that never overwrites a later turn", async () => {
     const { depot, get, set, sweepAfter } = await openAnswered()
     const { stores } = depot.world
     // the answer to the sweeper's read is overtaken by a turn
@@ -113,7 +113,7 @@ describe("the deduplication record of a former caller", () => {
     }
   }
 
-  it("is kept for ten minutes after its deadline", () => {
+  it("is kept for ten minutes after the deadline of the call", () => {
     same([{ age: 9 }, { age: 11 }, { age: 11, timeout: 5 }].map(readerWith({})), [3, 0, 1])
   })
 
@@ -121,7 +121,7 @@ describe("the deduplication record of a former caller", () => {
     same([{}, { at: 6 }, { at: 12 }, { at: 18, number: 2 }].map(readerWith({ caller: "dead" })), [3, 3, 0, 3])
   })
 
-  it("doesn't expire by the wall clock in a failover or a partition, or while it is a member", () => {
+  it("doesn't expire by the wall clock in a failover or a partition, or while the caller's node is a member", () => {
     for (const node of ["caller", "holder"]) same(readerWith({ [node]: "dead" })({ age: 60 }), 3)
     same([{ age: 60 }, { at: 60 }].map(readerWith({ caller: "alive" })), [3, 3])
   })

@@ -3,10 +3,10 @@ import { Effect } from "effect"
 import { fillLarge, large, look, readsAllInParts } from "./largeValues.ts"
 import { openDepot } from "./shelves.ts"
 
-describe("a read of more than 4 MiB", () => {
+describe("a read of more than 4 MiB from a collection", () => {
   it("takes several requests, and misses nothing", async () => await (await openDepot(large)).run(readsAllInParts))
 
-  it("sees a single commit, although turns continue", async () => {
+  it("sees a consistent version of the entries, although turns keep writing", async () => {
     const depot = await openDepot(large)
     await depot.run(fillLarge(40))
     let turns = 0

@@ -64,7 +64,7 @@ const cases: Readonly<Record<string, readonly [Schema.Top, unknown]>> = {
   ]
 }
 
-describe("a secret is hidden, and survives a correction, in", () => {
+describe("a secret in a state is hidden from operators, and survives their correction of the state, if it is in", () => {
   for (const [title, [schema, value]] of Object.entries(cases)) {
     it(title, () => {
       const codec = plainCodec(Schema.Struct({ n: Schema.Int, value: schema }))
@@ -83,12 +83,12 @@ describe("a secret is hidden, and survives a correction, in", () => {
   }
 })
 
-describe("the masking of secrets", () => {
+describe("the masking of secrets in a state that an operator reads or corrects", () => {
   const stored = { user: "ada", password: TEXT }
   const corrected = (schema: Schema.Top, data: unknown, given: unknown) =>
     Result.merge(unmask(plainCodec(schema), data, given))
 
-  it("shows the fields beside a secret", () => {
+  it("leaves the fields next to a secret visible", () => {
     for (const title of ["a class", "an Option", "the values of a Map", "a suspended schema"]) {
       const codec = plainCodec(cases[title]![0])
       assert.include(JSON.stringify(mask(codec, Effect.runSync(codec.encode(cases[title]![1]))).shown), "ada", title)
@@ -123,7 +123,7 @@ describe("the masking of secrets", () => {
     assert.match(`${corrected(Login, stored, { user: "ada", usr: "bo", password: hidden(0) })}`, /no such field[^]*usr/)
   })
 
-  it("keeps non-JSON values, and data that resembles their tags, through a correction", () => {
+  it("preserves non-JSON values, and ordinary data that looks like their JSON notation", () => {
     const Open = Schema.Struct({ n: Schema.Int, password: Secret, any: Schema.Any })
     const lookalikes = [{ "~bigint": "5" }, { "~~date": 1 }, hidden(0), { "~log": 1 }]
     const any = [5n, Uint8Array.of(1, 2), new Date(7), NaN, -Infinity, undefined, { a: undefined }, ...lookalikes]
@@ -135,7 +135,7 @@ describe("the masking of secrets", () => {
     }
   })
 
-  it("rejects a tagged value with an invalid string", () => {
+  it("rejects the JSON notation of a non-JSON value if its string is invalid", () => {
     const mistakes = [{ "~bigint": "x" }, { "~bytes": "?" }, { "~date": "4.3.2026" }, { "~number": "" }, {
       "~bigint": "1",
       a: 1
@@ -175,14 +175,14 @@ describe("the masking of secrets", () => {
     }
   })
 
-  describe("of a field that a later version has made secret", () => {
+  describe("if a later state version has made a field secret", () => {
     const Plain = Schema.Struct({ user: Schema.String, password: Schema.String })
     const codec = versionedCodec(
       Login,
       Versions.from(Plain).to(Login, (old) => ({ ...old, password: Redacted.make(old.password) }))
     )
 
-    it("shows and stores the latest version", () => {
+    it("hides the field, and stores a correction in the latest version", () => {
       same(mask(codec, stored).shown, { user: "ada", password: hidden(0) })
       same(Result.merge(unmask(codec, stored, { user: "bo", password: hidden(0) })), ["~version", 2, {
         ...stored,
@@ -190,7 +190,7 @@ describe("the masking of secrets", () => {
       }])
     })
 
-    it("hides it in an unreadable state, too", () =>
+    it("hides the field even if the state can't be decoded", () =>
       assert.notInclude(JSON.stringify(mask(codec, { ...stored, user: 1 }).shown), TEXT))
   })
 })

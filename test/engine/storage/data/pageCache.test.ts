@@ -9,7 +9,7 @@ const byKeys = { keys: ["a", "b"] }
 const headOf = (id: string): RowHead => ({ ...NO_HEAD, id })
 const pageOf = (id: string, bytes: number): FoundItems => ({ id, items: [["a", new Uint8Array(bytes)]] })
 
-it("a cached page is found only by its commit and its query", () => {
+it("a cached page of a collection is returned only for the same commit and the same query", () => {
   const [cache, head, page] = [new PageCache(), headOf("w.1"), pageOf("w.1", 1)]
   cache.put(head, query, page)
   assert.deepStrictEqual(cache.get(head, query), page)
@@ -19,7 +19,7 @@ it("a cached page is found only by its commit and its query", () => {
   }
 })
 
-it("a cached entry follows its instance's commits, and no late response replaces it", () => {
+it("a cached collection entry is updated by its instance's commits, and a late store response doesn't overwrite it", () => {
   const [cache, first, second] = [new PageCache(), headOf("w.1"), headOf("w.2")]
   cache.put(first, byKeys, pageOf("w.1", 1))
   cache.advance(first, second, pageOf("w.2", 2).items)
@@ -30,19 +30,22 @@ it("a cached entry follows its instance's commits, and no late response replaces
   assert.isUndefined(cache.get(second, byKeys))
 })
 
-it("an entry that didn't fit into a response is not cached as missing", () => {
+it("a collection entry that didn't fit into the store's response is not cached as missing", () => {
   const [cache, head] = [new PageCache(), headOf("w.1")]
   cache.put(head, byKeys, pageOf("w.1", MAX_REQUEST_BYTES))
   assert.isUndefined(cache.get(head, { keys: ["b"] }))
 })
 
-it.each([100, 1000])("the cache keeps the latest pages or entries of %i processes, within 4 MiB", (length) => {
-  for (const asked of [query, byKeys]) {
-    const cache = new PageCache()
-    const heads = Array.from({ length }, (_, at) => headOf(`w${at}.1`))
-    for (const head of heads) cache.put(head, asked, pageOf(head.id, 128 * 1024))
-    const cached = heads.filter((head) => cache.get(head, asked) !== undefined)
-    assert.closeTo(cached.length, 23, 9)
-    assert.deepStrictEqual(cached, heads.slice(-cached.length))
+it.each([100, 1000])(
+  "the collection cache keeps the latest pages or entries of %i processes, within 4 MiB",
+  (length) => {
+    for (const asked of [query, byKeys]) {
+      const cache = new PageCache()
+      const heads = Array.from({ length }, (_, at) => headOf(`w${at}.1`))
+      for (const head of heads) cache.put(head, asked, pageOf(head.id, 128 * 1024))
+      const cached = heads.filter((head) => cache.get(head, asked) !== undefined)
+      assert.closeTo(cached.length, 23, 9)
+      assert.deepStrictEqual(cached, heads.slice(-cached.length))
+    }
   }
-})
+)

@@ -87,7 +87,7 @@ describe("a collection read while the store is unavailable", () => {
   ]
 
   for (const tag of CALLS) {
-    it(`fails ${tag}, even if the code catches the error`, async () => {
+    it(`fails the call with StoreUnavailable, even if the handler catches the error (message: ${tag})`, async () => {
       const { away, call, depot, life, shown } = await open(["a", "b"])
       const calls = fallbacks.map((fallback) => call(tag, (self) => fallback(readOne(self))))
       await depot.pass(1000)
@@ -101,7 +101,7 @@ describe("a collection read while the store is unavailable", () => {
     })
   }
 
-  it("fails a stream that waits for the fiber which reads", async () => {
+  it("fails a stream that waits for the reading fiber", async () => {
     const { away, call, depot } = await open()
     away()
     const flow = call("Flow", (self) => Effect.andThen(Effect.forkChild(readOne(self)), Effect.never))
@@ -130,7 +130,7 @@ describe("a collection read while the store is unavailable", () => {
   })
 
   for (const by of ["a timer", "a send", "returned", "run", "a forked fiber"]) {
-    it(`is retried for ${by}`, async () => {
+    it(`is retried if it is made by background work (${by})`, async () => {
       const seen: Array<unknown> = []
       let tries = 0
       const code: Code = (self) =>
@@ -152,8 +152,8 @@ describe("a collection read while the store is unavailable", () => {
   }
 })
 
-describe("a collection that is replaced", () => {
-  it("and cleaned up before a slow read arrives is read again", async () => {
+describe("if all entries of a collection are replaced", () => {
+  it("a slow read that arrives after the old entries were removed is repeated", async () => {
     const { call, depot } = await open()
     depot.world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
     const reads = depot.fork(Effect.all([call("Look", count), call("Flow", readOne)], { concurrency: 2 }))
@@ -163,14 +163,14 @@ describe("a collection that is replaced", () => {
     same(await depot.ended(reads), Exit.succeed<[number, number]>([5, 1]))
   })
 
-  it("repeatedly is still complete in each read", async () => {
+  it("again and again, each read still returns a complete set of entries", async () => {
     const { call, depot } = await open()
     depot.world.stores.change({ delay: { minMs: 0.1, maxMs: 40 } })
     for (const _ of upTo(2)) depot.fork(Effect.forever(call("Run", replaceBy(upTo(3)))))
     for (const _ of upTo(15)) same(await depot.run(Effect.all([call("Look", count), call("Watch", readOne)])), [3, 1])
   })
 
-  it("between two pages of a read retries a handler, and fails a stream", async () => {
+  it("between two pages of a read, a reading handler is retried, and a reading stream fails", async () => {
     const { call, depot } = await open()
     const twoPages: Code = Effect.fnUntraced(function* (self) {
       const first = yield* numbers.list(self, { limit: 2 })
@@ -183,7 +183,7 @@ describe("a collection that is replaced", () => {
     for (const stream of streams) assert.include(String(await depot.ended(stream)), "cleared between two of its pages")
   })
 
-  it("fails States.entries, which other writes don't", async () => {
+  it("a running States.entries fails, whereas other writes don't make it fail", async () => {
     const { call, depot } = await open()
     await depot.run(call("Run", replaceBy(upTo(600))))
     const scanDuring = (code: Code) =>
@@ -195,7 +195,7 @@ describe("a collection that is replaced", () => {
     assert.include(await depot.failure(scanDuring(replaceBy(upTo(600)))), "was cleared while it was read")
   })
 
-  it("before States.check reads its first page is checked with its new entries", async () => {
+  it("before States.check reads the first page, the new entries are checked", async () => {
     const { call, depot } = await open()
     const stop = depot.world.stores.observe(({ method }) => {
       if (method === "range") depot.world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
@@ -209,7 +209,7 @@ describe("a collection that is replaced", () => {
   })
 })
 
-describe("a range of keys", () => {
+describe("a range of keys in a collection", () => {
   it.each([[100, false], [1000, false], [1000, true]])(
     "is read in linear time by a loop that removes %i entries (reverse: %s)",
     async (size, reverse) => {

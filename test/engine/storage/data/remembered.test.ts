@@ -18,7 +18,7 @@ const open = async (ids?: Array<string>) => {
 }
 
 describe("a cached collection entry", () => {
-  it.each([20, 200])("lets %i turns that read and write it share their writes", async (length) => {
+  it.each([20, 200])("lets %i turns that read and write it be stored by group commits", async (length) => {
     const depot = await open()
     const add: Code<void> = (self) => Effect.flatMap(get()(self), (value) => set(value! + 1)(self))
     const adding = Effect.forEach(upTo(length), () => turn(add), { concurrency: "unbounded" })
@@ -50,7 +50,7 @@ describe("a cached collection entry", () => {
     reset: Effect.flatMap(Shelves, (shelves) => shelves.reset(ONE, { dropState: true })),
     unregister: Effect.flatMap(Shelves, (shelves) => shelves.unregister(ONE))
   }
-  it.each(Object.keys(deletions))("is gone after %s", async (how) => {
+  it.each(Object.keys(deletions))("is no longer returned after it is deleted (by %s)", async (how) => {
     const depot = await open()
     await depot.run(Effect.andThen(deletions[how]!, turn(set(5, 5))))
     same(await depot.run(both), [undefined, undefined])

@@ -21,7 +21,7 @@ const openFull = async (options: Process.TypeOptions, calls = 600) => {
 }
 
 describe("remembered responses that overflow into the store", () => {
-  it("are those beyond 10,000, and queued calls share their reads", async () => {
+  it("are those beyond the first 10,000, and queued calls look them up in shared reads", async () => {
     const { answers, count, depot, spilled } = await openFull(GROUPED, 10_500)
     same(spilled, 500)
     const reads = async (work: () => Promise<unknown>) =>
@@ -57,7 +57,7 @@ describe("remembered responses that overflow into the store", () => {
     same([await depot.run(count(["new"])), await depot.run(get())], [[601], 601])
   })
 
-  it("keep their caller and payload", async () => {
+  it("keep the caller and the payload that their idempotency keys are checked against", async () => {
     const { client, depot } = await openFull(GROUPED)
     const pay = (
       user: string,

@@ -20,10 +20,10 @@ const open = async (options?: Process.TypeOptions) => {
   return { ...program, depot, count }
 }
 
-describe("an operator's correction", () => {
+describe("an operator's correction of a state", () => {
   for (const id of "ab") {
     for (const condition of ["running", "moved", "passive", "asleep", "paused"]) {
-      it(`of a process that is ${condition}, by node ${id}, keeps responses and entries, and is logged`, async () => {
+      it(`keeps remembered responses and collection entries, and is logged (process: ${condition}, from node ${id})`, async () => {
         const { count, depot, get, page, turn } = await open()
         if (condition === "moved") await depot.move("b")
         if (condition === "passive") {
@@ -47,7 +47,7 @@ describe("an operator's correction", () => {
       })
     }
 
-    it(`of an unreadable state, by node ${id}, starts its process`, async () => {
+    it(`starts a process whose state was unreadable (from node ${id})`, async () => {
       const { depot } = await open()
       const next = programOf({ schema: Schema.String }, "", { schema: Schema.String })
       await depot.restart(next)
@@ -59,7 +59,7 @@ describe("an operator's correction", () => {
     })
   }
 
-  it("has nothing to recover after a reset, which drops an unreadable state and its entries", async () => {
+  it("can't recover an unreadable state or its collection entries after a reset has dropped them", async () => {
     const { depot } = await open()
     const next = programOf({ schema: Schema.String }, "", { schema: Schema.String })
     await depot.restart(next)
@@ -76,7 +76,7 @@ describe("an operator's correction", () => {
     same(depot.running(), [])
   })
 
-  it("keeps timers", async () => {
+  it("keeps the timers of the process", async () => {
     const { depot, turn } = await open()
     await depot.run(Effect.andThen(turn((self) => self.timers.after("Count", 2000, { key: "timer" })), replace(50)))
     await depot.eventually(shown, ({ state }) => state === 51)
@@ -97,7 +97,7 @@ describe("an operator's correction", () => {
     assert.notInclude(depot.warnings(), "An operator")
   })
 
-  it("leaves the process serving if a turn takes too long, or the store is unavailable", async () => {
+  it("leaves the process running if it fails because a turn takes too long or the store is unavailable", async () => {
     const { codeOf, count, depot, Shelf, Shelves } = await open()
     const { revision } = await depot.run(shown)
     await depot.run(

@@ -46,7 +46,7 @@ describe("state versions", () => {
     same(await depot.run(third.read), both({ cents: 200n }))
   })
 
-  it("allow a rollback by one deploy with `down`, and lose no data without it", async () => {
+  it("allow rolling back one deploy if there is a `down` migration, and lose no data if there is none", async () => {
     const depot = await openDepot(reversible)
     await depot.run(reversible.write({ amount: 250 }))
     await depot.restart(first)
@@ -75,7 +75,7 @@ describe("state versions", () => {
     assert.notMatch(depot.warnings("a") + depot.warnings("b"), /euros|amount/)
   })
 
-  it("apply in moves between two deployments", async () => {
+  it("are migrated when a process moves between nodes of two deployments", async () => {
     const depot = await openDepot(first)
     await depot.run(first.write({ amount: 2 }))
     await depot.add(reversible, "b")
@@ -139,7 +139,7 @@ describe("state versions", () => {
   })
 })
 
-describe("States", () => {
+describe("the States API", () => {
   it("streams states by prefix and entries over several pages, without waking or writing", async () => {
     const depot = await openDepot(first)
     const names = upTo(205, 100).map((n) => `n/${n}`)
@@ -200,7 +200,7 @@ describe("States", () => {
     )
   })
 
-  it("finds the entries of a row that an earlier release has written last", async () => {
+  it("finds the collection entries of a process that was last stored by an earlier release", async () => {
     const depot = await openDepot(first)
     await depot.run(first.write({ amount: 2 }))
     await depot.restart()
@@ -213,7 +213,7 @@ describe("States", () => {
     same(entries, 1)
   })
 
-  it("notices a missing type or collection, other keys, and a store that can't list", async () => {
+  it("reports a missing process type or collection, changed keys, and a store that can't list its rows", async () => {
     const program = plainProgram()
     const depot = await openDepot(program)
     await depot.run(program.fill([1], ""))

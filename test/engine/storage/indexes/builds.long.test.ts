@@ -10,7 +10,7 @@ const same = assert.deepStrictEqual
 const { Fleet, create, end, move, register } = indexed
 const namesOf = (count: number): ReadonlyArray<string> => Array.makeBy(count, (at) => `${1000 + at}`)
 
-describe.each(["strict", "gossip"] as const)("an index build on %s", { timeout: 60_000 }, (backend) => {
+describe.each(["strict", "gossip"] as const)("building an index (on %s)", { timeout: 60_000 }, (backend) => {
   /** A program without the index has stored these names, which sleep. */
   const filled = async (count: number) => {
     const cluster = await open(backend, "old")
@@ -76,7 +76,7 @@ describe.each(["strict", "gossip"] as const)("an index build on %s", { timeout: 
     same((await run("a", listed)).slice(100), ["1100 oslo", "y rome"])
   })
 
-  it("survives a deploy with the index, and a deploy without it fails a running query", async () => {
+  it("survives a deploy that keeps the index, whereas a deploy that removes the index fails a running query", async () => {
     const { join, leave, pass, requests, run, world } = await filled(510)
     await join("a")
     await leave("old")

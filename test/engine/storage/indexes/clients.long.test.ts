@@ -12,7 +12,7 @@ import { bySite, indexed, listed, onceBuilt } from "./twins.ts"
 const same = assert.deepStrictEqual
 
 describe.each(["strict", "gossip"] as const)(
-  "a query from a client on the %s backend",
+  "an index query from a client on the %s backend",
   { timeout: 60_000 },
   (backend) => {
     it("tries another host right after a kill, and reports an unavailable store", async () => {
@@ -36,7 +36,7 @@ describe.each(["strict", "gossip"] as const)(
       )
     })
 
-    it("transfers no entries for a count, even if the count takes longer than a request may", async () => {
+    it("counts entries without transferring them, even if counting takes longer than a request's timeout", async () => {
       const { run, world } = await open(backend, "a", "web")
       await run("web", onceBuilt)
       const [prefix, data] = [indexPrefix("Fleet", "Twin", "bySite"), Uint8Array.of(0)]

@@ -89,7 +89,7 @@ it.each<[string, KeyOf, KeyOf, ReadonlyArray<string>]>([
   ["new keys", () => undefined, byTitle, ["Printer"]],
   ["no keys", byTitle, () => undefined, ["Printer"]],
   ["another key beyond the first rows", byTitle, lowerCase, [...Array<string>(60).fill("printer"), "Printer"]]
-])("a node warns of a changed index function that returns %s", async (_, before, after, titles) => {
+])("a node warns if the key function of an index has changed (it now returns %s)", async (_, before, after, titles) => {
   expect((await deploy(before, after, titles)).mismatches[0]).toContain('The index "byTitle" of "Desk"')
 })
 

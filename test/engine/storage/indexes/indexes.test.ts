@@ -62,7 +62,7 @@ describe("an index", () => {
     same(await run("b", listed), ["x oslo"])
   })
 
-  it("is written in the turn's one request, and only if its key changes", async () => {
+  it("is updated in the same store request as the turn, and only if the process's index key changes", async () => {
     const { pass, requests, run } = await open("strict", "a")
     await run("a", create("x", "oslo"))
     await pass(1000)
@@ -131,7 +131,7 @@ describe("an index", () => {
     same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.count())), 1)
   })
 
-  it("fails queries, naming the process, while a change outside turns has no valid key", async () => {
+  it("fails queries with an error that names a process whose change outside a handler has left no valid index key", async () => {
     const { pass, run } = await open("strict", "a")
     await run(
       "a",
@@ -142,7 +142,7 @@ describe("an index", () => {
     same(await run("a", Effect.andThen(move("x", "rome"), listed)), ["x rome"])
   })
 
-  it("follows corrections and resets, and wakes nothing", async () => {
+  it("is updated by an operator's state corrections and resets, without waking any process", async () => {
     const { pass, run } = await open("strict", "a")
     await run("a", register("x", "oslo"))
     same(await run("a", Effect.andThen(correct("x", "rome"), listed)), ["x rome"])
@@ -162,7 +162,7 @@ describe("an index", () => {
     same(await run("a", listed), ["x oslo"])
   })
 
-  it("is built again after a program without it has run alone", async () => {
+  it("is rebuilt after a period in which only a program without the index ran", async () => {
     const { join, leave, pass, run } = await open("strict", "a")
     same(await run("a", Effect.andThen(register("x", "oslo"), listed)), ["x oslo"])
     await leave("a")
@@ -175,7 +175,7 @@ describe("an index", () => {
     same(await run("a", onceBuilt), ["y bern", "x rome"])
   })
 
-  it("is invalidated before a program without it commits, even one that starts in an outage", async () => {
+  it("is marked invalid before a program without the index commits, even if that program starts during an outage", async () => {
     const { join, leave, requests, run, world } = await open("strict", "a")
     await run("a", Effect.andThen(register("x", "oslo"), listed))
     await leave("a")

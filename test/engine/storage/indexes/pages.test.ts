@@ -38,7 +38,7 @@ describe("a query of an index, on a host and on a node with layerClient", () => 
       same(await find({ limit, reverse }), all.slice(0, limit))
     })
 
-    it("returns each entry once in pages that end among equal keys", async () => {
+    it("returns each entry once, even if a page ends between entries with equal keys", async () => {
       for (let at = 0; at <= all.length; at += 75) {
         same(await find({ cursor: all[at - 1], limit: 75, reverse }), all.slice(at, at + 75))
       }
@@ -52,7 +52,7 @@ describe("a query of an index, on a host and on a node with layerClient", () => 
       }
     })
 
-    it("continues behind a cursor whose entry no longer exists", async () => {
+    it("continues after a cursor whose entry no longer exists", async () => {
       const cursor = { name: "110 has ended", key: ["bern", 1] }
       same(await find({ cursor, limit: 1, reverse }), [ENTRIES[reverse ? 9 : 10]!])
     })
@@ -62,7 +62,7 @@ describe("a query of an index, on a host and on a node with layerClient", () => 
     ...[0, -1, 1.5, NaN, "10"].map((limit) => ({ limit })),
     ...["name", null, { name: "a" }, { key: ["oslo", 1] }, { name: "a", key: [NaN] }].map((cursor) => ({ cursor })),
     { reverse: "yes" }
-  ])("rejects %j", async (options) => {
+  ])("rejects invalid options with InvalidInput: %j", async (options) => {
     same((await cluster.run("a", Effect.flip(query(options))))._tag, "InvalidInput")
   })
 })

@@ -8,7 +8,7 @@ const same = assert.deepStrictEqual
 const { create, move, register } = indexed
 
 describe("an index", () => {
-  it("is built again after a host without it has got its lease back", async () => {
+  it("is rebuilt after a host that doesn't declare the index has regained its lease", async () => {
     const { join, leave, pass, run, world } = await open("strict", "old")
     await run("old", create("x", ""))
     world.stores.change({ away: "refusing" }, { node: "old" })
@@ -24,7 +24,7 @@ describe("an index", () => {
     same(await run("a", onceBuilt), ["y bern"])
   })
 
-  it("is not built by a host that can't know who has joined", async () => {
+  it("is not built by a host whose list of members may be outdated", async () => {
     const { join, run, world } = await open("strict", "a")
     world.stores.change({ away: "refusing" }, { node: "a", store: "strict" })
     await join("old")
@@ -32,7 +32,7 @@ describe("an index", () => {
     same((await run("a", refusal)).reason, "Building")
   })
 
-  it("is invalidated before an unknown host removes an entry", async () => {
+  it("is marked invalid before a host that the others haven't seen removes an entry", async () => {
     const { pass, run, world } = await open("gossip", "old")
     await run("old", create("x", "oslo"))
     world.start("a", [])

@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { NAME, openCarts } from "./carts.ts"
 
-describe.each(["a", "b", "c"])("the alias of a deleted process, looked up on %s,", (id) => {
-  it("reaches no process while its registrar has outdated data", async () => {
+describe.each(["a", "b", "c"])("the alias of a deleted process, looked up on node %s,", (id) => {
+  it("reaches no process, even while the node that coordinates the alias has outdated data", async () => {
     const carts = await openCarts({ backend: "strict", hasRun: false })
     const { Cart, cluster } = carts
     await carts.register("a", "first")

@@ -10,7 +10,7 @@ const ways = {
     on(id, (all) => Effect.flatMap(all.ensureAll(Cart, [{ name: NAME, args: { owner } }]), ([one]) => one!.exit))
 }
 
-describe.each(Object.entries(ways))("%s", (_, ensure) => {
+describe.each(Object.entries(ways))("getting or creating a process (by %s)", (_, ensure) => {
   describe.each(backends)("on the %s backend", (backend) => {
     it.each(
       [
@@ -19,7 +19,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
         ["a temporary crash", "Crash", true],
         ["the stop of a name that is not durable", "Close", false]
       ] as const
-    )("starts a new process after %s, on any node", async (_, tag, isDurable) => {
+    )("starts a new process on any node after the previous one has ended (by %s)", async (_, tag, isDurable) => {
       const carts = await openCarts({ backend, options: { restart: "temporary" }, isDurable: () => isDurable })
       await carts.register("a", "first")
       for (const id of "abc") {
@@ -31,7 +31,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
       }
     })
 
-    it("starts a new process after a stop that has outlasted all nodes", async () => {
+    it("starts a new process if the previous one was still stopping when all nodes were lost", async () => {
       const carts = await openCarts({ backend })
       await carts.register("a", "first")
       assert.strictEqual(await carts.call("a", "Leave"), "ok")
@@ -60,21 +60,24 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
     })
   })
 
-  it.each(["Close", "Leave"] as const)("doesn't return the old instance after %s across a partition", async (tag) => {
-    const carts = await openCarts({ backend: "gossip" })
-    await carts.register("a", "first")
-    await carts.add("a", 1)
-    const [holder, other] = carts.sides()
-    carts.split(holder)
-    await carts.add(other, 2)
-    assert.strictEqual(await carts.call(other, tag), "ok")
-    assert.strictEqual(await ensure(carts, holder, "second"), "ok")
-    await carts.heal()
-    assert.strictEqual(await carts.call(other, "Show"), "second []")
-  })
+  it.each(["Close", "Leave"] as const)(
+    "doesn't return an instance whose process was deleted on the other side of a partition (by %s)",
+    async (tag) => {
+      const carts = await openCarts({ backend: "gossip" })
+      await carts.register("a", "first")
+      await carts.add("a", 1)
+      const [holder, other] = carts.sides()
+      carts.split(holder)
+      await carts.add(other, 2)
+      assert.strictEqual(await carts.call(other, tag), "ok")
+      assert.strictEqual(await ensure(carts, holder, "second"), "ok")
+      await carts.heal()
+      assert.strictEqual(await carts.call(other, "Show"), "second []")
+    }
+  )
 
   it.each(["Close", "unregister"] as const)(
-    "doesn't return the old instance after %s on a node that it never saw",
+    "doesn't return an instance whose process was deleted (by %s) on a node that this node never saw",
     async (end) => {
       const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], hasRun: false })
       await carts.register("a", "first")

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { backends, NAME, openCarts } from "./carts.ts"
 
 describe.each(backends)("the next registration of a name, on %s,", (backend) => {
-  it("gets no outdated alias from a registrar that was suspended", async () => {
+  it("doesn't inherit an old alias from a coordinating node that was suspended", async () => {
     const { Cart, cluster, on, register, sides, stores, unregister } = await openCarts({ backend })
     await register("a", "ada")
     const [holder, other] = sides()

@@ -5,7 +5,7 @@ import { backends, LEASE_MS, NAME, openCarts } from "./carts.ts"
 describe.each([true, false])("names and rows in one store: %s", (isOneStore) => {
   describe.each(backends)("on the %s backend", (backend) => {
     it.each(["stop", "crash"] as const)(
-      "a late %s in `run` erases no data that the next instance has taken over",
+      "an outdated instance whose `run` hook ends it (by a %s) deletes no data of the next instance",
       async (task) => {
         const carts = await openCarts({ backend, isOneStore, options: { restart: "temporary" } })
         await carts.register("a", "first")
@@ -54,7 +54,7 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
     assert.strictEqual(await carts.add(other, 3), "NotRegistered")
   })
 
-  it("an instance that starts while another clears a collection loads the newer row", async () => {
+  it("an instance that starts while another instance clears a collection loads the newer stored state", async () => {
     const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], hasRun: false, isOneStore })
     await carts.register("a", "first")
     await carts.add("a", 1)
@@ -73,7 +73,7 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
   })
 })
 
-it("a reset doesn't store the stop of an outdated instance", async () => {
+it("a reset doesn't delete a process whose outdated instance has called `stop`", async () => {
   const carts = await openCarts({ backend: "gossip" })
   const { Cart, cluster } = carts
   await carts.register("a", "first")

@@ -30,22 +30,25 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   // 0.1.3 makes such erasures, and a row lists only its last eight ends
-  it.each([true, false])("no state outlives its deleted collection entries, with one store: %s", async (isOneStore) => {
-    const carts = await openCarts({ backend, hasRun: false, ids: ["a"], isOneStore })
-    await carts.register("a", "first")
-    await carts.add("a", 1)
-    const { epoch, head, holder } = (await carts.stored()).row!
-    const [id, version] = ["late.0", head.version + 1]
-    const end = { epoch, registrations: ["earlier"] }
-    const row = endedRow({ ...head, registrations: [] }, end, { holder, id, wallMs: 0 })
-    const data = encodeRow(row, { ...row.head, version })
-    const { commit } = transactionsOf(carts.storesOf("a").snapshots)!
-    await carts.cluster.get(
-      "a",
-      () => commit({ sworm: "Carts", name: NAME, version, id, over: head.id, data, items: [] })
-    )
-    assert.notStrictEqual(await carts.call("a", "Show"), "first []")
-    await carts.cluster.pass(1000)
-    assert.strictEqual(await carts.call("a", "Show"), "NotRegistered")
-  })
+  it.each([true, false])(
+    "a state never remains in the store after its collection entries were deleted (one store: %s)",
+    async (isOneStore) => {
+      const carts = await openCarts({ backend, hasRun: false, ids: ["a"], isOneStore })
+      await carts.register("a", "first")
+      await carts.add("a", 1)
+      const { epoch, head, holder } = (await carts.stored()).row!
+      const [id, version] = ["late.0", head.version + 1]
+      const end = { epoch, registrations: ["earlier"] }
+      const row = endedRow({ ...head, registrations: [] }, end, { holder, id, wallMs: 0 })
+      const data = encodeRow(row, { ...row.head, version })
+      const { commit } = transactionsOf(carts.storesOf("a").snapshots)!
+      await carts.cluster.get(
+        "a",
+        () => commit({ sworm: "Carts", name: NAME, version, id, over: head.id, data, items: [] })
+      )
+      assert.notStrictEqual(await carts.call("a", "Show"), "first []")
+      await carts.cluster.pass(1000)
+      assert.strictEqual(await carts.call("a", "Show"), "NotRegistered")
+    }
+  )
 })

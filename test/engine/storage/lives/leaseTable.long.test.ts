@@ -40,29 +40,32 @@ const losses: Record<string, Fault> = {
 }
 
 for (const backend of backends) {
-  describe.each(["its holder", "another node"])(`on ${backend}, a lease that %s renews`, (who) => {
-    it.each(Object.entries(who === "its holder" ? faults : { ...faults, ...losses }))(
-      "outlasts %s",
-      async (_, fault) => {
-        const carts = await openCarts({ backend })
-        const { add, call, cluster, register, sides } = carts
-        await register("a", "ada", LEASE_MS)
-        await add("a", 1)
-        const [holder, target] = sides()
-        const third = [...cluster.ids].find((id) => id !== holder && id !== target)!
-        let renews = true
-        cluster.begin(
-          who === "its holder" ? holder : third,
-          (all) => Effect.repeat(Effect.delay(Effect.ignore(all.renew(NAME)), LEASE_MS / 3), { while: () => renews })
-        )
-        await cluster.pass(LEASE_MS / 2)
-        await fault(carts, holder, target)
-        await cluster.pass(3 * LEASE_MS)
-        assert.strictEqual(await call(third, "Show"), "ada [1]")
-        renews = false
-        await cluster.pass(4 * LEASE_MS)
-        assert.strictEqual(await call(third, "Show"), "NotRegistered")
-      }
-    )
-  })
+  describe.each(["its holder", "another node"])(
+    `on ${backend}, a name's lease that keeps being renewed (by %s)`,
+    (who) => {
+      it.each(Object.entries(who === "its holder" ? faults : { ...faults, ...losses }))(
+        "doesn't expire during a fault: %s",
+        async (_, fault) => {
+          const carts = await openCarts({ backend })
+          const { add, call, cluster, register, sides } = carts
+          await register("a", "ada", LEASE_MS)
+          await add("a", 1)
+          const [holder, target] = sides()
+          const third = [...cluster.ids].find((id) => id !== holder && id !== target)!
+          let renews = true
+          cluster.begin(
+            who === "its holder" ? holder : third,
+            (all) => Effect.repeat(Effect.delay(Effect.ignore(all.renew(NAME)), LEASE_MS / 3), { while: () => renews })
+          )
+          await cluster.pass(LEASE_MS / 2)
+          await fault(carts, holder, target)
+          await cluster.pass(3 * LEASE_MS)
+          assert.strictEqual(await call(third, "Show"), "ada [1]")
+          renews = false
+          await cluster.pass(4 * LEASE_MS)
+          assert.strictEqual(await call(third, "Show"), "NotRegistered")
+        }
+      )
+    }
+  )
 }

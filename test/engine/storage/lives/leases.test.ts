@@ -28,7 +28,7 @@ describe.each(backends)("the lease of a durable process, on %s,", (backend) => {
   })
 })
 
-it("a name's lease from before a node lost its session doesn't end the next registration", async () => {
+it("a name's lease that began before its node lost the database session doesn't delete the name's next process", async () => {
   const { arrival, call, Cart, cluster, heal, loseStore, register, sides } = await openCarts({ backend: "strict" })
   await register("a", "ada", 3000)
   const [holder, other] = sides()

@@ -137,29 +137,35 @@ const losses: ReadonlyArray<[string, ReadonlyArray<string>]> = [
 ]
 
 describe.each(["strict", "gossip"])("after a database failover that loses writes, on %s", (backend) => {
-  describe.each(losses)("the state matches its collection entries: %s", (history, texts) => {
-    it.each(["touch", "read touch", "sleep", "move read touch", "leave touch", "crash"])("then %s", async (next) => {
-      const { assertHas, hasWarned, play } = await open(backend)
-      await play(`${history} failover ${next}`)
-      await assertHas(texts)
-      // only a copy that has committed knows what is missing
-      if (next !== "crash" && !history.endsWith("register")) assert.isTrue(hasWarned())
-    })
-  })
+  describe.each(losses)(
+    "a process's state stays consistent with its collection entries (steps before: %s)",
+    (history, texts) => {
+      it.each(["touch", "read touch", "sleep", "move read touch", "leave touch", "crash"])(
+        "whatever happens next (%s)",
+        async (next) => {
+          const { assertHas, hasWarned, play } = await open(backend)
+          await play(`${history} failover ${next}`)
+          await assertHas(texts)
+          // only a copy that has committed knows what is missing
+          if (next !== "crash" && !history.endsWith("register")) assert.isTrue(hasWarned())
+        }
+      )
+    }
+  )
 
-  it("the loss is detected even if a new node seems to have a different store", async () => {
+  it("the lost writes are detected even if a new node seems to have a different store", async () => {
     const { assertHas, play } = await open(backend)
     await play("register lag join new failover join touch read")
     await assertHas([])
   })
 
-  it("the target of a move detects the loss", async () => {
+  it("the node to which a process moves detects the lost writes", async () => {
     const { assertHas, play } = await open(backend)
     await play("register old lag new failover move touch")
     await assertHas(["old"])
   })
 
-  it("a state that has lost only its row is stored again", async () => {
+  it("a state is stored again if only its row was lost, and none of its collection entries", async () => {
     const { assertHas, each, hasWarned, play, world } = await open(backend)
     await play("register old timer")
     const { snapshots } = world.stores.of(world.running[1]!.machine)
@@ -195,7 +201,7 @@ it("a process starts afresh if a database failover also loses the backend's writ
   await assertHas([])
 })
 
-it("a state survives a database failover that loses its overflowed responses", async () => {
+it("a state survives a database failover that loses the remembered responses that were stored separately", async () => {
   const { cart, each, play } = await open("gossip")
   await play("lag register")
   for (let round = 0; round < 21; round++) {

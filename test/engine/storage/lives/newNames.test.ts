@@ -21,7 +21,7 @@ describe.each(backends)("a call through `ensure` to a new name, on the %s backen
     assert.deepStrictEqual(requests, ["lookUp"])
   })
 
-  it("fails with the error of its registration", async () => {
+  it("fails with the registration's error if the process can't be registered", async () => {
     const { Cart, on } = await openCarts({ backend, ids: ["a"] })
     assert.strictEqual(await on("a", (all) => all.ensure(Cart, NAME, { owner: 1 as never }).Mark()), "InvalidInput")
   })

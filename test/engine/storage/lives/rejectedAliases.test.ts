@@ -20,8 +20,8 @@ const open = async () => {
   return { ...dog, aliasing: cluster.begin("a", (dogs) => dogs.alias(ALIAS, DOG)) }
 }
 
-describe("an alias that is rejected at first", () => {
-  it("leaves the timers as they are", async () => {
+describe("an alias whose first write is rejected", () => {
+  it("doesn't change the timers of its process", async () => {
     const { barks, cluster, shown } = await open()
     await cluster.pass(14_000)
     // Inspection reads the timers of the claim, whereas those of the image fire.

@@ -77,7 +77,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.add("a", 1), "first [1]")
   })
 
-  it("a host with separate stores can delete a process that was registered in a single store", async () => {
+  it("a host with separate name and snapshot stores can delete a process that was registered with a combined store", async () => {
     let keepsLives = true
     const carts = await openCarts({ backend, isOneStore: () => keepsLives })
     await carts.register("a", "first")

@@ -31,7 +31,7 @@ const writesOf = async (
 }
 
 describe.each(backends)("on the %s backend", (backend) => {
-  it("each registration of a name has a higher number, in its record and its row", async () => {
+  it("each new registration of a name gets a higher sequence number, in both the name store and the snapshot store", async () => {
     const carts = await openCarts({ backend })
     for (let before = 0, count = 0; count < 3; count++) {
       await carts.register("a", "first")
@@ -68,7 +68,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.call("c", "Show"), "NotRegistered")
   })
 
-  it("the stop of a permanent process keeps its registration", async () => {
+  it("a permanent process that calls `stop` stays registered", async () => {
     const carts = await openCarts({ backend, options: { restart: "permanent" } })
     await carts.register("a", "first")
     const before = await livesOf(carts)
@@ -90,7 +90,7 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   it.each([false, true])(
-    "reset doesn't undo a stop that waits for a send (all nodes restart: %s)",
+    "reset doesn't revive a stopped process that still waits to deliver a send (all nodes restart: %s)",
     async (restarts) => {
       const carts = await openCarts({ backend })
       await carts.register("a", "first")
@@ -137,7 +137,7 @@ describe.each(backends)("on the %s backend", (backend) => {
 })
 
 describe("in a partition", () => {
-  it("unregister deletes the registration in the store, not the one that its node knows", async () => {
+  it("unregister deletes the name's current registration in the store, not the outdated one that its node knows", async () => {
     const { carts, holder, other } = await withEndedCopy()
     await carts.register(other, "second")
     carts.stores.heal()
@@ -146,7 +146,7 @@ describe("in a partition", () => {
     assert.strictEqual(await carts.call(other, "Show"), "NotRegistered")
   })
 
-  it("a later registration ends an earlier one whose tombstone is lost", async () => {
+  it("a new registration of a name ends the earlier process, even if that process's deletion record is lost", async () => {
     const { carts, holder, other } = await withEndedCopy()
     const { cluster } = carts
     const side = [..."abc"].filter((id) => id !== holder)
@@ -163,16 +163,19 @@ describe("in a partition", () => {
   it.each([
     ["a long-deleted process stays deleted", DELETION_RETENTION_MS, "NotRegistered"],
     ["a store that has lost a name gets it again", 0, "ok"]
-  ])("if the store has neither record nor row, %s", async (_, awayMs, expected) => {
-    const { carts, holder, other } = await withEndedCopy()
-    const { names, snapshots } = carts.storesOf(other)
-    await carts.on(other, () => Effect.all([names.forget(Infinity), snapshots.remove("Carts", NAME)]))
-    carts.cluster.world.nodes.get(holder)!.machine.jump(awayMs)
-    carts.stores.heal()
-    await carts.add(holder, 3)
-    await carts.restart()
-    assert.strictEqual(await carts.call("a", "Clear"), expected)
-  })
+  ])(
+    "a name that is missing from the store is restored only if it can't have been deleted (%s)",
+    async (_, awayMs, expected) => {
+      const { carts, holder, other } = await withEndedCopy()
+      const { names, snapshots } = carts.storesOf(other)
+      await carts.on(other, () => Effect.all([names.forget(Infinity), snapshots.remove("Carts", NAME)]))
+      carts.cluster.world.nodes.get(holder)!.machine.jump(awayMs)
+      carts.stores.heal()
+      await carts.add(holder, 3)
+      await carts.restart()
+      assert.strictEqual(await carts.call("a", "Clear"), expected)
+    }
+  )
 })
 
 it("a process that is no longer durable has its old row deleted, even after an outage", async () => {
@@ -189,7 +192,7 @@ it("a process that is no longer durable has its old row deleted, even after an o
   assert.isTrue(isEmptyRow((await carts.stored()).row!))
 })
 
-it("a call doesn't share a look-up that has read the record before the name was registered", async () => {
+it("a call to a new process doesn't reuse a running look-up that read the store before the name was registered", async () => {
   const carts = await openCarts({ backend: "gossip", ids: ["a", "b"] })
   await carts.cluster.part(["a"], ["b"])
   carts.stores.change({ delay: { minMs: 500, maxMs: 500 } }, { node: "a" })

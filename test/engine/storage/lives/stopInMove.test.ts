@@ -4,21 +4,25 @@ import { Effect } from "effect"
 import { TIMEOUT_MS } from "../../support.ts"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-it.each(backends)("a call that stops its process during a move returns with the name free, on %s", async (backend) => {
-  const carts = await openCarts({ backend, hasRun: false, ids: ["a", "b"] })
-  const { Cart, cluster, stores } = carts
-  stores.change({ delay: { minMs: 10, maxMs: 20 } })
-  await carts.register("a", "first")
-  for (const afterMs of [0, 10, 20, 30, 50]) {
-    await cluster.pass(1000)
-    const [holder, other] = carts.sides()
-    const renewed = cluster.begin(
-      holder,
-      (all) => Effect.andThen(all.client(Cart, NAME).Close(), all.register(NAME, Cart, { owner: `${afterMs}` }))
-    )
-    await cluster.pass(afterMs)
-    cluster.moving(NAME, other, holder)
-    assert.strictEqual((await cluster.ended(renewed))._tag, "Success", `after ${afterMs} ms`)
-    assert.strictEqual(await carts.call(other, "Show"), `${afterMs} []`)
-  }
-}, TIMEOUT_MS)
+it.each(backends)(
+  "a call that stops its process during a move returns only once the name is free (%s)",
+  async (backend) => {
+    const carts = await openCarts({ backend, hasRun: false, ids: ["a", "b"] })
+    const { Cart, cluster, stores } = carts
+    stores.change({ delay: { minMs: 10, maxMs: 20 } })
+    await carts.register("a", "first")
+    for (const afterMs of [0, 10, 20, 30, 50]) {
+      await cluster.pass(1000)
+      const [holder, other] = carts.sides()
+      const renewed = cluster.begin(
+        holder,
+        (all) => Effect.andThen(all.client(Cart, NAME).Close(), all.register(NAME, Cart, { owner: `${afterMs}` }))
+      )
+      await cluster.pass(afterMs)
+      cluster.moving(NAME, other, holder)
+      assert.strictEqual((await cluster.ended(renewed))._tag, "Success", `after ${afterMs} ms`)
+      assert.strictEqual(await carts.call(other, "Show"), `${afterMs} []`)
+    }
+  },
+  TIMEOUT_MS
+)

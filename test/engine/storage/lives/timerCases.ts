@@ -28,19 +28,22 @@ const events: Record<string, (dog: Watchdog) => Promise<unknown>> = {
 }
 
 export const timerCases = (backend: typeof backends[number]): void => {
-  it.each(Object.keys(events))("are shown and fire as they were last set, after %s", async (event) => {
-    const dog = await openWatchdog(backend)
-    await dog.set("cancelled", 45_000)
-    await dog.set("postponed", 46_000)
-    await dog.set("cancelled", null)
-    await dog.set("postponed", 60_000)
-    await dog.set("added", 61_000)
-    const { nowMs } = dog.cluster
-    await events[event]!(dog)
-    same(await dog.shown(), ["added", "postponed"])
-    await dog.cluster.pass(nowMs + 65_000 - dog.cluster.nowMs)
-    same(dog.barks, ["postponed 60000", "added 61000"])
-  })
+  it.each(Object.keys(events))(
+    "are listed and fire as they were last set, even after an interruption (%s)",
+    async (event) => {
+      const dog = await openWatchdog(backend)
+      await dog.set("cancelled", 45_000)
+      await dog.set("postponed", 46_000)
+      await dog.set("cancelled", null)
+      await dog.set("postponed", 60_000)
+      await dog.set("added", 61_000)
+      const { nowMs } = dog.cluster
+      await events[event]!(dog)
+      same(await dog.shown(), ["added", "postponed"])
+      await dog.cluster.pass(nowMs + 65_000 - dog.cluster.nowMs)
+      same(dog.barks, ["postponed 60000", "added 61000"])
+    }
+  )
 
   it("are not restored from an old row after an instance has run without snapshots", async () => {
     const { barks, cluster, program, restart, set, shown } = await openWatchdog(backend, ["a"])
@@ -58,7 +61,7 @@ export const timerCases = (backend: typeof backends[number]): void => {
   })
 
   // each write of a claim also writes the record
-  it("rewrite the name record only if its due time gets earlier or has passed", async () => {
+  it("cause a write to the name store only if the stored wake time gets earlier or has passed", async () => {
     const { cluster, record, set } = await openWatchdog(backend)
     await set("watch", 60_000)
     await cluster.pass(100)
@@ -80,7 +83,7 @@ export const timerCases = (backend: typeof backends[number]): void => {
     same([later.revision, later.dueMs! > first.dueMs!], [first.revision + 2, true])
   })
 
-  it("are kept in the registry while a host lacks transactional registrations", async () => {
+  it("are kept in the registry as long as one host doesn't support registering names in store transactions", async () => {
     const { cluster, record, set } = await openWatchdog(backend)
     await set("watch", 60_000)
     await set("watch", null)

@@ -91,11 +91,14 @@ describe.each(["gossip", "strict"])("on %s, a sleeping process", { timeout: TIME
     return results
   }
 
-  it.each(["a", "web"])("gives the same results as a running one, from %s", async (id) => {
-    const awake = await resultsOn(id, false)
-    assert.match(awake["takeAsAlias by alias"]!, /^NameTaken 2/)
-    assert.deepStrictEqual(await resultsOn(id, true), awake)
-  })
+  it.each(["a", "web"])(
+    "gives the same result for each operation as a running process (called from node %s)",
+    async (id) => {
+      const awake = await resultsOn(id, false)
+      assert.match(awake["takeAsAlias by alias"]!, /^NameTaken 2/)
+      assert.deepStrictEqual(await resultsOn(id, true), awake)
+    }
+  )
 
   it("is still subject to the limit on groups", async () => {
     const { asleep, cluster } = await openDesksOn(backend)

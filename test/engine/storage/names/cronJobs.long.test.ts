@@ -34,11 +34,11 @@ const startJobs = async (...ids: ReadonlyArray<string>) => {
   return { cluster, ensureAll, started }
 }
 
-describe("the cron jobs of ensureAll", { timeout: TIMEOUT_MS }, () => {
+describe("processes with cron timers that ensureAll has registered", { timeout: TIMEOUT_MS }, () => {
   it.each([
     ["are woken when a host leaves, and no other process is", ["one", "two"]],
     ["include those that have fallen asleep before their batch was complete", ["one", "two", "slow"]]
-  ])("%s", async (_, jobs) => {
+  ])("are woken when a host leaves (case: they %s)", async (_, jobs) => {
     const { cluster, ensureAll, started } = await startJobs("a", "b")
     await ensureAll([...jobs, "plain"])
     await cluster.untilLasting("all processes sleep", () => cluster.names("a").length === 0)
@@ -48,7 +48,7 @@ describe("the cron jobs of ensureAll", { timeout: TIMEOUT_MS }, () => {
     assert.sameMembers([...new Set(started)], jobs)
   })
 
-  it("cause one warning when there are more than a node remembers", async () => {
+  it("cause one warning if there are more of them than a node can track", async () => {
     const { cluster, ensureAll } = await startJobs("a")
     const warnings = () => cluster.world.nodes.get("a")!.machine.warnings.filter((line) => line.includes("cron jobs"))
     const names = namesOf(MAX_CRON_JOBS)

@@ -12,7 +12,7 @@ import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
 
 describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
-  it.each(["a", "b"])("are tried again if their node can't reach the store for a minute: %s", async (id) => {
+  it.each(["a", "b"])("are still woken if their node can't reach the store for a minute: %s", async (id) => {
     const stores = new Stores()
     const names = namesOf(10, `@${id}`)
     await leaveBehind(stores, names, 60_000)
@@ -27,7 +27,7 @@ describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(withLine(stores, names, "rang"), names)
   })
 
-  it("are retried after the scan for due timers has passed them", async () => {
+  it("are retried after a failed wake, although the scan for due timers has moved on", async () => {
     const stores = new Stores()
     const names = namesOf(3)
     await leaveBehind(stores, names, 10_000)
@@ -82,7 +82,7 @@ describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
     assert.lengthOf(withLine(stores, names, "rang"), names.length)
   })
 
-  it("cause no more clock requests when there are ten times as many", async () => {
+  it("cause no more clock checks between nodes when there are ten times as many of them", async () => {
     const countRequests = async (size: number): Promise<number> => {
       const stores = new Stores()
       const names = namesOf(size)
@@ -103,7 +103,7 @@ describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
     assert.isAtMost(await countRequests(50), few)
   })
 
-  it("don't wait for those whose records can't be read in time", async () => {
+  it("are woken without waiting for other processes whose name records can't be read in time", async () => {
     const stores = new Stores()
     const names = namesOf(260)
     await leaveBehind(stores, names.slice(0, -1), 60_000)

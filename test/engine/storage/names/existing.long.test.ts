@@ -52,7 +52,7 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
       same(cluster.names(asker), ["d2", "d3"])
     })
 
-    it("make exists fail with Unavailable under runSync, which still finds a process in memory", async () => {
+    it("make `exists` fail with Unavailable under runSync, whereas a process in memory is still found", async () => {
       const cluster = await withSleeping("d1", "d2")
       await cluster.get(asker, who("d2"))
       await cluster.pass(1000)

@@ -64,8 +64,8 @@ const open = async () => {
   return { add, asleep, cluster, hooks, name, stores, trips }
 }
 
-describe("the first call through `ensure` on the name's home", { timeout: TIMEOUT_MS }, () => {
-  it("acquires the name during its look-up, and stores its turn in parallel with the claim", async () => {
+describe("the first call through `ensure`, made on the new process's home node,", { timeout: TIMEOUT_MS }, () => {
+  it("reserves the name while looking it up, and stores its turn in parallel with the registry entry", async () => {
     const { add, asleep, cluster, name, trips } = await open()
     assert.deepStrictEqual(await cluster.ended(add("b", name)), Exit.succeed(1))
     assert.deepStrictEqual(trips, [["lookUp", "txn"], ["commit"], ["commit", "txn"]])
@@ -74,7 +74,7 @@ describe("the first call through `ensure` on the name's home", { timeout: TIMEOU
     assert.deepStrictEqual(trips, [["lookUp", "txn"], ["commit", "txn"]])
   })
 
-  it("keeps the name during a slow look-up", async () => {
+  it("keeps the name reserved during a slow look-up", async () => {
     const { add, cluster, name, stores, trips } = await open()
     for (const store of ["names", "snapshots"] as const) {
       stores.change({ delay: { minMs: 1200, maxMs: 1200 } }, { store })
@@ -85,7 +85,7 @@ describe("the first call through `ensure` on the name's home", { timeout: TIMEOU
     assert.deepStrictEqual(await cluster.ended(add("a", name)), Exit.succeed(2))
   })
 
-  it("gets its response only when the claim is stored, too", async () => {
+  it("gets its response only once the registry entry is stored as well", async () => {
     const { add, cluster, hooks, name, stores, trips } = await open()
     hooks.init = Effect.sync(() => stores.change({ away: "refusing" }, { store: "strict", node: "b" }))
     const call = add("b", name)
@@ -105,7 +105,7 @@ describe("the first call through `ensure` on the name's home", { timeout: TIMEOU
     assert.deepStrictEqual(await cluster.ended(add("a", name)), Exit.succeed(2))
   })
 
-  it("can change its registration without waiting for the claim first", async () => {
+  it("can change the process's registration before the registry entry is stored", async () => {
     const { add, cluster, hooks, name, trips } = await open()
     const lamps = await cluster.get("b", Effect.succeed)
     hooks.handler = Effect.forkDetach(lamps.join("hall", name), { startImmediately: true })
@@ -128,14 +128,14 @@ describe("the first call through `ensure` on the name's home", { timeout: TIMEOU
     assert.deepStrictEqual(cleanup, Exit.succeed(1))
   })
 
-  it("frees the name if no registration follows", async () => {
+  it("releases the reserved name if no process is registered after all", async () => {
     const { add, cluster, name, trips } = await open()
     assert.isTrue(Exit.isFailure(await cluster.ended(add("b", name, 0.5))))
     await cluster.pass(SWEPT_MS)
     assert.deepStrictEqual(trips, [["lookUp", "txn"], ["free"]])
   })
 
-  it("frees an alias before the claim of its process needs it", async () => {
+  it("releases a reserved name that turns out to be an alias, before the alias's process needs it", async () => {
     const { add, asleep, cluster, hooks, name, trips } = await open()
     for (const home of ["a", "b"]) {
       const [real, alias] = [cluster.nameAt(home, (n) => `real-${n}`), cluster.nameAt("b", (n) => `${name}${home}${n}`)]
@@ -177,7 +177,7 @@ it("a call by an alias doesn't disturb a concurrent wake of its process", async 
   }
 }, TIMEOUT_MS)
 
-it("a look-up that finds a process which has just started doesn't acquire its name again", async () => {
+it("a look-up that finds a process which has just started doesn't reserve its name again", async () => {
   const { cluster, hooks, name, trips } = await open()
   const lamps = await cluster.get("b", Effect.succeed)
   // The look-up reaches the store after the life has begun, and returns after the claim is written.
@@ -193,8 +193,8 @@ it("a look-up that finds a process which has just started doesn't acquire its na
   ])
 }, TIMEOUT_MS)
 
-describe("a name is not acquired during its look-up", { timeout: TIMEOUT_MS }, () => {
-  it("for a plain call", async () => {
+describe("looking up a name doesn't reserve it in the strict backend", { timeout: TIMEOUT_MS }, () => {
+  it("for a call without `ensure`", async () => {
     const { cluster, name, trips } = await open()
     assert.isTrue(Exit.isFailure(await cluster.ask("b", (lamps) => lamps.client(Lamp, name).Add())))
     await cluster.pass(SWEPT_MS)

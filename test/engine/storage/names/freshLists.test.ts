@@ -5,7 +5,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import { TestCluster } from "../../testCluster.ts"
 
-describe.each([["with a state", Schema.Null], ["without a state", undefined]])("a process %s", (_, state) => {
+describe.each([["with a state", Schema.Null], ["without a state", undefined]])("a durable process (%s)", (_, state) => {
   const Doc = Process.make("Doc", { ...state && { state }, protocol: [] })
   class Docs extends Sworm.Service<Docs>()("Docs", { processes: [Doc], durable: true, metadata: Schema.String }) {}
   const layer = Layer.provide(Docs.layer, Docs.toLayer(Doc, { init: () => Effect.succeed(null), handlers: {} }))
@@ -27,17 +27,20 @@ describe.each([["with a state", Schema.Null], ["without a state", undefined]])("
     expect(yield* list()).toHaveLength(0)
   })
 
-  it.effect('is listed with its latest changes on ":memory:"', () =>
+  it.effect('is listed with its latest registration changes if the database is ":memory:"', () =>
     Effect.provide(
       Docs.use((docs) => changeAndList(docs, "plans")),
       Layer.provide(layer, Setup.layer({ database: ":memory:" }))
     ))
 
-  it.each(["gossip", "strict"])("is listed with its latest changes on %s, with a slow name store", async (backend) => {
-    const strict = () => backend === "strict" ? { sleepingNames: true } : undefined
-    const cluster = new TestCluster({ service: Docs, layer }, { transactions: true, strict })
-    await cluster.form("a", "b")
-    cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "names", node: "b" })
-    for (const name of "pqrstu") await cluster.get("a", (docs) => changeAndList(docs, name))
-  })
+  it.each(["gossip", "strict"])(
+    "is listed with its latest registration changes even if the name store is slow (%s)",
+    async (backend) => {
+      const strict = () => backend === "strict" ? { sleepingNames: true } : undefined
+      const cluster = new TestCluster({ service: Docs, layer }, { transactions: true, strict })
+      await cluster.form("a", "b")
+      cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "names", node: "b" })
+      for (const name of "pqrstu") await cluster.get("a", (docs) => changeAndList(docs, name))
+    }
+  )
 })

@@ -62,7 +62,7 @@ describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(results.filter(({ exit }) => Exit.isSuccess(exit)).map(({ ref }) => ref.name), names)
   })
 
-  it("reaches a member that wakes while the store is listed, and none that has left", async () => {
+  it("reaches a member that wakes while the members are read from the store, and no member that has left", async () => {
     const { names, cluster } = await asleep(3, ({ names }) => ({
       ...names,
       list: (...args) => Effect.tap(names.list(...args), () => Effect.sleep(1000))
@@ -101,7 +101,7 @@ describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
     assert.match(warningsOf(cluster), /"all" of "Rooms" is dropped for 3 of its members \("room 1000", .*no such table/)
   })
 
-  it("has a failed result for the members that multicall can't list, after those that it has listed", async () => {
+  it("by multicall returns the results of the known members, and then a failure if the rest can't be listed", async () => {
     const { names, cluster } = await asleep(3, ({ names }) => ({
       ...names,
       list: (sworm, query) =>

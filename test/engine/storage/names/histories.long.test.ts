@@ -132,23 +132,26 @@ class History {
 const SEEDS = Number(process.env["SWORM_SEEDS"] ?? 6)
 const FROM = Number(process.env["SWORM_FROM"] ?? 1)
 
-describe("durable processes keep their guarantees in random histories", { timeout: TIMEOUT_MS }, () => {
-  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))("seed %i", async (seed) => {
-    const stores = new Stores(seed)
-    const history = new History(seed)
-    try {
-      for (let round = 0; round < 3; round++) {
-        const cluster = clusterOn(stores, { seed: seed * 10 + round }, seed % 2 === 1)
-        history.aheadMs = round * 3_600_000
-        await startLater(cluster, history.aheadMs, ...NODES)
-        history.log.push(`--- round ${round}`)
-        await history.check(cluster)
-        for (let step = 0; step < 25; step++) await history.step(cluster)
-        crashAll(cluster)
+describe("in random histories of operations and faults", { timeout: TIMEOUT_MS }, () => {
+  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))(
+    "durable processes keep their guarantees (seed %i)",
+    async (seed) => {
+      const stores = new Stores(seed)
+      const history = new History(seed)
+      try {
+        for (let round = 0; round < 3; round++) {
+          const cluster = clusterOn(stores, { seed: seed * 10 + round }, seed % 2 === 1)
+          history.aheadMs = round * 3_600_000
+          await startLater(cluster, history.aheadMs, ...NODES)
+          history.log.push(`--- round ${round}`)
+          await history.check(cluster)
+          for (let step = 0; step < 25; step++) await history.step(cluster)
+          crashAll(cluster)
+        }
+      } catch (error) {
+        console.error(history.log.slice(-60).join("\n"))
+        throw error
       }
-    } catch (error) {
-      console.error(history.log.slice(-60).join("\n"))
-      throw error
     }
-  })
+  )
 })

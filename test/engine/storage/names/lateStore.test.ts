@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Account, AccountCluster, NAME } from "../../process/turns/accounts.ts"
 import { failureOf } from "../../testCluster.ts"
 
-it("a durable process that a caller has received stays, although its registration timed out at the store", async () => {
+it("a durable process that was returned to a caller keeps existing, although storing its registration timed out", async () => {
   const books = new AccountCluster()
   const { stores, cluster } = books
   await cluster.form("a", "b")

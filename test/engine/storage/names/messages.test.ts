@@ -6,7 +6,7 @@ import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInterna
 import { clusterOn, Sleeper, Stores } from "./rooms.ts"
 
 describe("inspecting a message of a sleeping process", () => {
-  it("finds its type through the name record, or explains why there is none", async () => {
+  it("finds the process type in the name store, or explains why the type can't be found", async () => {
     const cluster = clusterOn(new Stores())
     await cluster.form("a")
     await cluster.get("a", (rooms) => rooms.register("room", Sleeper, {}))

@@ -148,7 +148,7 @@ describe("a list of running and sleeping processes", () => {
       })
   )
 
-  itVirtual("reads no more for a page if there are ten times as many names", () =>
+  itVirtual("reads no more data for one page if there are ten times as many names", () =>
     Effect.gen(function* () {
       const readsAmong = Effect.fnUntraced(function* (count: number, query: StoredQuery) {
         const { counts, host, registry } = makeCluster()

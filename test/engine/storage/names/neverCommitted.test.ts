@@ -42,7 +42,7 @@ const open = async () => {
 
 describe("a process that has never committed", { timeout: TIMEOUT_MS }, () => {
   it.each(["its start", "a restart", "a sleep"])(
-    "still completes a call if its node crashes after %s",
+    "still completes a call during which its node crashes (the call comes after %s)",
     async (after) => {
       const { add, begunOn, cluster, sleep } = await open()
       if (after === "a restart") await cluster.get("b", (lamps) => lamps.cast(Lamp, NAME, "Break", undefined))

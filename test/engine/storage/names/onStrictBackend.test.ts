@@ -97,21 +97,24 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
   })
 
-  it.each(["wakes", "is registered"])("has its state read only by its owner when it %s", async (how) => {
-    const { add, asleep, stores, cluster } = await open(WITH, "a")
-    if (how === "wakes") await add()
-    await asleep()
-    cluster.world.stores.change({ away: "silent" }, { store: "strict" })
-    const before = stores.snapshotReads
-    const call = cluster.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
-    await cluster.pass(1000)
-    assert.strictEqual(stores.snapshotReads, before)
-    cluster.world.stores.heal()
-    assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
-  })
+  it.each(["wakes", "is registered"])(
+    "has its state read only by the node that owns its name (when it %s)",
+    async (how) => {
+      const { add, asleep, stores, cluster } = await open(WITH, "a")
+      if (how === "wakes") await add()
+      await asleep()
+      cluster.world.stores.change({ away: "silent" }, { store: "strict" })
+      const before = stores.snapshotReads
+      const call = cluster.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
+      await cluster.pass(1000)
+      assert.strictEqual(stores.snapshotReads, before)
+      cluster.world.stores.heal()
+      assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
+    }
+  )
 })
 
-describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
+describe("if sleepingNames is off", { timeout: TIMEOUT_MS }, () => {
   it("a process stays in memory, and an empty name store stays empty", async () => {
     const { add, inMemory, record, cluster } = await open({}, "a", "b")
     await add()
@@ -119,7 +122,7 @@ describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
     assert.isUndefined(record())
   })
 
-  it("on one member, all processes wake, and sleep again when that member has left", async () => {
+  it("on one node, all processes wake, and they sleep again when that node has left", async () => {
     const { add, asleep, inMemory, next, cluster } = await open(WITH, "a")
     for (const name of ["one@a", "two@a", "three@a"]) await add(name)
     await asleep()
@@ -162,7 +165,7 @@ describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
+describe("switching the backend", { timeout: TIMEOUT_MS }, () => {
   it.each([WITH, {}])("keeps names, states and deletions: from gossip to strict with %o, and back", async (strict) => {
     const { add, lines, restart, say, cluster } = await open(undefined, "a", "b")
     await add()
@@ -178,7 +181,7 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
     assert.match(String(await lines("d", "ended@a")), /NotRegistered/)
   })
 
-  it("to a strict one with outdated claims follows the name store", async () => {
+  it("to a strict one that has outdated registry entries uses the data of the name store instead", async () => {
     const { restart, cluster } = await open(WITH, "a")
     for (const name of [NAME, "ended@a"]) await cluster.get("a", (rooms) => rooms.register(name, Room, {}))
     const room = (id: string, line: string) => cluster.get(id, (rooms) => rooms.client(Room, NAME).Say({ line }))
@@ -191,7 +194,7 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await room("c", "again"), 3)
   })
 
-  it.each([WITH, {}])("back to a strict one with %o starts no process from an outdated claim", async (strict) => {
+  it.each([WITH, {}])("back to a strict one starts no process from an outdated registry entry (%o)", async (strict) => {
     const { lines, restart, say, cluster, stores } = await open(WITH, "a")
     for (const name of ["anew", "changed", "ended"]) {
       await cluster.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { startBank } from "./accounts.ts"
 
 for (const side of ["other", "holder"] as const) {
-  it(`a lease that is renewed only on the ${side}'s side of a partition keeps the state`, async () => {
+  it(`a process keeps its state if its lease is renewed on only one side of a partition (the ${side}'s)`, async () => {
     const { balance, cutOff, deposit, heal, keepRenewing, open, pass } = await startBank()
     const nodes = await open("a", { lease: 10_000 })
     await deposit(nodes.holder, 100)
@@ -50,7 +50,7 @@ it("idempotency keys survive an instance that takes over and dies while storing 
   assert.strictEqual(await balance(holder), 301)
 })
 
-it("a registration that continues a stored state wins a conflict with the older instance", async () => {
+it("a newly registered instance that has restored the stored state wins a conflict with the older instance", async () => {
   const { balance, cutOff, deposit, heal, open } = await startBank({ isDurable: false })
   await cutOff("a")
   await open("a")

@@ -52,7 +52,7 @@ const withSleepers = async (backend: "strict" | "gossip", count: number, placeme
 }
 
 describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
-  it.each(IDS)("fire once on both sides of a network partition that cuts off %s", async (id) => {
+  it.each(IDS)("fire once on both sides of a network partition (cut off: %s)", async (id) => {
     const { cluster, names, passDueBy, rung } = await withSleepers("strict", 12)
     cluster.world.network.partition([id], IDS.filter((other) => other !== id))
     await passDueBy(BACKSTOP_MS)
@@ -69,7 +69,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(rung.toSorted(), names)
   })
 
-  it.each([KEEPER, OTHERS[0]!])("fire on %s if no other host reaches the database", async (home) => {
+  it.each([KEEPER, OTHERS[0]!])("fire on the only host that reaches the database (%s)", async (home) => {
     const { cluster, names, passDueBy, rung } = await withSleepers("gossip", 12, Placement.pin(() => home))
     for (const node of IDS.filter((id) => id !== home)) cluster.world.stores.change({ away: "silent" }, { node })
     await passDueBy(BACKSTOP_MS + QUICK_REQUEST_TIMEOUT_MS)
@@ -83,7 +83,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(rung.toSorted(), names)
   })
 
-  it.each(["strict", "gossip"] as const)("wait only on the node whose clock is slow (%s)", async (backend) => {
+  it.each(["strict", "gossip"] as const)("are delayed only on the node whose clock is slow (%s)", async (backend) => {
     const { cluster, names, passDueBy, rung } = await withSleepers(backend, 12)
     cluster.world.nodes.get(KEEPER)!.machine.jump(-300_000)
     await passDueBy(4000)
@@ -105,7 +105,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     assert.isAbove(rung.length, before)
   })
 
-  it("cost each other host one query in five seconds, which finds no name that the scanner has woken", async () => {
+  it("cost each host that isn't scanning for them one query in five seconds, which skips processes already woken", async () => {
     for (const count of [10, 100]) {
       const { cluster, passDueBy, rung } = await withSleepers("strict", count)
       await passDueBy(-5000)
@@ -121,7 +121,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("cost each host at most one read of each record in a backlog", async () => {
+  it("cost each host at most one read per process when many are overdue", async () => {
     const bytesPerName: Array<number> = []
     for (const count of [150, 1500]) {
       const { cluster, passDueBy, rung } = await withSleepers("gossip", count)

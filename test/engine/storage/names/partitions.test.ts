@@ -42,7 +42,7 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
     assert.isTrue(Exit.isSuccess(await say(cluster, "d", "together")))
   })
 
-  it("lets a superseded instance respond until it heals, but not acknowledge changes", async () => {
+  it("lets an outdated instance respond until the partition heals, but not acknowledge changes", async () => {
     const cluster = await withSleeping(new Stores())
     assert.isTrue(Exit.isSuccess(await say(cluster, "b", "together")))
     await cluster.part(["a", "b"], ["c", "d"])
@@ -74,7 +74,7 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await linesOf(last, "b"), [])
   })
 
-  it("doesn't hide an instance that slept while another ran on the other side", async () => {
+  it("doesn't lose the state of an instance that fell asleep while another ran on the other side", async () => {
     const cluster = await withSleeping(new Stores(), sleeper)
     await cluster.part(["a", "b"], ["c", "d"])
     const exits = [await say(cluster, "b", "one side", sleeper), await say(cluster, "d", "other side", sleeper)]

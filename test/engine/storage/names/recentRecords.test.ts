@@ -67,7 +67,7 @@ it.effect("a cached name record that another node has replaced is read again", (
     assert.strictEqual(yield* a.claim(2), "outdated: write read")
   }))
 
-it.effect("a claim that equals the cached name record is still compared with the store's", () =>
+it.effect("a registry entry that matches the cached name record is still compared with the record in the store", () =>
   Effect.gen(function* () {
     const { a, b } = twoWriters()
     yield* Effect.all([a.claim(1), b.claim(5)])

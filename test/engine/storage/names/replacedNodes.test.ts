@@ -32,14 +32,16 @@ const linesOn = (cluster: RoomCluster, id: string, name: string) =>
 
 afterEach(() => void vi.restoreAllMocks())
 
-describe.each(["leaves", "crashes"] as const)("a durable process whose node %s", { timeout: TIMEOUT_MS }, (how) => {
+describe.each(["leaves", "crashes"] as const)("a durable process whose node is replaced (the node %s)", {
+  timeout: TIMEOUT_MS
+}, (how) => {
   it("stays in memory until every member has dropped that node's registry data", async () => {
     const { name, cluster } = await replaced(how)
     await cluster.until("it leaves memory", () => !cluster.isRegistered("a", name), 2 * SLOW_MS)
     assert.deepStrictEqual(await linesOn(cluster, "b", name), ["1"])
   })
 
-  it("responds on all nodes even if it sleeps early, as in an earlier release", async () => {
+  it("can be called from all nodes even if it falls asleep too early, as it did in an earlier release", async () => {
     vi.spyOn(Replica.prototype, "mayPeersHaveDroppedSections", "get").mockReturnValue(false)
     const { name, cluster } = await replaced(how)
     await cluster.until("it leaves memory", () => !cluster.isRegistered("a", name))

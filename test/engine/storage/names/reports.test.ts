@@ -25,7 +25,7 @@ it("a permanent process that stops reports that its state is dropped", async () 
   assert.match(books.told("StateDropped")[0]!, /stop.*"permanent"/)
 })
 
-it("NameTaken names the stored type that no node has", async () => {
+it("a NameTaken error names the stored process's type, even if no node defines that type", async () => {
   const stores = new Stores()
   const earlier = clusterOn(stores)
   await earlier.form("a")

@@ -37,7 +37,7 @@ describe("a node that has only the client of a durable sworm", { timeout: TIMEOU
     assert.isTrue(await cluster.get(GATEWAY, (rooms) => rooms.exists(name)))
   })
 
-  it("doesn't need the registrar of a name to tell whether the name exists", async () => {
+  it("can tell whether a name exists without the node that coordinates that name", async () => {
     const { cluster } = await withSleeper(["a", "b"])
     const [asleep, unknown] = ["asleep", "unknown"].map((word) => cluster.nameAt("a", (n) => `${word} ${n}`))
     await cluster.get("b", (rooms) => rooms.register(asleep!, Room, {}))
@@ -47,7 +47,7 @@ describe("a node that has only the client of a durable sworm", { timeout: TIMEOU
     assert.isFalse(await cluster.get(GATEWAY, (rooms) => rooms.exists(unknown!)))
   })
 
-  it("asks the next host for a list, and waits for the silent host only once", async () => {
+  it("asks the next host for a list of processes, and waits for an unresponsive host only once", async () => {
     const { cluster, name } = await withSleeper(["a", "b"])
     cluster.world.network.partition([GATEWAY], ["a"])
     const sinceMs = cluster.nowMs
@@ -55,7 +55,7 @@ describe("a node that has only the client of a durable sworm", { timeout: TIMEOU
     assert.isBelow(cluster.nowMs - sinceMs, 2 * QUICK_REQUEST_TIMEOUT_MS)
   })
 
-  it("gives up after a few silent hosts, and tries the others the next time", async () => {
+  it("gives up after a few unresponsive hosts, and tries the others the next time", async () => {
     const hosts = [..."abcdefgh"].slice(0, MAX_ASKED_HOSTS + 1)
     const { cluster, name } = await withSleeper(hosts)
     cluster.world.network.partition([GATEWAY], hosts.slice(0, -1))

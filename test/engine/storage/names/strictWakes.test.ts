@@ -36,7 +36,7 @@ const open = async (...names: ReadonlyArray<string>) => {
 }
 
 describe("a process that wakes on a strict backend", { timeout: TIMEOUT_MS }, () => {
-  it("takes two transactions of its home, whichever node looks it up", async () => {
+  it("costs two transactions on its home node, whichever node looks it up", async () => {
     const names = Array.from({ length: 6 }, (_, n) => `${n}@b`)
     const { add, cluster } = await open(...names)
     const writers: Array<string> = []
@@ -48,13 +48,13 @@ describe("a process that wakes on a strict backend", { timeout: TIMEOUT_MS }, ()
     }
   })
 
-  it("is found by a linearizable look-up before its claim is stored", async () => {
+  it("is found by a linearizable look-up before its registry entry is stored", async () => {
     const { cluster } = await open(NAME)
     const found = await cluster.get("b", (lamps) => lamps.whereis(NAME, "linearizable"))
     assert.strictEqual(Option.getOrUndefined(found.ref)?.node, "b")
   })
 
-  it("starts once, although that takes longer than a request may", async () => {
+  it("starts only once, even if the start takes longer than a request's timeout", async () => {
     const { add, cluster, start } = await open(NAME)
     let starts = 0
     start.before = Effect.andThen(Effect.sync(() => starts++), Effect.sleep(4000))
@@ -62,7 +62,7 @@ describe("a process that wakes on a strict backend", { timeout: TIMEOUT_MS }, ()
     assert.strictEqual(starts, 1)
   })
 
-  it("is released immediately if it can't start, and tried again", async () => {
+  it("has its name released immediately if it can't start, and the start is retried", async () => {
     const { add, cluster, start } = await open(NAME)
     const steps: Array<string> = []
     cluster.world.stores.observe(({ args, method }) => void (method === "txn" && steps.push(JSON.stringify(args))))
@@ -84,7 +84,7 @@ describe("a process that wakes on a strict backend", { timeout: TIMEOUT_MS }, ()
     assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(2))
   })
 
-  it("keeps an acknowledged call if its home is lost before the claim is stored", async () => {
+  it("keeps an acknowledged call if its home is lost before the registry entry is stored", async () => {
     const { add, cluster, start } = await open(NAME)
     start.before = Effect.sync(() => cluster.world.stores.change({ away: "refusing" }, { store: "strict", node: "b" }))
     assert.deepStrictEqual(await cluster.ended(add("b")), Exit.succeed(2))
@@ -96,32 +96,38 @@ describe("a process that wakes on a strict backend", { timeout: TIMEOUT_MS }, ()
   })
 })
 
-describe("a name whose owner was lost before it stored a claim", { timeout: TIMEOUT_MS }, () => {
-  /** Returns the requests about the name from then on. */
-  const orphan = async () => {
-    const { add, cluster, start } = await open(NAME)
-    start.before = Effect.sync(() => cluster.world.stores.change({ away: "refusing" }, { store: "strict", node: "b" }))
-    await cluster.ended(add("b"))
-    // The other node's sweep finds the name in order while its owner lives.
-    await cluster.pass(2000)
-    cluster.world.crash("b")
-    start.before = Effect.void
-    await cluster.until("b is gone", () => cluster.status("a", "b") !== "alive")
-    const requests: Array<string> = []
-    cluster.world.stores.observe(({ args, method }) =>
-      void (JSON.stringify(args).includes(NAME) && requests.push(method))
-    )
-    return { add, cluster, requests }
+describe(
+  "a name that was reserved by a node which was lost before it stored a registry entry",
+  { timeout: TIMEOUT_MS },
+  () => {
+    /** Returns the requests about the name from then on. */
+    const orphan = async () => {
+      const { add, cluster, start } = await open(NAME)
+      start.before = Effect.sync(() =>
+        cluster.world.stores.change({ away: "refusing" }, { store: "strict", node: "b" })
+      )
+      await cluster.ended(add("b"))
+      // The other node's sweep finds the name in order while its owner lives.
+      await cluster.pass(2000)
+      cluster.world.crash("b")
+      start.before = Effect.void
+      await cluster.until("b is gone", () => cluster.status("a", "b") !== "alive")
+      const requests: Array<string> = []
+      cluster.world.stores.observe(({ args, method }) =>
+        void (JSON.stringify(args).includes(NAME) && requests.push(method))
+      )
+      return { add, cluster, requests }
+    }
+
+    it("is freed by another node", async () => {
+      const { cluster, requests } = await orphan()
+      await cluster.until("it is freed", () => requests.includes("txn"))
+    })
+
+    it("is read from the store again at the next wake, since the lost node may have written after the look-up", async () => {
+      const { add, cluster, requests } = await orphan()
+      assert.deepStrictEqual(await cluster.ended(add("a")), Exit.succeed(3))
+      assert.deepStrictEqual([...new Set(requests)].slice(0, 3), ["lookUp", "txn", "read"])
+    })
   }
-
-  it("is freed by another node", async () => {
-    const { cluster, requests } = await orphan()
-    await cluster.until("it is freed", () => requests.includes("txn"))
-  })
-
-  it("has its record read again when it wakes, since that owner may have written after the look-up", async () => {
-    const { add, cluster, requests } = await orphan()
-    assert.deepStrictEqual(await cluster.ended(add("a")), Exit.succeed(3))
-    assert.deepStrictEqual([...new Set(requests)].slice(0, 3), ["lookUp", "txn", "read"])
-  })
-})
+)

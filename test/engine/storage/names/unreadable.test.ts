@@ -21,7 +21,7 @@ import {
 const recordOf = ({ names }: Stores, name: string) => Effect.runSync(names.read("Rooms", [name]))[0]!
 
 describe("a durable process", { timeout: TIMEOUT_MS }, () => {
-  it("whose type no node has reports that type, and loses nothing", async () => {
+  it("whose type no node defines loses no data, and the error names the missing type", async () => {
     const stores = new Stores()
     await leaveBehind(stores, ["hall"])
     const stored = () => [recordOf(stores, "hall"), Effect.runSync(stores.snapshots.get("Rooms", "hall"))]

@@ -43,7 +43,7 @@ describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(withLine(stores, names, "rang").length, names.length)
   })
 
-  it("start first if a caller on another node waits for them", async () => {
+  it("give priority to a process for which a caller on another node is waiting", async () => {
     const stores = new Stores()
     const names = namesOf(200, "@b")
     const serial = new SerialStore(stores)

@@ -127,7 +127,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await linesOf(last, "a", HALL), [])
   })
 
-  it("keeps a name whose type no node has, until one has it", async () => {
+  it("keeps a process whose type no node defines, until a node with that type starts", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")

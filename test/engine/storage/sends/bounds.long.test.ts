@@ -16,7 +16,7 @@ const filled = async (options?: TellersOptions): Promise<Tellers> => {
   return bank
 }
 
-describe("a full outbox", () => {
+describe("a full outbox of pending sends", () => {
   it("rolls back a call with Overloaded and a cast with a warning, without a crash", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `1000* >${BO} wait door`)
@@ -26,7 +26,7 @@ describe("a full outbox", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.told("Crashed")], [[], 0])
   })
 
-  it("stores no response for a keyed call whose handler continues after the error", async () => {
+  it("stores no response for a call with an idempotency key whose handler ignores the error", async () => {
     const bank = await filled({ run: () => Effect.never })
     const pay = () =>
       bank.cluster.ask("a", (names) => names.client(Account, ADA).Pay({ steps: [`try >${CY} ${padding(4)}`] }))
@@ -34,7 +34,7 @@ describe("a full outbox", () => {
     assert.match(textOf(await pay()), /Overloaded/)
   })
 
-  it("makes a timer and a send wait for room, for longer than seven tries", async () => {
+  it("makes the handlers of a timer and of a send wait for room, beyond the usual limit of seven tries", async () => {
     const bank = await filled()
     await bank.done("a", ADA, `after 10 >${CY} +of a timer ${padding(4)}`)
     await bank.done("a", CY, `>${ADA} +passed;>${CY} +of a send ${padding(4)}`)
@@ -47,7 +47,7 @@ describe("a full outbox", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.told("TimerFailed")], [["passed"], 0])
   })
 
-  it("that waits for itself in a cycle returns a send to its sender", async () => {
+  it("returns a send to its sender if waiting for room would deadlock in a cycle", async () => {
     const bank = await openAlone()
     const large = `>${ADA} >${ADA} ${padding(250)}`
     await bank.done("a", ADA, `4* ${large}`)
@@ -66,7 +66,7 @@ describe("a full outbox", () => {
 })
 
 describe("a turn with more sends than any outbox holds", () => {
-  it("fails with Encoding, and changes nothing", async () => {
+  it("fails with an Encoding error, and changes nothing", async () => {
     const bank = await openAlone()
     for (const sends of [`1001* >${BO} +1`, `5* >${BO} ${padding(250)}`]) {
       const error = await bank.cluster.get(
@@ -78,7 +78,7 @@ describe("a turn with more sends than any outbox holds", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.count("+1")], [[], 0])
   })
 
-  it("returns the send that caused it to its sender", async () => {
+  it("fails, and the send that started the turn is returned to its sender", async () => {
     const bank = await openAlone()
     bank.onReturn = (_, { reason }) => [`+${reason}`]
     await bank.done("a", ADA, `>${BO} 1001* >${ADA} +1`)
@@ -88,20 +88,20 @@ describe("a turn with more sends than any outbox holds", () => {
   })
 })
 
-describe("the size", () => {
-  it("of pending sends is limited to 1 MiB together", async () => {
+describe("the size limit", () => {
+  it("for all pending sends together is 1 MiB", async () => {
     const bank = await filled()
     assert.match(textOf(await bank.do("a", ADA, `>${BO} ${padding(4)}`)), /Overloaded.*1048576 bytes/s)
     await bank.done("a", ADA, `>${BO} ${padding(3)}`)
   })
 
-  it("of one send is limited to 256 KiB", async () => {
+  it("for one send is 256 KiB", async () => {
     const bank = await openAlone()
     assert.match(textOf(await bank.do("a", ADA, `>${BO} ${padding(256)}`)), /262144 are allowed/)
     assert.deepStrictEqual(bank.ledger(ADA).pending, [])
   })
 
-  it("of a handler's sends, if no outbox can hold them, returns the send being handled", async () => {
+  it("returns a send to its sender if its handler makes sends that no outbox can hold", async () => {
     const bank = await openAlone()
     bank.code.set("flood", ({ send }) => Effect.forever(send(Account, ADA, "Do", { steps: [padding(250)] })))
     await bank.done("a", ADA, `>${BO} code flood`)
@@ -111,7 +111,7 @@ describe("the size", () => {
 })
 
 describe("a receiver that already tracks 1,000 senders", () => {
-  it("makes another sender wait until it has dropped some of them", async () => {
+  it("makes a further sender wait until it has stopped tracking some of them", async () => {
     const bank = await openAlone()
     const record = { sworm: "Bank", name: "gone", number: 1, to: BO, refusal: undefined }
     bank.code.set("crowd", () =>

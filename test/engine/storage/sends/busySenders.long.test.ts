@@ -42,8 +42,8 @@ const removing = (bank: Tellers, how: (remove: Effect.Effect<void>) => Effect.Ef
   }
 }
 
-describe.each<Backend>(backends)("on %s, a busy sender", (backend) => {
-  it("stores its receipt without the changes of its turn, and keeps its timers and responses", async () => {
+describe.each<Backend>(backends)("on %s, a sender that is busy in a long turn", (backend) => {
+  it("stores a send's receipt without the changes of the unfinished turn, and keeps its timers and responses", async () => {
     const bank = await openBank(backend)
     const pay = () => bank.cluster.get("a", (one) => one.client(Account, ADA).Pay({ steps: ["+paid"] }))
     await pay()
@@ -69,8 +69,8 @@ describe.each<Backend>(backends)("on %s, a busy sender", (backend) => {
   })
 })
 
-describe("a busy sender", () => {
-  it("doesn't make a confirmed send pending again by a rollback", async () => {
+describe("a sender that is busy in a long turn", () => {
+  it("doesn't make a confirmed send pending again when the turn is rolled back", async () => {
     const bank = await openAlone()
     await deliver(bank)
     const turn = await occupy(bank, ["+lost"], ["interrupt"])
@@ -97,7 +97,7 @@ describe("a busy sender", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["credit"])
   })
 
-  it("confirms that an earlier instance's send is done only after a write", async () => {
+  it("writes to the store before it tells a receiver that a send of an earlier instance is finished", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+stored")
     await occupy(bank)
@@ -159,7 +159,7 @@ describe("a busy sender", () => {
 })
 
 describe("a send that its receiver has rejected", () => {
-  it("doesn't make the deletion wait for `returned`, and is returned once after a kill", async () => {
+  it("doesn't make the receiver's deletion wait for the `returned` hook, and is returned once after a node is killed", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>>${BO} sleep 200;fail`)
     await occupy(bank)
@@ -181,13 +181,13 @@ describe("a send that its receiver has rejected", () => {
   })
 })
 
-describe("unregister of a process whose send waits for the calling handler", () => {
+describe("a handler's unregister of a process whose pending send waits for that same handler", () => {
   const ADVICE = /It stays registered\. Let it run self\.stop/
 
   it.each([
     ["is that of the handler", [[`>${BO} >${ADA} code remove`]]],
     ["is queued behind the handler", [[`>${BO} sleep 100;>${ADA} +reply`], ["sleep 500", "code remove"]]]
-  ])("fails immediately if the send %s", async (_, turns) => {
+  ])("fails immediately instead of deadlocking (the send %s)", async (_, turns) => {
     const bank = await openBank()
     const outcome = removing(bank)
     for (const steps of turns) await bank.done("a", ADA, ...steps)
@@ -196,20 +196,23 @@ describe("unregister of a process whose send waits for the calling handler", () 
     await bank.done("a", BO, "+alive")
   })
 
-  it.each<Backend>(backends)("succeeds on %s if only a duplicate of a handled send is queued", async (backend) => {
-    const bank = await openBank(backend)
-    const outcome = removing(bank)
-    await bank.done("a", BO, `>${ADA} wait door;+reply`)
-    await bank.begins("wait door")
-    const steps = ["sleep 500", "code remove"]
-    bank.cluster.begin("a", (one) => one.client(Account, ADA, { timeout: 120_000 }).Do({ steps }))
-    // The first delivery times out after 5 seconds, and its repetition is queued behind the call.
-    await bank.cluster.pass(7000)
-    bank.opened.add("door")
-    assert.strictEqual((await outcome()).text, "deleted")
-    await bank.restart("a", "b")
-    assert.deepStrictEqual(await bank.lines("a", ADA), ["reply"])
-  })
+  it.each<Backend>(backends)(
+    "succeeds if the queued send is only a duplicate of one that was handled (%s)",
+    async (backend) => {
+      const bank = await openBank(backend)
+      const outcome = removing(bank)
+      await bank.done("a", BO, `>${ADA} wait door;+reply`)
+      await bank.begins("wait door")
+      const steps = ["sleep 500", "code remove"]
+      bank.cluster.begin("a", (one) => one.client(Account, ADA, { timeout: 120_000 }).Do({ steps }))
+      // The first delivery times out after 5 seconds, and its repetition is queued behind the call.
+      await bank.cluster.pass(7000)
+      bank.opened.add("door")
+      assert.strictEqual((await outcome()).text, "deleted")
+      await bank.restart("a", "b")
+      assert.deepStrictEqual(await bank.lines("a", ADA), ["reply"])
+    }
+  )
 
   it("succeeds on a fiber for which the handler doesn't wait", async () => {
     const bank = await openBank()
@@ -223,7 +226,7 @@ describe("unregister by a handler of the process itself", () => {
   it.each([
     ["a pending send", BO, [`>${ADA} +credit`, "code remove"]],
     ["a sender that is not done", ADA, [`>${BO} code remove`]]
-  ])("fails immediately if the process has %s", async (_, name, steps) => {
+  ])("fails immediately instead of deadlocking on an unfinished send (the process has %s)", async (_, name, steps) => {
     const bank = await openBank()
     const outcome = removing(bank)
     await bank.done("a", name, ...steps)
@@ -232,7 +235,7 @@ describe("unregister by a handler of the process itself", () => {
     await bank.done("a", BO, "+alive")
   })
 
-  it("deletes a process whose sends have been settled", async () => {
+  it("deletes the process if none of its sends is pending", async () => {
     const bank = await openBank()
     removing(bank)
     await bank.done("a", BO, `>${ADA} +credit`)

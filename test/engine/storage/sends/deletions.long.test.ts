@@ -32,7 +32,7 @@ const ends = {
 }
 
 describe.each(backends)("on %s", (backend) => {
-  describe.each(Object.entries(ends))("a sender that is deleted by %s", (_, end) => {
+  describe.each(Object.entries(ends))("a process with pending sends that is deleted (by %s)", (_, end) => {
     it("delivers its sends first, and reports a send that is returned meanwhile", async () => {
       const bank = await new Tellers(backend).open(["a"], BO)
       bank.code.set(
@@ -48,7 +48,7 @@ describe.each(backends)("on %s", (backend) => {
     })
   })
 
-  it("another node retries its call until a stopping sender is deleted", async () => {
+  it("a call from another node to a stopping sender is retried until that sender is deleted", async () => {
     const bank = await new Tellers(backend, 1).open(["a", "b"], BO)
     await ends.stop(bank, `>${BO} wait door`)
     assert.include(textOf(await bank.do("a", ADA, "+late")), "(Stopped)")
@@ -61,7 +61,7 @@ describe.each(backends)("on %s", (backend) => {
   })
 
   it.each([["stays", "a"], ["moves", "b"]])(
-    "a crashed temporary sender that %s only settles its sends, and is then deleted",
+    "a temporary process that has crashed only finishes its pending sends, and is then deleted (it %s)",
     async (how, node) => {
       const runs: Array<string> = []
       const run = ({ name }: { readonly name: string }) =>
@@ -94,8 +94,8 @@ describe.each(backends)("on %s", (backend) => {
   )
 })
 
-describe("a sender that is being deleted", () => {
-  it("can forward a returned send, and then loses nothing", async () => {
+describe("a process that is being deleted while it has pending sends", () => {
+  it("can forward a returned send to another receiver, and the forwarded send isn't lost", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO, CY)
     bank.onReturn = (line, { isEnding }) => [isEnding ? `>${CY} +${line}` : `+${line}`]
     await ends.stop(bank, `>${BO} fail`)
@@ -117,7 +117,7 @@ describe("a sender that is being deleted", () => {
     assert.strictEqual(bank.count("+late"), 0)
   })
 
-  it("keeps rejecting calls after its stop, and ends, although an unregister has failed meanwhile", async () => {
+  it("keeps rejecting calls after its `stop`, and is deleted in the end, although an unregister has failed meanwhile", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} wait door`, "stop")
     assert.include(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA))), "stays registered")
@@ -126,7 +126,7 @@ describe("a sender that is being deleted", () => {
     await gone(bank, ADA)
   })
 
-  it("continues as before if unregister fails, and keeps the changes of `returned`", async () => {
+  it("continues as before if unregister fails, and keeps the changes of its `returned` hook", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} sleep 500;fail`, `>${BO} wait door`)
     assert.match(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA))), /has pending sends/)
@@ -151,7 +151,7 @@ describe("a sender whose lease has expired", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), ["served"])
   })
 
-  it("is deleted even if calls that would send keep arriving", async () => {
+  it("is deleted even if calls keep arriving whose handlers would make new sends", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO)
     await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
     let acknowledged = 0
@@ -166,8 +166,8 @@ describe("a sender whose lease has expired", () => {
   })
 })
 
-describe("a receiver", () => {
-  it("is deleted only when its senders are done, so that its name can be registered again", async () => {
+describe("a receiver of sends", () => {
+  it("is deleted only once its senders have stored their receipts, so that its name can be registered again", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} +old`)
     await bank.cluster.until("it is handled", () => bank.ledger(BO).senders.length > 0)
@@ -204,7 +204,7 @@ describe("reset with dropState", () => {
   })
 
   it.each([true, false])(
-    "set to %s reports that an unreadable state may have had pending sends",
+    "reports that an unreadable state may have had pending sends (dropState set to %s)",
     async (dropState) => {
       const bank = await openAlone("gossip", { releases: { c: "otherState" } })
       await bank.done("a", ADA, "+debit", `>${BO} wait door`)
@@ -217,7 +217,7 @@ describe("reset with dropState", () => {
   )
 })
 
-describe("a receiver whose node is lost while it clears its marker for unsettled sends", () => {
+describe("a receiver whose node is lost while it clears its stored flag for unfinished sends", () => {
   const isMarked = async ({ stores }: Tellers): Promise<boolean> => {
     const [record] = await Effect.runPromise(stores.names.read("Bank", [BO]))
     return decodeDurableName(record!.data).claim?.extras?.hasSends === true
@@ -243,7 +243,7 @@ describe("a receiver whose node is lost while it clears its marker for unsettled
     assert.deepStrictEqual([bank.cluster.whereis("a", BO), bank.told("SendsDropped")], [undefined, 0])
   })
 
-  it("clears the marker on the next node", async () => {
+  it("clears the flag on the next node", async () => {
     const bank = await lost()
     await bank.cluster.pass(10_000)
     assert.isFalse(await isMarked(bank))

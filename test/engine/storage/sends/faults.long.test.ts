@@ -21,7 +21,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     assert.deepStrictEqual(await bank.lines("c", ADA), numbers(8).map((line) => `Failed: +${line};fail`))
   })
 
-  it("follow an alias that is made while their turn runs", async () => {
+  it("reach their receiver through an alias that is created while the sending turn runs", async () => {
     const bank = await open()
     const call = bank.cluster.begin(
       "a",
@@ -47,7 +47,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [["1"], ["credit"]])
   })
 
-  it.each([0, 6, 20])("are not redelivered by an instance that was frozen %i ms after its turn", async (afterMs) => {
+  it.each([0, 6, 20])("are not redelivered by an instance that was suspended %i ms after its turn", async (afterMs) => {
     const bank = await open(afterMs + 1)
     await bank.done("a", ADA, `>${BO} +1`, `>${CY} +early`)
     await bank.cluster.pass(afterMs)
@@ -110,7 +110,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     assert.includeMembers(lines, ["back", "handled"])
   })
 
-  it("of two processes that stop don't wait for each other", async () => {
+  it("between two stopping processes don't deadlock", async () => {
     const bank = await open()
     for (const [from, to] of [[ADA, BO], [BO, ADA]] as const) {
       bank.cluster.begin("c", (names) => names.client(Account, from).Do({ steps: [`>>${to} +1`, "sleep 100", "stop"] }))
@@ -119,7 +119,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     await bank.cluster.until("both have ended", () => bank.told("Stopped") === 2)
   })
 
-  it("survive the stop of a permanent process, and are returned to its new state", async () => {
+  it("survive the `stop` of a permanent sender, and are returned to the restarted process", async () => {
     const bank = await new Tellers(backend).open(["a", "b"], BO)
     await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { restart: "permanent" }))
     await bank.done("a", ADA, "+old", `>${BO} +1`, `>${BO} fail`, "stop")

@@ -27,37 +27,40 @@ const outcomeAfter = async (bank: Tellers, lost: string): Promise<string> => {
   return JSON.stringify([await bank.lines(left, BO), await bank.lines(left, ADA)])
 }
 
-describe.each(backends)("on %s, a transfer by a send", (backend) => {
-  it.each(["before", "after"])("is atomic if the writing node or all nodes are killed %s each write", async (when) => {
-    const calm = await opened(backend, 1)
-    const first = calm.written.length
-    begin(calm)
-    await calm.cluster.pass(20_000)
-    const count = calm.written.length - first
-    assert.isAtLeast(count, 6)
-    const outcomes = new Set<string>()
-    for (let at = 1; at <= count; at++) {
-      for (const isAll of [true, false]) {
-        const bank = await opened(backend, 1)
-        let reached: Write | undefined
-        bank.onWrite = (write, apply) =>
-          bank.written.length !== first + at ? apply : Effect.andThen(
-            when === "after" ? apply : Effect.void,
-            Effect.suspend(() => (reached = write, Effect.never))
-          )
-        const call = begin(bank)
-        await bank.cluster.world.timeline.pass(bank.cluster.nowMs + 20_000, () => reached !== undefined)
-        const isAcknowledged = call.exit?._tag === "Success" && call.exit.value._tag === "Success"
-        const outcome = await outcomeAfter(bank, isAll ? "all" : reached!.node)
-        assert.oneOf(outcome, isAcknowledged ? [WHOLE] : [WHOLE, ABSENT], `write ${at}: ${JSON.stringify(reached)}`)
-        outcomes.add(outcome)
+describe.each(backends)("on %s, a money transfer between two processes by a send", (backend) => {
+  it.each(["before", "after"])(
+    "is atomic if the writing node or all nodes are killed at any write (%s it)",
+    async (when) => {
+      const calm = await opened(backend, 1)
+      const first = calm.written.length
+      begin(calm)
+      await calm.cluster.pass(20_000)
+      const count = calm.written.length - first
+      assert.isAtLeast(count, 6)
+      const outcomes = new Set<string>()
+      for (let at = 1; at <= count; at++) {
+        for (const isAll of [true, false]) {
+          const bank = await opened(backend, 1)
+          let reached: Write | undefined
+          bank.onWrite = (write, apply) =>
+            bank.written.length !== first + at ? apply : Effect.andThen(
+              when === "after" ? apply : Effect.void,
+              Effect.suspend(() => (reached = write, Effect.never))
+            )
+          const call = begin(bank)
+          await bank.cluster.world.timeline.pass(bank.cluster.nowMs + 20_000, () => reached !== undefined)
+          const isAcknowledged = call.exit?._tag === "Success" && call.exit.value._tag === "Success"
+          const outcome = await outcomeAfter(bank, isAll ? "all" : reached!.node)
+          assert.oneOf(outcome, isAcknowledged ? [WHOLE] : [WHOLE, ABSENT], `write ${at}: ${JSON.stringify(reached)}`)
+          outcomes.add(outcome)
+        }
       }
+      assert.include([...outcomes], WHOLE)
     }
-    assert.include([...outcomes], WHOLE)
-  })
+  )
 
   // the strict backend's writes of names, and the frames between the writes
-  it.each(["all", "a", "b"])("is atomic, at whichever moment %s is lost", async (lost) => {
+  it.each(["all", "a", "b"])("is atomic at whichever moment a node is lost (%s)", async (lost) => {
     const outcomes = new Set<string>()
     for (let atMs = 0; atMs < 100; atMs += 11) {
       const bank = await opened(backend, atMs + 1)

@@ -53,18 +53,24 @@ const faults: ReadonlyArray<readonly [string, End, string]> = [
   ["a resolveConflict", { code: { resolveConflict: Math.max } }, '"END" has a resolveConflict']
 ]
 
-describe("the layer of a sworm that sends", () => {
-  itVirtual("is built if sender and receiver qualify", () => Effect.map(refusalOf(layersOf({}, {})), assert.isEmpty))
+describe("the layer of a sworm whose processes use sends", () => {
+  itVirtual(
+    "is built if sender and receiver both support sends",
+    () => Effect.map(refusalOf(layersOf({}, {})), assert.isEmpty)
+  )
 
   for (const [what, end, advice] of faults) {
-    itVirtual(`is rejected if sender or receiver has ${what}, whichever is built first`, () =>
-      Effect.gen(function* () {
-        for (const [name, layers] of [["Buyer", layersOf(end, {})], ["Shop", layersOf({}, end)]] as const) {
-          const expected = `"Buyer" of "Buyers" sends to "Shop", but ${advice.replace("END", name)}`
-          assert.include(yield* refusalOf(layers), expected)
-          assert.include(yield* refusalOf(layers.toReversed()), expected)
-        }
-      }))
+    itVirtual(
+      `is rejected if the sender or the receiver is unsuitable (it has ${what}), whichever is built first`,
+      () =>
+        Effect.gen(function* () {
+          for (const [name, layers] of [["Buyer", layersOf(end, {})], ["Shop", layersOf({}, end)]] as const) {
+            const expected = `"Buyer" of "Buyers" sends to "Shop", but ${advice.replace("END", name)}`
+            assert.include(yield* refusalOf(layers), expected)
+            assert.include(yield* refusalOf(layers.toReversed()), expected)
+          }
+        })
+    )
   }
 
   itVirtual("is rejected without a store that has conditional writes", () =>
@@ -83,7 +89,7 @@ describe("the layer of a sworm that sends", () => {
       (text) => assert.include(text, "Add returned")
     ))
 
-  itVirtual("is rejected if it names a type of another sworm without that sworm", () => {
+  itVirtual("is rejected if it lists a receiver type of another sworm without naming that sworm", () => {
     const shop = endOf("Shop", {}, [])
     return Effect.map(
       refusalOf([shop.layer, endOf("Buyer", {}, [shop.type]).layer]),

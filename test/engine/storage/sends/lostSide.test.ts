@@ -14,7 +14,7 @@ const split = async (): Promise<Tellers> => {
   return bank
 }
 
-describe("an idle instance, after the instance across a partition is lost,", () => {
+describe("an idle instance whose counterpart on the other side of a partition is lost", () => {
   it("delivers the sends that the lost instance has stored", async () => {
     const bank = await split()
     await bank.done("b", ADA, `>${BO} wait door;+paid`)
@@ -65,7 +65,7 @@ describe("an idle instance, after the instance across a partition is lost,", () 
   })
 })
 
-it("two idle instances in a partition don't disturb each other", async () => {
+it("two idle instances of a process on the two sides of a partition don't disturb each other", async () => {
   const bank = await new Tellers("gossip").open(["a", "b"], CY)
   await bank.cluster.get("a", (accounts) => accounts.client(Account, CY).Do({ steps: ["+before"] }))
   await bank.cluster.pass(35_000)

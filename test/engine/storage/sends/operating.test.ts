@@ -23,7 +23,7 @@ const waiting = async (bank: Tellers, id: string): Promise<string> => {
   return conditionsOf(obstaclesInReports(conditions)).map(({ text }) => text).join("|")
 }
 
-describe.each(backends)("on %s, another node", (backend) => {
+describe.each(backends)("on %s, inspecting a sender from another node", (backend) => {
   it("lists the pending sends, up to a limit, and reports them until they are gone", async () => {
     const bank = await new Tellers(backend).open(["a", "b", "c"], ADA, BO)
     await bank.do("c", BO, `>${ADA} +first`)

@@ -90,7 +90,7 @@ describe.each(backends)("on %s, a send to another sworm", (backend) => {
     )
   })
 
-  it("waits for a receiver that is unavailable for an hour, whose last receipt was not stored", async () => {
+  it("waits for a receiver that is unavailable for an hour, even if the previous receipt was not stored", async () => {
     const { buy, orders, returned, cluster } = await open(backend)
     await buy(7, 1n, true)
     await cluster.pass(1000)

@@ -71,7 +71,7 @@ describe("a send whose receipt is not stored", () => {
   it.each([
     ["is not handled again after a reset", false, []],
     ["is returned as OutcomeUnknown after a reset that lets its receiver end", true, ["OutcomeUnknown: +credit"]]
-  ])("%s", async (_, isEnding, returned) => {
+  ])("is never handled twice if a process is reset: it %s", async (_, isEnding, returned) => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
     await delivered(bank, `>${BO} +credit`)
     // the sender can't store its receipt
@@ -94,7 +94,7 @@ describe("a send whose receipt is not stored", () => {
   })
 })
 
-describe("a sender", () => {
+describe("a process that makes sends", () => {
   it("is reported once if it is deleted by force, and the store's response is lost", async () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
@@ -106,7 +106,7 @@ describe("a sender", () => {
     assert.strictEqual(bank.told("SendsDropped"), 1)
   })
 
-  it("stores no send before its name record shows that it has pending sends", async () => {
+  it("stores a send only after the name store has marked the process as having pending sends", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
     bank.stores.cut.add("a")
@@ -114,7 +114,7 @@ describe("a sender", () => {
     assert.deepStrictEqual([bank.ledger(ADA).pending, bank.count("+credit")], [[], 0])
   })
 
-  it("retries a delivery only after a conditional write", async () => {
+  it("retries a delivery only after a conditional write has shown that its instance is current", async () => {
     const bank = await openAlone()
     let isHeld = true
     holdWrites(bank, (name) => isHeld && name === ADA && bank.count("die") > 0)
@@ -125,7 +125,7 @@ describe("a sender", () => {
     await bank.begins("die", 2)
   })
 
-  it("confirms that another instance's send is done only after a conditional write", async () => {
+  it("tells a receiver that another instance's send is finished only after a conditional write has succeeded", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
     const ask = () => bank.internal("a", ADA, IsDone, { series: "other", number: 1, to: { sworm: "Bank", name: BO } })
@@ -176,7 +176,7 @@ describe("a sender", () => {
   })
 })
 
-describe("a receiver", () => {
+describe("a receiver of sends", () => {
   it("drops its record of a finished sender, and still ignores a late duplicate", async () => {
     const bank = await openAlone()
     const send = await delivered(bank, `>${BO} +credit`)
@@ -187,7 +187,7 @@ describe("a receiver", () => {
     assert.deepStrictEqual([again.obstacle?._tag, await bank.lines("a", BO)], ["Doubted", ["credit"]])
   })
 
-  it("of another type rejects a send only after a conditional write", async () => {
+  it("that has the wrong process type rejects a send only after a conditional write has succeeded", async () => {
     const bank = await openAlone()
     const send = await delivered(bank, `>${BO} +credit`)
     const before = bank.writes

@@ -12,23 +12,26 @@ const pause = async (bank: Tellers, name: string): Promise<void> => {
 const unregister = (bank: Tellers, name: string) => bank.cluster.get("a", (names) => names.unregister(name))
 
 describe.each(backends)("on %s", (backend) => {
-  it.each([[ADA, ADA], [ADA, BO], [BO, ADA], [BO, BO]])("while %s pauses, %s is deleted", async (paused, deleted) => {
-    const bank = await openBank(backend)
-    await bank.done("a", ADA, "+kept", `>${BO} +kept`)
-    await bank.begins("+kept", 2)
-    await pause(bank, paused)
-    await unregister(bank, deleted)
+  it.each([[ADA, ADA], [ADA, BO], [BO, ADA], [BO, BO]])(
+    "a sender or receiver can be deleted while one of them is paused after crashes (paused: %s, deleted: %s)",
+    async (paused, deleted) => {
+      const bank = await openBank(backend)
+      await bank.done("a", ADA, "+kept", `>${BO} +kept`)
+      await bank.begins("+kept", 2)
+      await pause(bank, paused)
+      await unregister(bank, deleted)
 
-    bank.refusesStates = false
-    await bank.restart("a", "b")
-    await bank.cluster.get("a", (names) => names.register(deleted, Account, {}))
-    const other = deleted === ADA ? BO : ADA
-    await bank.settled([other])
-    assert.deepStrictEqual(await bank.lines("a", deleted), [])
-    assert.deepStrictEqual(await bank.lines("a", other), ["kept"])
-  })
+      bank.refusesStates = false
+      await bank.restart("a", "b")
+      await bank.cluster.get("a", (names) => names.register(deleted, Account, {}))
+      const other = deleted === ADA ? BO : ADA
+      await bank.settled([other])
+      assert.deepStrictEqual(await bank.lines("a", deleted), [])
+      assert.deepStrictEqual(await bank.lines("a", other), ["kept"])
+    }
+  )
 
-  it("a paused sender delivers its sends once, and keeps a returned send for its restart", async () => {
+  it("a sender that is paused after crashes delivers its sends once, and handles a returned send after its restart", async () => {
     const bank = await openBank(backend)
     await bank.done("a", ADA, `>${BO} wait door;+1`)
     await bank.begins("wait door")

@@ -14,7 +14,7 @@ describe("a send", () => {
     assert.deepStrictEqual([await bank.lines("a", BO), await bank.lines("a", ADA)], [["1", "2", "3"], ["own"]])
   })
 
-  it("is discarded if its turn dies or is interrupted, and kept if the turn fails", async () => {
+  it("is discarded if its turn dies or is interrupted, and kept if the handler fails with a typed error", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} +first`)
     await bank.do("a", ADA, `>${BO} +died`, "sleep 1000", "die")
@@ -25,14 +25,14 @@ describe("a send", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["first", "failed"])
   })
 
-  it("starts its receiver, again after each stop", async () => {
+  it("can start its receiver, and starts it again each time it has stopped", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, ">>job +1;stop", ">>job +2")
     await bank.settled([ADA])
     assert.deepStrictEqual([bank.count("+1"), await bank.lines("a", "job")], [1, ["2"]])
   })
 
-  it("outlasts the timeout of its delivery", async () => {
+  it("is still handled if that takes longer than the timeout of one delivery attempt", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} sleep 7000;+slow`)
     await bank.settled([ADA])
@@ -48,7 +48,7 @@ describe("a send", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["NotRegistered: +x"])
   })
 
-  it("is made once by a keyed call that is retried, even after the loss of all nodes", async () => {
+  it("is made only once if a call with an idempotency key is retried, even after the loss of all nodes", async () => {
     const bank = await openAlone()
     const pay = (id: string) =>
       bank.cluster.get(id, (names) => names.client(Account, ADA).Pay({ steps: ["+debit", `>${BO} +credit`] }))
@@ -80,7 +80,7 @@ describe("a send", () => {
     )
   })
 
-  it("is a defect of its handler if it can't be sent", async () => {
+  it("makes its handler die with a defect if it can't be sent", async () => {
     const bank = await openAlone()
     const Other = { ...Account, name: "Other" } as never
     const cases: ReadonlyArray<readonly [(self: Self) => Effect.Effect<unknown>, RegExp]> = [
@@ -126,14 +126,17 @@ describe("a send that can't be delivered", () => {
     [BO, "+half;sleep 5500;die", "Crashed", 7],
     [BO, "+half;sleep 5500;interrupt", "Crashed", 7],
     ["nobody", "+half", "NotRegistered", 0]
-  ])("to %s with %s is returned once as %s, and has changed nothing", async (to, steps, reason, tries) => {
-    const bank = await openAlone()
-    await bank.done("a", ADA, `>${BO} +before`, `>${to} ${steps}`, `>${BO} +after`)
-    await bank.settled([ADA])
-    assert.deepStrictEqual(await bank.lines("a", BO), ["before", "after"])
-    assert.deepStrictEqual(await bank.lines("a", ADA), [`${reason}: ${steps}`])
-    assert.deepStrictEqual([bank.count("+half"), bank.told("Crashed"), bank.told("SendReturned")], [tries, 0, 1])
-  })
+  ])(
+    "is returned to its sender once, and has changed nothing (receiver: %s, steps: %s, reason: %s)",
+    async (to, steps, reason, tries) => {
+      const bank = await openAlone()
+      await bank.done("a", ADA, `>${BO} +before`, `>${to} ${steps}`, `>${BO} +after`)
+      await bank.settled([ADA])
+      assert.deepStrictEqual(await bank.lines("a", BO), ["before", "after"])
+      assert.deepStrictEqual(await bank.lines("a", ADA), [`${reason}: ${steps}`])
+      assert.deepStrictEqual([bank.count("+half"), bank.told("Crashed"), bank.told("SendReturned")], [tries, 0, 1])
+    }
+  )
 
   it("is returned after its handler has died seven times, even if the receiver has moved", async () => {
     const bank = await openBank()
@@ -144,7 +147,7 @@ describe("a send that can't be delivered", () => {
     assert.strictEqual(bank.count("die"), 7)
   })
 
-  it("is returned with the error, and its mutations, timers, sends and stop are rolled back", async () => {
+  it("is returned with the error, and its handler's mutations, timers, sends and stop are rolled back", async () => {
     const bank = await openAlone()
     bank.onReturn = (_, send) => [`+${send.reason === "Failed" && send.error} by ${send.name} of ${send.sworm}`]
     await bank.done("a", ADA, `>${BO} +before`, `>${BO} !half;after 10 +timer;>${ADA} +sent;stop;fail`)

@@ -16,20 +16,23 @@ const stopTogether = async (steps: Readonly<Record<string, string>>): Promise<Te
 }
 
 describe("stopping processes whose sends have the `start` option", () => {
-  it("deliver all sends of a chain", async () => {
+  it("deliver all their sends if they send to each other in a chain", async () => {
     const bank = await stopTogether({ [ADA]: `>>${BO} +1`, [BO]: `>>${CY} +1`, [CY]: ">>last sleep 3000" })
     assert.deepStrictEqual([bank.count("+1"), bank.told("SendReturned")], [2, 0])
   })
 
-  it.each([1, 2, 3])("break a cycle of %i, and deliver a send from outside the cycle", async (size) => {
-    const names = [ADA, BO, CY].slice(0, size)
-    const cycle = Object.fromEntries(names.map((name, at) => [name, `>>${names[(at + 1) % size]} +1`]))
-    const bank = await stopTogether({ ...cycle, outsider: `>>${ADA} +outside` })
-    assert.isAbove(bank.told("SendReturned"), 0)
-    assert.deepStrictEqual([bank.count("+1") + bank.told("SendReturned"), bank.count("+outside")], [size, 1])
-  })
+  it.each([1, 2, 3])(
+    "don't deadlock if %i of them send in a cycle, and a send from outside the cycle is delivered",
+    async (size) => {
+      const names = [ADA, BO, CY].slice(0, size)
+      const cycle = Object.fromEntries(names.map((name, at) => [name, `>>${names[(at + 1) % size]} +1`]))
+      const bank = await stopTogether({ ...cycle, outsider: `>>${ADA} +outside` })
+      assert.isAbove(bank.told("SendReturned"), 0)
+      assert.deepStrictEqual([bank.count("+1") + bank.told("SendReturned"), bank.count("+outside")], [size, 1])
+    }
+  )
 
-  it("break a cycle that includes a full outbox", async () => {
+  it("don't deadlock if they send in a cycle that includes a full outbox", async () => {
     const bank = await new Tellers("gossip").open(["a"], ADA, BO, CY)
     await bank.done("a", CY, `after 1 wait door;${Rules.MAX_PENDING_SENDS}* >>${ADA} sleep 0`)
     await bank.begins("wait door")
@@ -41,21 +44,21 @@ describe("stopping processes whose sends have the `start` option", () => {
   })
 })
 
-it("a handler replaces its receiver with two sends", async () => {
+it("one send can stop a receiver, and the next send of the same turn starts a new process with that name", async () => {
   const bank = await openAlone()
   await bank.done("a", ADA, `>${BO} +old`, `>${BO} stop`, `>>${BO} +new`)
   await bank.settled()
   assert.deepStrictEqual(await bank.lines("a", BO), ["new"])
 })
 
-describe("the list of waiting processes in a receipt", () => {
+describe("the list of waiting processes that a receipt carries to detect deadlocks", () => {
   it("is encoded where earlier releases ignore it, and counts as a cycle if it is missing", () => {
     const obstacle = { _tag: "Ending", wait: Rules.waitOfDeletion("receiver", []) } as const
     assert.deepStrictEqual(receiptFormat.encode({ handled: 0, obstacle }), [0, [5, [0, ["receiver"]]]])
     assert.isTrue(Rules.mayWaitForSender(undefined, "sender"))
   })
 
-  it("is bounded, and counts as a cycle at its bound", () => {
+  it("has a maximum length, at which it is treated as a cycle", () => {
     let wait = Rules.NO_WAIT
     for (let length = 1; length < 2 * Rules.MAX_WAITING_ENDS; length++) {
       wait = Rules.waitOfDeletion(`${length}`, [Rules.NO_WAIT, wait])

@@ -5,7 +5,7 @@ import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, backends, BO, Tellers } from "./tellers.ts"
 
 describe("a send to a process whose name is not stored yet", () => {
-  it("is not handled there while a later instance of its sender finds the name absent", async () => {
+  it("is not handled as long as a later instance of its sender could find that the name doesn't exist", async () => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA)
     let isAway = true
     // the store fails between the look-up of the name and the write of its record
@@ -29,7 +29,7 @@ describe("a send to a process whose name is not stored yet", () => {
   })
 })
 
-describe.each(backends)("on %s, a send with args", (backend) => {
+describe.each(backends)("on %s, a send with args to start its receiver", (backend) => {
   it("isn't returned just because other senders start its receiver first", async () => {
     const senders = Array.from({ length: 14 }, (_, at) => `s${at}@${"abc"[at % 3]}`)
     const bank = await new Tellers(backend).open(["a", "b", "c"], ...senders)
@@ -49,7 +49,7 @@ describe.each(backends)("on %s, a send with args", (backend) => {
     assert.isBelow(bank.told("Stopped"), 16)
   })
 
-  it("is returned if the name is adopted", async () => {
+  it("is returned to its sender if the receiver's name is adopted", async () => {
     const bank = await new Tellers(backend).open(["a", "b", "c"], ADA)
     bank.cluster.begin("b", (names) => Effect.scoped(Effect.andThen(names.adopt("guest"), Effect.never)))
     await bank.cluster.pass(1000)
@@ -61,7 +61,7 @@ describe.each(backends)("on %s, a send with args", (backend) => {
 
 describe("a process with pending sends whose type no node has", () => {
   it.each([["gossip", 1], ["strict", 0]] as const)(
-    "on %s reports them when it is deleted",
+    "reports the dropped sends when it is deleted (%s)",
     async (backend, reports) => {
       const bank = await new Tellers(backend).open(["a", "b", "z"], ADA, BO)
       await bank.do("a", ADA, `>${BO} sleep 600000`)

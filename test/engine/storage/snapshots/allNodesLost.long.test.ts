@@ -165,10 +165,10 @@ describe("[H23] a cluster that loses every node, with snapshots in files", { tim
   })
 })
 
-describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
+describe("[H23] if the snapshot store fails", { timeout: TIMEOUT_MS }, () => {
   for (const isRude of [false, true]) {
     const how = isRude ? "with an exception" : "with an error"
-    it(`${how} on a write: nothing is acknowledged that it doesn't have`, async () => {
+    it(`during a write (${how}), no change is acknowledged that isn't stored`, async () => {
       const store = await memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
@@ -185,7 +185,7 @@ describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
       assert.includeMembers([...ops], ["x", "z"])
     })
 
-    it(`${how} on a read: nothing newer in it is overwritten`, async () => {
+    it(`during a read (${how}), no newer stored state is overwritten`, async () => {
       const store = await memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
@@ -197,7 +197,7 @@ describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
       await added(cluster, "b", "z")
     })
 
-    it(`${how} on a registration: it fails, and succeeds when the store works again`, async () => {
+    it(`during a registration (${how}), the registration fails, and succeeds once the store works again`, async () => {
       const store = await memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
@@ -214,7 +214,7 @@ describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
     })
   }
 
-  it("for a while, after all nodes with a state were lost: the process waits for it", async () => {
+  it("after all nodes that had a state were lost, the process waits until the store works again", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")
@@ -233,7 +233,7 @@ describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await get(cluster, "b"), ["x"])
   })
 
-  it("to delete a state: a new registration doesn't continue from it", async () => {
+  it("to delete a state, a new registration of the name doesn't restore that state", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b")
     await register(cluster, "a")
@@ -280,7 +280,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(store.asked, [])
   })
 
-  it("of another process type is replaced by a start from args, and new states are stored", async () => {
+  it("that belongs to another process type is ignored: the process starts from its args, and stores its own states", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b")
     await register(cluster, "a", Sketch)
@@ -299,7 +299,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
   })
 
   it.each([[[1, 2, 3]], [[]]])(
-    "that is no snapshot, like %j, is kept, and a registration fails with the reason",
+    "that isn't a valid snapshot (%j) is kept, and a registration fails with the reason",
     async (bytes) => {
       const store = await memory()
       await Effect.runPromise(store.put("Books", ONE, Uint8Array.from(bytes)))
@@ -342,7 +342,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     await added(cluster, "b", "y")
   })
 
-  it("belongs to the newest instance after a partition, and no other acknowledges anything", async () => {
+  it("is written only by the newest instance after a partition, and no other instance acknowledges a change", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")

@@ -46,20 +46,20 @@ const restartOften = async ({ holder, cluster }: Split): Promise<void> => {
 }
 
 describe("[R7] after a partition, an `eachCall` process without `resolveConflict`", { timeout: TIMEOUT_MS }, () => {
-  it("has the changes of its first node, if the other side has only read it", async () => {
+  it("keeps the changes made on its original node, if the other side has only read it", async () => {
     const sides = await split("before")
     await sides.cluster.get(sides.holder, add(Once, "one", "during"))
     assert.deepStrictEqual(await sides.cluster.get(sides.across, get(Once, "one")), ["before"])
     assert.deepStrictEqual(await healed(sides), ["before", "during"])
   })
 
-  it("has the changes of its first node, even without a snapshot before the partition", async () => {
+  it("keeps the changes made on its original node, even without a snapshot before the partition", async () => {
     const sides = await split()
     await sides.cluster.get(sides.holder, add(Once, "one", "during"))
     assert.deepStrictEqual(await healed(sides), ["during"])
   })
 
-  it("has the changes of its first node, even if that dies before the partition heals", async () => {
+  it("keeps the changes made on its original node, even if that node dies before the partition heals", async () => {
     const sides = await split("before")
     await sides.cluster.get(sides.holder, add(Once, "one", "during"))
     sides.cluster.world.crash(sides.holder)
@@ -67,7 +67,7 @@ describe("[R7] after a partition, an `eachCall` process without `resolveConflict
   })
 
   it.each([false, true])(
-    "has the changes of the other side, if only that made any (restarts: %s)",
+    "keeps the changes made on the side that took it over, if only that side made any (restarts: %s)",
     async (restarts) => {
       const sides = await split("before")
       await sides.cluster.get(sides.across, add(Once, "one", "during"))
@@ -76,7 +76,7 @@ describe("[R7] after a partition, an `eachCall` process without `resolveConflict
     }
   )
 
-  it("has the changes of the only side that writes, if it has moved there without a write since", async () => {
+  it("keeps the changes of the only side that wrote, even if it has moved within that side since its last write", async () => {
     // "a" has no room for snapshots, so all writes of an instance on "c" fail during the partition.
     const settings = (id: string) => id === "a" ? { snapshotBytes: 1 } : {}
     const cluster = await clusterOf(["a", "b", "c"], { settings }, { merges: false, placement: steer })

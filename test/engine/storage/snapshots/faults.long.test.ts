@@ -140,7 +140,7 @@ describe("[H23] a process that has ended normally and starts again", { timeout: 
 })
 
 describe("[H23] a node that holds a replica of a state", { timeout: TIMEOUT_MS }, () => {
-  it("keeps the state if the claim changes before it lists the replica", async () => {
+  it("keeps the state if the process's registry entry changes before that entry lists the replica", async () => {
     for (let seed = 1; seed <= 8; seed++) {
       const cluster = await clusterOf(IDS, { seed })
       await cluster.get("a", register(Once, "one"))
@@ -172,7 +172,7 @@ describe("[H23] a node that holds a replica of a state", { timeout: TIMEOUT_MS }
     assert.includeMembers([...await cluster.get(asked!, get(Once, "one"))], ["first"])
   })
 
-  it("returns the state even if it was declared dead at the time of the request", async () => {
+  it("supplies the state for a failover even if it was declared dead when the state was requested", async () => {
     const { holder, replica, cluster } = await begun(6)
     const rest = others(holder, replica)
     cluster.world.network.partition([replica], rest)
@@ -192,7 +192,7 @@ describe("[H23] a node that holds a replica of a state", { timeout: TIMEOUT_MS }
     assert.sameMembers([...ops], ["first", "second"])
   })
 
-  it("returns changes that an instance acknowledged after another had taken over", async () => {
+  it("supplies the changes that an old instance acknowledged after a new instance had taken over", async () => {
     const { holder, replica, cluster } = await begun(7)
     const beside = others(holder, replica)[0]!
     const across = others(holder, beside)
@@ -233,32 +233,40 @@ describe("[H23] a node that holds a replica of a state", { timeout: TIMEOUT_MS }
     assert.isBelow(cluster.nowMs - since, 1000)
   })
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("causes no merge of a state with its own changes (seed %i)", async (seed) => {
-    const twice: Array<string> = []
-    const resolved = (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => {
-      if (theirs.every((op) => mine.includes(op))) twice.push(`${mine.join()} + ${theirs.join()}`)
+  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
+    "never causes a state to be merged with changes that it already has (seed %i)",
+    async (seed) => {
+      const twice: Array<string> = []
+      const resolved = (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => {
+        if (theirs.every((op) => mine.includes(op))) twice.push(`${mine.join()} + ${theirs.join()}`)
+      }
+      const ids = ["a", "b", "c", "d", "e", "f"]
+      const cluster = await clusterOf(ids, { seed }, { resolved })
+      await cluster.get("a", register(Once, "one"))
+      await cluster.get("a", add(Once, "one", "first"))
+      const sides = [["a", "b"], ["c", "d"], ["e", "f"]] as const
+      for (const side of sides) {
+        cluster.world.network.partition(
+          side,
+          ids.filter((id) => !side.some((one) => one === id))
+        )
+      }
+      const at = (id: string): string => cluster.whereis(id, "one") ?? ""
+      await cluster.until("it runs on all sides", () => sides.every((side) => side.some((id) => id === at(side[0]))))
+      for (const [id] of sides) await cluster.get(id, add(Once, "one", id))
+      const lost = at(sides[seed % 3]![0])
+      cluster.world.hold(lost, true)
+      cluster.world.network.heal()
+      await cluster.pass(40 * seed)
+      cluster.world.crash(lost)
+      const up = ids.filter((id) => id !== lost)
+      await cluster.untilLasting("all is well", () => cluster.isTogether(up) && isSafe(cluster, "one", 1), 1500)
+      assert.sameMembers([...await cluster.get(up[0]!, get(Once, "one"))], ["first", "a", "c", "e"])
+      assert.deepStrictEqual(twice, [])
     }
-    const ids = ["a", "b", "c", "d", "e", "f"]
-    const cluster = await clusterOf(ids, { seed }, { resolved })
-    await cluster.get("a", register(Once, "one"))
-    await cluster.get("a", add(Once, "one", "first"))
-    const sides = [["a", "b"], ["c", "d"], ["e", "f"]] as const
-    for (const side of sides) cluster.world.network.partition(side, ids.filter((id) => !side.some((one) => one === id)))
-    const at = (id: string): string => cluster.whereis(id, "one") ?? ""
-    await cluster.until("it runs on all sides", () => sides.every((side) => side.some((id) => id === at(side[0]))))
-    for (const [id] of sides) await cluster.get(id, add(Once, "one", id))
-    const lost = at(sides[seed % 3]![0])
-    cluster.world.hold(lost, true)
-    cluster.world.network.heal()
-    await cluster.pass(40 * seed)
-    cluster.world.crash(lost)
-    const up = ids.filter((id) => id !== lost)
-    await cluster.untilLasting("all is well", () => cluster.isTogether(up) && isSafe(cluster, "one", 1), 1500)
-    assert.sameMembers([...await cluster.get(up[0]!, get(Once, "one"))], ["first", "a", "c", "e"])
-    assert.deepStrictEqual(twice, [])
-  })
+  )
 
-  it("has room again when a process is deleted", async () => {
+  it("frees the replica's space when the process is deleted", async () => {
     const { holder, replica, cluster } = await begun(8)
     await cluster.ended(cluster.moving("one", others(holder, replica)[0]!, holder))
     await cluster.get(replica, add(Once, "one", "second"))

@@ -7,7 +7,7 @@ import { backends, BO, openBank } from "../sends/tellers.ts"
 const WRITE_MS = 100
 
 describe.each(backends)("after a failover on %s", { timeout: TIMEOUT_MS }, (backend) => {
-  it("a call waits only for commits once `run` has begun", async () => {
+  it("a call that arrives after `run` has begun is delayed only by writes to the store", async () => {
     let runs = 0
     const run = ({ name }: { readonly name: string }) =>
       Effect.andThen(Effect.sync(() => name === BO && runs++), Effect.never)

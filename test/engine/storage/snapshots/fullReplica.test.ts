@@ -20,10 +20,10 @@ const code = Lamps.toLayer(Lamp, {
 })
 
 describe.each(["gossip", "strict"])(
-  "a periodic snapshot whose only replica is full: %s",
+  "a periodic snapshot whose only replica node has no room (%s)",
   { timeout: TIMEOUT_MS },
   (backend) => {
-    it.each(["is killed", "leaves"])("is in the store when its node %s", async (event) => {
+    it.each(["is killed", "leaves"])("is still in the store when its node goes away (it %s)", async (event) => {
       let isFull = false
       const cluster = new TestCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
         transactions: true,

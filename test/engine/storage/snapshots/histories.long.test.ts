@@ -211,7 +211,7 @@ const play = async (
 /** Few seeds, to keep the test short. The faults that they once found took hundreds. */
 const seeds = [1, 2]
 
-describe("[H23] acknowledged changes survive", { timeout: 4 * TIMEOUT_MS }, () => {
+describe("[H23] in random histories, acknowledged state changes survive", { timeout: 4 * TIMEOUT_MS }, () => {
   it.each(seeds)("crashes of nodes and processes (seed %i)", async (seed) => {
     await play(seed, ["crash", "process", "start"])
   })
@@ -224,7 +224,7 @@ describe("[H23] acknowledged changes survive", { timeout: 4 * TIMEOUT_MS }, () =
   it.each(seeds)("suspended nodes (seed %i)", async (seed) => {
     await play(seed, ["hold", "release", "move", "process"])
   })
-  it.each(seeds)("failing links (seed %i)", async (seed) => {
+  it.each(seeds)("failing network links (seed %i)", async (seed) => {
     await play(seed, ["cut", "heal", "move", "process"])
   })
   // 7004: a call is sent again to the other side, and waits there while the side that has done it is merged
@@ -239,10 +239,10 @@ describe("[H23] acknowledged changes survive", { timeout: 4 * TIMEOUT_MS }, () =
       ledger: { placement: Placement.quorum(3) }
     })
   })
-  it.each(seeds)("passive processes (seed %i)", async (seed) => {
+  it.each(seeds)("their processes becoming passive (seed %i)", async (seed) => {
     await play(seed, ["crash", "start", "move", "process", "part", "heal"], { ledger: { idleTimeout: "2 millis" } })
   })
-  it.each(seeds)("a mix of all kinds of faults (seed %i)", async (seed) => {
+  it.each(seeds)("a mix of crashes, moves, partitions and other faults (seed %i)", async (seed) => {
     await play(seed, ["part", "heal", "move", "process", "hold", "release", "cut", "crash", "start"])
   })
 })

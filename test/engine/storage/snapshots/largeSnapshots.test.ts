@@ -93,7 +93,7 @@ describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT
   })
 })
 
-it.effect("nothing remains in memory of nodes to which large states were sent", () =>
+it.effect("the sender of large states keeps nothing in memory about a node once the transfers to it have ended", () =>
   Effect.gen(function* () {
     const arrived = Latch.makeUnsafe()
     const requests = { ask: () => arrived.await } as unknown as Requests

@@ -27,7 +27,7 @@ const withLostTicketOfB = async (backend: "strict" | "gossip") => {
 }
 
 it.each([["strict", "a"], ["strict", "b"], ["gossip", "a"], ["gossip", "b"]] as const)(
-  "hosts still recognize a shared store that has lost a node's marker (%s, %s restarts)",
+  "hosts still detect that they share a store after it has lost the marker that a node wrote (%s, %s restarts)",
   async (backend, id) => {
     const { assertShared, join, leave } = await withLostTicketOfB(backend)
     await leave(id)
@@ -36,7 +36,7 @@ it.each([["strict", "a"], ["strict", "b"], ["gossip", "a"], ["gossip", "b"]] as 
   }
 )
 
-it("a node rewrites its lost store marker with a new lease, so the next node sees the same store", async () => {
+it("a node that gets a new lease rewrites its lost marker in the store, so a new node detects that they share the store", async () => {
   const { assertShared, join, pass, world } = await withLostTicketOfB("strict")
   world.stores.change({ away: "refusing" })
   await pass(6000)

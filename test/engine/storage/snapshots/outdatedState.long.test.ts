@@ -48,13 +48,16 @@ const healed = async (cluster: LedgerCluster, name = "one"): Promise<ReadonlyArr
 }
 
 describe("[H23] with a snapshot store", { timeout: TIMEOUT_MS }, () => {
-  it.each([true, false])("a restarted, outdated instance loads its row (conditional writes: %s)", async (isFenced) => {
-    const store = SnapshotStore.makeMemory()
-    const { holder, cluster } = await outdated(isFenced ? store : { ...store, fenced: undefined })
-    await crashOften(cluster, holder)
-    await cluster.get(holder, add(Once, "one", "here"))
-    assert.deepStrictEqual(await healed(cluster), ["before", "there", "here"])
-  })
+  it.each([true, false])(
+    "a restarted, outdated instance loads the stored state (conditional writes: %s)",
+    async (isFenced) => {
+      const store = SnapshotStore.makeMemory()
+      const { holder, cluster } = await outdated(isFenced ? store : { ...store, fenced: undefined })
+      await crashOften(cluster, holder)
+      await cluster.get(holder, add(Once, "one", "here"))
+      assert.deepStrictEqual(await healed(cluster), ["before", "there", "here"])
+    }
+  )
 
   it("an outdated instance loads the stored state although moves have raised its epoch", async () => {
     const { beside, holder, cluster } = await outdated()
@@ -101,7 +104,7 @@ describe("[H23] with a snapshot store", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual([cluster.whereis("a", "one"), failsNextWrite, merges], [third, false, 0])
   })
 
-  it("the snapshot before a move has no change of a handler that crashes while the move waits", async () => {
+  it("the snapshot taken before a move includes no change of a handler that crashes while the move waits for it", async () => {
     // slow writes keep the first snapshot after a move due until the next move begins
     const store = SnapshotStore.makeMemory()
     const written: Array<string> = []
@@ -186,7 +189,7 @@ describe("[H23] with a store, no acknowledged change is lost", { timeout: TIMEOU
     (seed) => checkHistory(seed)
   )
   it.each([422, 648])(
-    "if a failover finds an outdated snapshot above the stored one (seed %i)",
+    "if a failover finds an outdated snapshot that ranks higher than the stored one (seed %i)",
     (seed) => checkHistory(seed, false)
   )
   it.each([8, 13])(

@@ -45,17 +45,20 @@ const cases: Record<string, readonly [ReadonlyArray<Partial<StoreHeartbeat>>, st
 }
 
 for (const [title, [marks, expected]] of Object.entries(cases)) {
-  itVirtual(`beside ${title}, a node ${expected}`, () =>
-    Effect.gen(function* () {
-      const store = SnapshotStore.makeMemory()
-      const renewals = Effect.forEach(marks, (mark) => Effect.andThen(write(store, mark), Effect.sleep("10 seconds")))
-      yield* Effect.forkScoped(renewals, { startImmediately: true })
-      const beganMs = yield* Clock.currentTimeMillis
-      const isStarted = yield* Effect.isSuccess(start(store, "etcd"))
-      const seconds = Math.round(((yield* Clock.currentTimeMillis) - beganMs) / 1000)
-      expect(`${isStarted ? "starts" : "is refused"} after ${seconds} s`).toBe(expected)
-      expect((yield* readHeartbeat(store))?.backend === "etcd").toBe(isStarted)
-    }))
+  itVirtual(
+    `a node starts only if no cluster with another backend is using its store (with ${title}, it ${expected})`,
+    () =>
+      Effect.gen(function* () {
+        const store = SnapshotStore.makeMemory()
+        const renewals = Effect.forEach(marks, (mark) => Effect.andThen(write(store, mark), Effect.sleep("10 seconds")))
+        yield* Effect.forkScoped(renewals, { startImmediately: true })
+        const beganMs = yield* Clock.currentTimeMillis
+        const isStarted = yield* Effect.isSuccess(start(store, "etcd"))
+        const seconds = Math.round(((yield* Clock.currentTimeMillis) - beganMs) / 1000)
+        expect(`${isStarted ? "starts" : "is refused"} after ${seconds} s`).toBe(expected)
+        expect((yield* readHeartbeat(store))?.backend === "etcd").toBe(isStarted)
+      })
+  )
 }
 
 itVirtual("of two backends that start on one store at the same moment, one is rejected", () =>

@@ -61,8 +61,8 @@ const build = <E>(layer: Layer.Layer<SnapshotStore.SnapshotStore, E>) =>
 describe.each([
   ["in memory", SnapshotStore.layerMemory],
   ["in a KeyValueStore", Layer.provide(SnapshotStore.layerKeyValueStore(), KeyValueStore.layerMemory)]
-])("a snapshot store %s that two clusters are given", (_, layer) => {
-  it.effect("belongs to the first, and the second names the owner and gets it once the first has stopped", () =>
+])("a snapshot store (%s) that two clusters are configured to use", (_, layer) => {
+  it.effect("belongs to the first cluster: the second reports the owner, and can use the store once the first has stopped", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(Date.UTC(2026, 0, 1))
       const store = yield* build(layer)
@@ -83,7 +83,7 @@ describe.each([
       yield* next.stop
     }).pipe(Effect.scoped))
 
-  it.effect("is free when its cluster has crashed, and a cluster that was only suspended can't write any more", () =>
+  it.effect("can be taken over after its cluster has crashed, and a cluster that was only suspended can then no longer write", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(Date.UTC(2026, 0, 1))
       const store = yield* build(layer)

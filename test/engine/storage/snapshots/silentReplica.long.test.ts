@@ -10,7 +10,9 @@ import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const NAME = "one@b"
 
-describe.each([2, 9])("one of %i nodes that reaches only the database", { timeout: TIMEOUT_MS }, (size) => {
+describe.each([2, 9])("a node that reaches the database but no other node (in a cluster of %i)", {
+  timeout: TIMEOUT_MS
+}, (size) => {
   const isolate = async (type: Type) => {
     const ids = [..."abcdefghi"].slice(0, size)
     let conflicts = 0
@@ -33,14 +35,14 @@ describe.each([2, 9])("one of %i nodes that reaches only the database", { timeou
     return { afterKill, cluster }
   }
 
-  it("stores a periodic snapshot", async () => {
+  it("still stores its periodic snapshots", async () => {
     const { afterKill, cluster } = await isolate(Often)
     await cluster.get("b", add(Often, NAME, "during"))
     await cluster.pass(2 * REPLICA_TIMEOUT_MS)
     assert.deepStrictEqual([keptBy(cluster, "b", NAME), await afterKill()], [[], ["before", "during"]])
   })
 
-  it.each(["closes its scope", "calls leave"])("stores its last snapshot when it %s", async (event) => {
+  it.each(["closes its scope", "calls leave"])("stores its last snapshot when it shuts down (it %s)", async (event) => {
     const { afterKill, cluster } = await isolate(Often)
     await cluster.get("b", add(Often, NAME, "during"))
     if (event === "closes its scope") await cluster.leave("b")
@@ -48,21 +50,24 @@ describe.each([2, 9])("one of %i nodes that reaches only the database", { timeou
     assert.deepStrictEqual(await afterKill(), ["before", "during"])
   })
 
-  it.each([false, true])("acknowledges a call as it leaves only once that is stored (outage: %s)", async (isOutage) => {
-    const { afterKill, cluster } = await isolate(Once)
-    if (isOutage) cluster.world.stores.change({ away: "refusing" }, { node: "b", store: "snapshots" })
-    const call = cluster.begin("b", (ledgers) => Effect.isSuccess(add(Once, NAME, "during")(ledgers)))
-    await cluster.pass(100)
-    cluster.world.leave("b")
-    const exit = await cluster.ended(call)
-    assert.strictEqual(exit._tag === "Success" && exit.value, !isOutage)
-    assert.deepStrictEqual(await afterKill(), isOutage ? ["before"] : ["before", "during"])
-  })
+  it.each([false, true])(
+    "acknowledges a call during its shutdown only once the call's change is stored (outage: %s)",
+    async (isOutage) => {
+      const { afterKill, cluster } = await isolate(Once)
+      if (isOutage) cluster.world.stores.change({ away: "refusing" }, { node: "b", store: "snapshots" })
+      const call = cluster.begin("b", (ledgers) => Effect.isSuccess(add(Once, NAME, "during")(ledgers)))
+      await cluster.pass(100)
+      cluster.world.leave("b")
+      const exit = await cluster.ended(call)
+      assert.strictEqual(exit._tag === "Success" && exit.value, !isOutage)
+      assert.deepStrictEqual(await afterKill(), isOutage ? ["before"] : ["before", "during"])
+    }
+  )
 })
 
 describe("idle processes on an isolated node", { timeout: TIMEOUT_MS }, () => {
   it.each([[3, 3], [9, 3], [9, 30]])(
-    "write nothing, and regain their replicas (%i nodes, %i names)",
+    "write nothing to the store, and get replicas again when the node reconnects (%i nodes, %i names)",
     async (size, count) => {
       const ids = [..."abcdefghi"].slice(0, size)
       const names = Array.from({ length: count }, (_, at) => `idle-${at}@b`)

@@ -127,7 +127,7 @@ const replicas = (cluster: TestCluster<Books, Books_>, id: string, name: string)
   )
 
 describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS }, () => {
-  it("is stored on a cordoned node if there is no other", async () => {
+  it("is replicated to a cordoned node if there is no other node", async () => {
     const cluster = await form(1, ["a", "b"])
     await cluster.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon("b")))
     await cluster.get("a", (books) => books.register("book", Ledger, { first: "1" }))
@@ -200,7 +200,7 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
     assert.deepStrictEqual(await cluster.get(survivor, get(Twice, "two")), ["0", "x"])
   })
 
-  it("counts one snapshot per replica for each call that changes it, and none for reads", async () => {
+  it("is sent once to each replica for each call that changes it, and not at all for reads", async () => {
     const cluster = await form(16)
     await cluster.get("a", (books) => books.register("two", Twice, { first: "0" }))
     const caller = other(cluster, await home(cluster, "a", "two"))

@@ -50,7 +50,7 @@ const openLedger = async (type: Type, isFenced: boolean, options: TestClusterOpt
   return { cluster, first, merges, moveAlong, others: ids.filter((id) => id !== first), writes }
 }
 
-describe("[H23] a state is not merged with its own ancestor", { timeout: TIMEOUT_MS }, () => {
+describe("[H23] a state is not merged with an earlier version of itself", { timeout: TIMEOUT_MS }, () => {
   const cases = [Once, Often].flatMap((type) =>
     [true, false].flatMap((isFenced) => [2, 4].map((moves) => [moves, type.name, isFenced, type] as const))
   )
@@ -65,7 +65,7 @@ describe("[H23] a state is not merged with its own ancestor", { timeout: TIMEOUT
     assert.deepStrictEqual([merges, await cluster.get("a", get(type, "one"))], [[], ["before", "after"]])
   })
 
-  it("after more moves than a snapshot lists, if the first write on each node fails", async () => {
+  it("after more moves than a snapshot's history records, if the first write on each node fails", async () => {
     const ids = [..."abcdefghijklmnopqrst"]
     const { cluster, first, merges, moveAlong, others, writes } = await openLedger(Once, false, {}, ids)
     const writers = new Set<string>()
@@ -136,6 +136,9 @@ const checkHistory = async (seed: number): Promise<void> => {
   assert.strictEqual(new Set(ops).size, ops.length)
 }
 
-describe("[H23] random moves and failing writes cause no merge", { timeout: TIMEOUT_MS }, () => {
-  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))("seed %i", checkHistory)
+describe("[H23] with random moves and failing writes", { timeout: TIMEOUT_MS }, () => {
+  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))(
+    "a state is never merged with its own earlier version (seed %i)",
+    checkHistory
+  )
 })

@@ -6,7 +6,7 @@ import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { until } from "../../support.ts"
 
-describe("responses in a snapshot store", () => {
+describe("remembered responses in a snapshot store", () => {
   itVirtual("are written once, and deleted with their process", () => {
     const Account = Process.make("Account", {
       state: Schema.Int,

@@ -87,9 +87,9 @@ const slowStore = (): Store => {
   }
 }
 
-describe("the stored row of a process", () => {
+describe("the stored snapshot of a process", () => {
   it.each([false, true])(
-    "is taken over by the new instance although a cut-off one keeps writing; durable: %s",
+    "is taken over by the new instance although an isolated old instance keeps writing (durable: %s)",
     async (isDurable) => {
       const store = slowStore()
       const { Counter, Counters, call, holder, others, pass, world } = await open({ isDurable, storeOf: () => store })
@@ -106,7 +106,7 @@ describe("the stored row of a process", () => {
     }
   )
 
-  it("gets the metadata of a paused process", async () => {
+  it("includes metadata that is set while the process is paused after crashes", async () => {
     const { call, holder, on, pass, start, world } = await open({})
     for (let n = 0; n < 30; n++) await call(holder, "Die")
     assert.isUndefined(await call(holder, "Get"))
@@ -118,7 +118,7 @@ describe("the stored row of a process", () => {
     assert.strictEqual(Option.getOrThrow((await on("a", (counters) => counters.entry("x")))!).metadata, "blocked")
   })
 
-  it("is still replicated to other nodes if their stores are separate copies with the same id", async () => {
+  it("is also sent to replicas if the nodes seem to share a store, but each has a separate copy of it", async () => {
     const storeOf = (): Store => {
       const store = SnapshotStore.makeMemory()
       Effect.runSync(store.put("", "store id", new TextEncoder().encode("same 1 same")))
@@ -130,7 +130,7 @@ describe("the stored row of a process", () => {
     assert.strictEqual(await call(others[0]!, "Get"), 5)
   })
 
-  it("accepts collection entries again when a node with another store has gone", async () => {
+  it("accepts collection writes again once a node that uses a different store has left", async () => {
     const store = SnapshotStore.makeMemory()
     const storeOf = (id: string): Store => id === "d" ? SnapshotStore.makeMemory() : store
     const { call, holder, pass, start, world } = await open({ hasCollection: true, storeOf })
@@ -141,7 +141,7 @@ describe("the stored row of a process", () => {
     assert.deepStrictEqual([await call(holder, "Add"), await call(holder, "Count")], [6, 6])
   })
 
-  it("wins over a replica that lacks a turn's entries, while a new node's store is unverified", async () => {
+  it("is preferred to a replica that lacks collection entries, even before a new node knows that the store is shared", async () => {
     const { Counter, Counters, call, holder, others, pass, start, world } = await open({ hasCollection: true })
     for (const node of [holder, "d"]) world.stores.change({ away: "refusing" }, { node, store: "snapshots" })
     world.run(holder, Effect.flatMap(Counters, (counters) => counters.client(Counter, "x").Add()))
@@ -166,7 +166,7 @@ describe("the stored row of a process", () => {
   })
 
   it.each([[false, 7], [true, 5]])(
-    "that is reverted also reverts the running process only if that has collections: %s",
+    "that reverts to an older version also reverts the running process only if it has collections (%s)",
     async (hasCollection, count) => {
       const store = SnapshotStore.makeMemory()
       const { call, holder, pass } = await open({ hasCollection, storeOf: () => store })

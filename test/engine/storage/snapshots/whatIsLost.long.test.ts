@@ -235,7 +235,7 @@ const rows: ReadonlyArray<Row> = [
 describe("[D6] no more state is lost than documented", { timeout: TIMEOUT_MS }, () => {
   for (const { happens, left, what } of rows) {
     it.each(types.map((type, at) => [type.name, type, left[at]!] as const))(
-      `with ${what}: %s`,
+      `after a fault (${what}, process type: %s)`,
       async (_, type, left) => {
         for (let seed = 1; seed <= 4; seed++) {
           const story = await Story.of(type, seed)
