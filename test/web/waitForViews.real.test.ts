@@ -36,7 +36,7 @@ it.live.each(["websocket", "http"] as const)(
     })
 )
 
-it.live("The wait ends when the connection breaks, and the store keeps its value", () =>
+it.live("`waitForViews` stops waiting when the connection breaks, and the view keeps its value", () =>
   Effect.gen(function* () {
     const stores = new ViewStores()
     let streams = 0

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { assert, it, onTestFinished } from "vitest"
 import * as Y from "yjs"
+import { Handoff } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
@@ -55,6 +56,8 @@ for (const protocol of ["websocket", "http"] as const) {
       await Promise.all(peers.map(async (listen) => {
         const node = await Setup.start(App, { database: join(folder, "docs.db"), listen, peers })
         onTestFinished(() => node.close())
+        // A cluster that has just formed may rebalance, and a move during a load is reported as a transient error.
+        await node.run(Effect.flatMap(Handoff.Handoff, (handoff) => handoff.pause()))
         urls.push(await node.run(HttpServer.addressFormattedWith(Effect.succeed)))
         urls.push(await serveNatively(await node.run(Web.handlers(Routes))))
       }))

@@ -34,7 +34,7 @@ describe("calls whose handler takes 50 ms", { timeout: TIMEOUT_MS }, () => {
   })
 
   it.each([["waits", 1, "ab"], ["computes", 1, "ab"], ["computes", 50, "a"], ["computes after a wait", 50, "a"]])(
-    "are either answered or rejected at three times the node's capacity (the handler %s, %i names, nodes %s)",
+    "are answered or rejected in 95 of 100 cases at three times the node's capacity (the handler %s, %i names, nodes %s)",
     async (kind, count, ids) => {
       const plant = await Plant.open("strict", ids)
       const names = namesOf(count)

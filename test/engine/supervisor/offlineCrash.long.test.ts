@@ -58,7 +58,7 @@ it.each(["runs", "sleeps", "has left", "was killed"])(
   }
 )
 
-it("a crash on a disconnected node deletes a process that no other node has taken over", async () => {
+it("a crash on a disconnected node deletes a temporary process that no other node has taken over", async () => {
   const { cluster, reconnect } = await crashOffline("a")
   await reconnect()
   expect(await cluster.get("a", (jobs) => jobs.exists("x"))).toBe(false)

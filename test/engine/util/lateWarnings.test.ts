@@ -15,13 +15,16 @@ const afterClose = Effect.gen(function* () {
   return { lines, warn: throttledWarnings(() => clock.currentTimeMillisUnsafe(), fork) }
 })
 
-itVirtual("a burst of warnings after a node has shut down is counted without a delay", () =>
-  Effect.gen(function* () {
-    const { lines, warn } = yield* afterClose
-    for (let count = 1; count <= 1000; count++) warn("loss", `loss ${count}`)
-    yield* Effect.sleep(1)
-    assert.deepStrictEqual(lines, ["loss 1", "loss 1000 (and 998 more like this, not logged)"])
-  }))
+itVirtual(
+  "a burst of warnings after a node has shut down is summarized in the log at once",
+  () =>
+    Effect.gen(function* () {
+      const { lines, warn } = yield* afterClose
+      for (let count = 1; count <= 1000; count++) warn("loss", `loss ${count}`)
+      yield* Effect.sleep(1)
+      assert.deepStrictEqual(lines, ["loss 1", "loss 1000 (and 998 more like this, not logged)"])
+    })
+)
 
 itVirtual(
   "warnings that keep coming after a node has shut down are rate-limited, and all are counted",

@@ -200,7 +200,7 @@ describe("the model of generated programs", () => {
       expect(judgeHistory(history).violations.map(({ rule }) => rule)).toEqual(["init-before-stop"])
     })
 
-    it("doesn't accept an event as a report of a loss unless it names the loss", async () => {
+    it("doesn't accept an event as a report of a lost state unless it names the loss", async () => {
       const history = await playWith()
       for (const tag of ["Crashed", "Restored"] as const) history.report({ node: "a", tag, name: "x", text: "" })
       expect(brokenRules(history)).toEqual(["state-lost", "silent-loss"])

@@ -18,7 +18,7 @@ const ONE_NODE: Program = {
 const OUTAGE: Operation = { kind: "fault", fault: { kind: "databaseOutage", forMs: 40_000 } }
 const RESTART_ALL: Operation = { kind: "fault", fault: { kind: "restartAll", forMs: 500 } }
 
-it("a process without mailbox capacity wakes, reads, calls itself and fires its timers", async () => {
+it("a process with `mailboxCapacity: 0` wakes, answers reads, calls itself and fires its timers", async () => {
   const program: Program = {
     ...ONE_NODE,
     options: { mailboxCapacity: 0, idleTimeout: 1000, reentrant: true },

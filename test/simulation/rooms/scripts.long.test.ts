@@ -10,7 +10,7 @@ const assertPasses = async (client: ClientKind, steps: Readonly<Record<number, O
   assert.deepStrictEqual((await simulate({ seed, setup: { ...setup, clients }, script })).violations, [])
 }
 
-it("a seed with cookies and shared streams has the same history after another seed", async () => {
+it("a seed with cookies and shared streams has the same history if another seed has run first", async () => {
   const plan = planOf(12)
   assert.includeMembers([...plan.setup.clients], ["socket with cookie", "http with cookie"])
   const { hash } = await simulate(plan)

@@ -91,7 +91,7 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     same(seconds().map((second) => second - second % 5), [0, 60, 120])
   })
 
-  it("is known to init after a sleep, a move and a failover", async () => {
+  it("is visible in `init` after an idle period, a move and a failover", async () => {
     const { cluster, job, ran } = await open(durable, "init")
     await cluster.form("b")
     await ran(2)

@@ -297,7 +297,7 @@ describe("[H23] a state that is stored periodically", { timeout: TIMEOUT_MS }, (
     assert.lengthOf(keptBy(cluster, holder, "busy"), 1)
   })
 
-  it("isn't delayed by suspended nodes", async () => {
+  it("reaches its replica without delay while another node is suspended", async () => {
     const cluster = await clusterOf(IDS, { seed: 10 })
     const names = Array.from({ length: 120 }, (_, n) => `n${n}`)
     await Promise.all(names.map((name) => cluster.get("a", register(Often, name))))
