@@ -110,7 +110,7 @@ const invalidInputError = (what: string, detail: string): SwormError.InvalidInpu
   new SwormError.InvalidInput({ what, detail })
 
 /** Checks a call of `Remote.expose`, and returns what the room adds to its clients and web servers. */
-const extensionOf = (
+const makeRemoteExtension = (
   { messages, settings }: DeclaredRoom,
   tags: ReadonlyArray<string>,
   isEnabled: boolean
@@ -191,7 +191,7 @@ export const from = <
         : operation(declaredRoom.host)
     )
   const room: Room<Join, unknown, unknown, unknown, never, unknown> = {
-    "~extend": (tags, isEnabled) => extensionOf(declaredRoom, tags, isEnabled),
+    "~extend": (tags, isEnabled) => makeRemoteExtension(declaredRoom, tags, isEnabled),
     emit: (self, event, audience) => onHost((host) => host.emit(self as never, event, audience)),
     signal: (self, signal, audience) => onHost((host) => host.signal(self as never, signal, audience)),
     connections: (self) => onHost((host) => host.connections(self as never)),

@@ -114,7 +114,7 @@ class Hub {
       joinedClient = undefined
       this.#members.add(member)
       member.write(this.#feed.firstFrames(welcome))
-      this.#members.reportLatch.openUnsafe()
+      this.#members.socketReportLatch.openUnsafe()
       return Effect.sync(() => this.#members.remove(member))
     })
   }

@@ -82,7 +82,7 @@ export class HubFeed {
       this.#watchAlias(),
       this.#presence.sendChanges(this.#members),
       runWhenOpened(this.#positionLag.dueLatch, POSITION_INTERVAL_MS, () => Effect.sync(() => this.#sendPosition())),
-      runWhenOpened(this.#members.reportLatch, SOCKET_REPORT_INTERVAL_MS, () => this.#reportSockets()),
+      runWhenOpened(this.#members.socketReportLatch, SOCKET_REPORT_INTERVAL_MS, () => this.#reportSockets()),
       runWhenOpened(
         this.#feedBreakLatch,
         0,
@@ -136,7 +136,7 @@ export class HubFeed {
       this.#logPosition = item.head
       this.#feedId = feed
       this.#isUnreachable = false
-      this.#members.reportLatch.openUnsafe()
+      this.#members.socketReportLatch.openUnsafe()
       Deferred.doneUnsafe(this.firstOpened, Exit.void)
     }
     return true
@@ -174,7 +174,7 @@ export class HubFeed {
   #reportSockets(): Effect.Effect<unknown> {
     if (this.#feedId === undefined) return Effect.void
     const request = { feed: this.#feedId, version: ++this.#claimVersion, ids: this.#members.all.map(({ id }) => id) }
-    return Effect.catch(this.#room["~Claim"](request), () => this.#members.reportLatch.open)
+    return Effect.catch(this.#room["~Claim"](request), () => this.#members.socketReportLatch.open)
   }
 
   /**

@@ -37,7 +37,7 @@ class MemberBacklog implements SharedBacklog {
 
 export class HubMembers {
   /** This latch is open while the room needs a new report of which sockets this server has. */
-  readonly reportLatch: Latch.Latch = Latch.makeUnsafe()
+  readonly socketReportLatch: Latch.Latch = Latch.makeUnsafe()
   readonly #name: string
   readonly #settings: RoomSettings
   readonly #services: Context.Context<never>
@@ -77,7 +77,7 @@ export class HubMembers {
     member.stream.setBacklog(undefined)
     member.release()
     roomConnections.modifyUnsafe(-1, this.#services)
-    this.reportLatch.openUnsafe()
+    this.socketReportLatch.openUnsafe()
   }
 
   append(text: string, entry?: Protocol.RoomEntry): void {

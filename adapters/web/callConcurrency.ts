@@ -8,7 +8,7 @@ import type { CallTurn } from "../remote/callOrder.ts"
 
 const WINDOW_SIZE = 64
 /** A full window still admits a call at this interval, because the running calls may be waiting for a later call. */
-const OVERFLOW_INTERVAL_MS = 1000
+const ADMIT_WHEN_FULL_EVERY_MS = 1000
 /**
  * The share of its timeout that a call may spend waiting. A call that began later would probably time out in the
  * process, and its client could then not know whether a retry is safe.
@@ -44,7 +44,7 @@ class CallWindow {
   awaitSlot(deadlineMs: number): Effect.Effect<unknown> {
     if (this.#runningCount < WINDOW_SIZE) return Effect.void
     const sinceMs = this.#nowMs()
-    const waitMs = Math.min(deadlineMs - this.stalledMs, this.#lastAdmissionMs + OVERFLOW_INTERVAL_MS - sinceMs)
+    const waitMs = Math.min(deadlineMs - this.stalledMs, this.#lastAdmissionMs + ADMIT_WHEN_FULL_EVERY_MS - sinceMs)
     if (waitMs <= 0) return Effect.void
     const stall = Effect.suspend(() => {
       const { freeSlot } = this.#stall = { sinceMs, freeSlot: Latch.makeUnsafe(this.#runningCount < WINDOW_SIZE) }

@@ -4,9 +4,9 @@
  */
 import { Cause, Deferred, Effect, Exit, type Scope, type Stream } from "effect"
 import type { FromClient, FromServer, RpcResponse } from "../remote/frames.ts"
-import { BodyChannel } from "./bodyChannel.ts"
 import type { ClientConnection, Connections, ResponseSink } from "./connections.ts"
 import { type HttpResponse, rejectionResponse } from "./httpHelpers.ts"
+import { BodyChannel } from "./responseBodyChannel.ts"
 import type { UnsentData } from "./unsentData.ts"
 
 /** The request id for plain HTTP routes, whose connections each carry a single request. */

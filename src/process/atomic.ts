@@ -116,7 +116,9 @@ export class AtomicImage extends ProcessImage {
 export class AtomicTimerScheduler<P extends TimedProcess<P>> extends TimerScheduler<P> {
   override inherit(claimed: List.TimerList, origin: ImageOrigin): void {
     const { image, snapshots } = this.process
-    if (image.parts.timerState !== undefined) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
+    if (image.parts.timerState !== undefined) {
+      snapshots!.recordPossibleDueTime(List.earliestMs([...claimed, ...image.timers]))
+    }
     super.inherit(claimed, origin)
   }
 

@@ -359,7 +359,7 @@ export class ProcessSnapshots {
   }
 
   /** Records that the store may have a snapshot with a timer that is due at `atMs`. */
-  mayBeDue(atMs: number): void {
+  recordPossibleDueTime(atMs: number): void {
     this.#earliestPossibleDueMs = Math.min(this.#earliestPossibleDueMs, atMs)
   }
 

@@ -1,7 +1,7 @@
 /** Faults in the audit of idle copies. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const audit = "src/storage/names/audit.ts"
+const audit = "src/storage/names/ownershipAudit.ts"
 const lostSide = "test/engine/storage/sends/lostSide.test.ts"
 
 export const auditMutants: ReadonlyArray<Mutant> = [

@@ -56,7 +56,7 @@ const recordDueTime = (
   { image: { timerState }, takenMs }: TakenSnapshot
 ): number => {
   const dueMs = timerState === image.stored?.image.timerState ? Infinity : dueMsOf(timerState, takenMs)
-  snapshots!.mayBeDue(dueMs)
+  snapshots!.recordPossibleDueTime(dueMs)
   return dueMs
 }
 
@@ -138,7 +138,7 @@ export class RecordWriter {
   writeBeforeDeletion(process: LocalProcess): Effect.Effect<unknown> {
     const claim = this.#parts.core.names.claimOf(process)
     if (claim === undefined || extrasOf(claim).leaseMs !== undefined) return Exit.void
-    process.snapshots!.mayBeDue(process.wallMs() + WAKE_AFTER_STOP_MS)
+    process.snapshots!.recordPossibleDueTime(process.wallMs() + WAKE_AFTER_STOP_MS)
     return this.confirm(process)
   }
 

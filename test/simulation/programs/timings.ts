@@ -30,7 +30,7 @@ export { FIRST_RETRY_MS as TIMER_RETRY_MS } from "../../../src/process/timers/re
 export { END_CHECK_MS as VIEW_MS } from "../../../src/process/views/latestValue.ts"
 export { CLOSE_TIMEOUT_MS as END_CLOSE_MS } from "../../../src/registry/deletionSequence.ts"
 export { INDEX_CHECK_MS } from "../../../src/storage/indexes/hostedIndex.ts"
-export { AUDIT_MS } from "../../../src/storage/names/audit.ts"
+export { AUDIT_MS } from "../../../src/storage/names/ownershipAudit.ts"
 export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/sendRouter.ts"
 export { SKIP_REPLICA_MS as FULL_REPLICA_MS } from "../../../src/storage/snapshots/replication.ts"
 export { REPLICA_TIMEOUT_MS } from "../../../src/storage/snapshots/snapshotSender.ts"
