@@ -131,7 +131,7 @@ describe("a network of proxies", () => {
   )
 
   it.live(
-    "that resets connections again and again: no node is declared dead, nothing moves",
+    "that resets connections again and again, with the `wan` preset: no node is declared dead, nothing moves",
     () =>
       Effect.gen(function* () {
         const { before, history, network, nodes, stop } = yield* prepare("reset", "wan")
@@ -177,7 +177,7 @@ describe("a node that joins", () => {
   )
 
   needing(onNode).live(
-    "reaches the others though one seed becomes silent during the dial",
+    "reaches the others though one seed is a member that has stopped answering new connections",
     () =>
       Effect.gen(function* () {
         const { history, network, nodes, stop } = yield* prepare("held")

@@ -120,7 +120,7 @@ describe("one node of three", () => {
   )
 
   it.live(
-    "that is frozen until it is dead, and resumes: one instance of each process is left, with its state",
+    "that is frozen until it is declared dead, and resumes: one instance of each process is left, with its state",
     () =>
       Effect.gen(function* () {
         const { nodes, others, victim } = yield* prepare("freeze")
@@ -142,7 +142,7 @@ describe("one node of three", () => {
 })
 
 it.live(
-  "[R14] one node of two that was frozen until it was dead runs all processes when the other is killed",
+  "[R14] one node of two that was declared dead while frozen, and has resumed, runs all processes when the other is killed",
   () =>
     Effect.gen(function* () {
       const survivor = yield* start(three[2], { id: "last-1" })

@@ -142,7 +142,7 @@ layer(Layer.effect(Nodes)(nodes), { excludeTestServices: true, timeout: timeout_
   )
 
   it.effect(
-    "a peer that requests and never reads is disconnected, and its responses aren't buffered without limit",
+    "a peer that sends many requests and never reads the responses is disconnected",
     () =>
       onEach((node) =>
         Effect.scoped(Effect.gen(function* () {

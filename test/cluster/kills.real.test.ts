@@ -32,9 +32,9 @@ const heldBy = (
 
 const refOf = (refs: ReadonlyArray<Ref>, name: string): string => JSON.stringify(refs.find((ref) => ref.name === name))
 
-describe("under calls and registrations", () => {
+describe("in a cluster under load", () => {
   it.live(
-    "one node is killed: its processes run again, others aren't affected, and nothing acknowledged is lost",
+    "one node is killed: its processes run again, and all others stay in place and lose no acknowledged call",
     () =>
       Effect.gen(function* () {
         const history = new History()
@@ -126,7 +126,7 @@ describe("under calls and registrations", () => {
   )
 
   needing(onNode).live(
-    "a node is frozen until it is declared dead, and resumes: one instance of each process is left, with its state",
+    "a node is frozen until it is declared dead, and resumes: one instance of each process is left, and idle ones keep their state",
     () =>
       Effect.gen(function* () {
         const history = new History()

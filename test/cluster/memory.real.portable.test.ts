@@ -16,7 +16,7 @@ const fill = (max?: number) => {
 }
 
 describe("a program that needs more and more memory", () => {
-  it("gets no more processes before it would crash, and serves those that it has", async () => {
+  it("rejects new processes before it runs out of memory, and keeps serving the existing ones", async () => {
     // Bun sets no limit
     const { code, output, stdout = "" } = await fill(currentRuntimeName === "bun" ? 400 * MIB : undefined)
     assert.strictEqual(code, 0, output)
@@ -28,7 +28,7 @@ describe("a program that needs more and more memory", () => {
 
   const withHeapLimit = { isMet: currentRuntimeName !== "bun", otherwise: "Bun has no limit of its heap" }
 
-  needing(withHeapLimit).it("crashes if the limit is disabled", async () => {
+  needing(withHeapLimit).it("crashes if Sworm's memory limit is disabled", async () => {
     const { code, output } = await fill(Infinity)
     assert.notStrictEqual(code, 0, output)
     assert.match(output, /out of memory/)

@@ -84,7 +84,10 @@ const MANY = 150
 const LEAVING = 1000
 
 describe("[D6] a node that is killed during moves, with callers on all other nodes", () => {
-  const cases = [["as the source", ["source"]], ["as the target", ["target"]], ["both", ["source", "target"]]] as const
+  const cases = [["as the source", ["source"]], ["as the target", ["target"]], [
+    "as both source and target (two nodes)",
+    ["source", "target"]
+  ]] as const
   for (const [what, lost] of cases) {
     needing(onNode).live(
       `${what}: leaves one instance of each process, and loses nothing acknowledged`,

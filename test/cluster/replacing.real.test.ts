@@ -9,7 +9,7 @@ import { replace } from "./replacements.ts"
 describe("a single node that is replaced as soon as the next one is ready", () => {
   // nodes on all three runtimes
   needing(onNode).live(
-    "loses no state or acknowledged call over many replacements",
+    "loses no state or acknowledged call over three replacements, unless a node is wrongly declared dead",
     () =>
       Effect.gen(function* () {
         const { lost, replaced, thoughtDead } = yield* replace({ nodes: 1, replacements: 3, runtimes: three })

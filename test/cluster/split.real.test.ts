@@ -59,9 +59,9 @@ const split = Effect.gen(function* () {
   assert.isAtLeast(after.length, before.length)
 })
 
-describe("a partition between real processes", () => {
+describe("a partition between nodes in network namespaces", () => {
   needing(onNode).it(
-    "heals to one instance of each process, and loses nothing acknowledged",
+    "heals to one instance of each process, and processes that weren't called meanwhile keep their state",
     async (context) => {
       const refused = await Effect.runPromise(
         Effect.scoped(split).pipe(

@@ -62,27 +62,31 @@ describe("a node that joins", () => {
 
   const unreadable = ["not an address", "host:port", "127.0.0.1:99999", "[::1", "a#b:4100", "256.256.256.256:4100"]
 
-  it.live("warns about an invalid address by name, and continues", () =>
-    onEach((index) =>
-      Effect.gen(function* () {
-        const other = yield* countingSeed
-        const id = `misled-${three[index].name}`
-        const node = yield* start(three[index], {
-          id,
-          join: [...unreadable, other.address],
-          redialMs: REDIAL_MS
+  it.live(
+    "names each invalid seed address in a warning, and continues",
+    () =>
+      onEach((index) =>
+        Effect.gen(function* () {
+          const other = yield* countingSeed
+          const id = `misled-${three[index].name}`
+          const node = yield* start(three[index], {
+            id,
+            join: [...unreadable, other.address],
+            redialMs: REDIAL_MS
+          })
+          yield* waitUntil("it has dialled all its seeds", () => other.dials() >= 2)
+          for (const address of unreadable) {
+            yield* waitUntil(
+              `a warning of ${node.id} names "${address}"`,
+              () => node.warnings().some((warning) => warning.includes(`"${address}"`))
+            )
+          }
+          yield* node.ask("register", { names: ["alone"], start: 1 })
+          assert.strictEqual(node.stderr(), "")
         })
-        yield* waitUntil("it has dialled all its seeds", () => other.dials() >= 2)
-        for (const address of unreadable) {
-          yield* waitUntil(
-            `a warning of ${node.id} names "${address}"`,
-            () => node.warnings().some((warning) => warning.includes(`"${address}"`))
-          )
-        }
-        yield* node.ask("register", { names: ["alone"], start: 1 })
-        assert.strictEqual(node.stderr(), "")
-      })
-    ), timeout_ms)
+      ),
+    timeout_ms
+  )
 })
 
 describe("a node that can't start", () => {

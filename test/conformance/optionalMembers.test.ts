@@ -11,7 +11,7 @@ const withoutThem = (node: Conformance.BackendNode): Conformance.BackendNode => 
   return { ...node, services: Context.add(node.services, Registry.Registry, registry) }
 }
 
-describe("a registry without the optional exists and list passes the conformance case", () => {
+describe("a registry without the optional methods `exists` and `list` passes the conformance case", () => {
   for (const { effect, name } of Conformance.cases.filter(({ group }) => group === "existing names")) {
     itVirtual(name, () =>
       Effect.flatMap(

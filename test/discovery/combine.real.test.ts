@@ -65,7 +65,7 @@ describe("[P70] several sources of addresses", () => {
       assert.deepStrictEqual(yield* Fiber.join(looking), ["x:1", "y:1"])
     }))
 
-  it.effect("trigger a dial when a source changes, even after it has failed", () =>
+  it.effect("signal each change of a source, even after its watch has failed", () =>
     Effect.gen(function* () {
       const heard = yield* Queue.unbounded<"news" | "failure">()
       const news = Stream.fromQueue(heard).pipe(Stream.mapEffect((what) =>

@@ -40,7 +40,7 @@ describe("[P70] DNS as a source of addresses", () => {
       assert.isAbove(server.overTcp, 0)
     }))
 
-  it.live("gives hosts with their ports", () =>
+  it.live("gives the hosts of SRV records with their ports, and resolves those that the server knows", () =>
     Effect.gen(function* () {
       const { server, servers } = yield* startDns
       // a dot alone: the service is not there (RFC 2782)
@@ -59,7 +59,7 @@ describe("[P70] DNS as a source of addresses", () => {
       ])
     }))
 
-  it.live("distinguishes a failure from an empty response", () =>
+  it.live("fails with a reason if the name has no addresses, or if the server is broken or silent", () =>
     Effect.gen(function* () {
       const { server, servers } = yield* startDns
       server.set("there.example", SRV, srv(1, "a"))
@@ -75,7 +75,7 @@ describe("[P70] DNS as a source of addresses", () => {
       assert.strictEqual(silent, "no server answers in time")
     }))
 
-  it.live("uses the system's resolver, which knows the hosts file", () =>
+  it.live("finds localhost with `host`, which uses the system's resolver", () =>
     Effect.gen(function* () {
       const found = yield* host("localhost").look
       assert.isNotEmpty(found)

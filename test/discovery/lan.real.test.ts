@@ -194,7 +194,7 @@ describe("the network interfaces for announcements", () => {
     expect(typeof chosen === "string" ? chosen : chosen.map(({ address }) => address)).toEqual(addresses)
   })
 
-  it("include an address for each other node", () => {
+  it("each have the broadcast address of their subnet", () => {
     expect(chooseInterfaces(all, "wlan0", false)).toMatchObject([{ broadcast: "10.1.15.255" }])
     expect(chooseInterfaces(all, "lo", false)).toMatchObject([{ broadcast: "127.255.255.255" }])
   })

@@ -49,7 +49,7 @@ describe("a list of addresses", () => {
 
 describe("[P72] a file as a source of addresses", () => {
   for (const [how, content] of Object.entries(saved)) {
-    it.effect(`is read again when it was saved ${how}`, () =>
+    it.effect(`gives the same addresses if it was saved ${how}`, () =>
       Effect.gen(function* () {
         const path = join(yield* folder, "peers.txt")
         writeFileSync(path, content)

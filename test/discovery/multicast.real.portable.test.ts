@@ -65,7 +65,7 @@ afterAll(() => assert.deepStrictEqual(survivors(), []))
 
 describe("discovery in the local network", () => {
   for (const broadcast of [false, true]) {
-    it.live(`finds all others, ${broadcast ? "by broadcast" : "by multicast"}, and reports new ones`, () =>
+    it.live(`finds all others, ${broadcast ? "by broadcast" : "by multicast"}, also later ones`, () =>
       Effect.gen(function* () {
         const options = { port: yield* freePort, broadcast }
         const first = yield* seeker(1, options)

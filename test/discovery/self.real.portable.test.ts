@@ -19,7 +19,7 @@ const selfOf = (options: WebSocketTransport.WebSocketOptions) =>
 
 const bytes = new TextEncoder().encode("here I am")
 
-describe("a discovery source that uses its own node", () => {
+describe("a discovery source that uses `Discovery.Self`", () => {
   it.effect("gets the cluster and the node's address", () =>
     Effect.gen(function* () {
       const { address, cluster } = yield* selfOf({ cluster: "blue" })

@@ -105,7 +105,7 @@ describe("the checker of the bank's runs", () => {
     })
   }
 
-  it("counts a retried operation once, and ignores the operations of the audit", () => {
+  it("counts a retried operation once, and ignores operations that were sent after the audit began", () => {
     const log = [
       ...[...doubtful, at(20, deposit, ok(0)), at(30, deposit, ok(0)), at(40, other, unknown), at(50, arm, ok(1))],
       ...[at(60, close, ok()), at(AUDIT_MS, { ...deposit, id: 4 }, unknown)]

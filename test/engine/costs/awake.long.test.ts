@@ -7,7 +7,7 @@ import { namesOf, openMeters } from "./meters.ts"
 
 const BATCH = 500
 
-needing(onNode).it("an awake durable process keeps no closure and no set", async () => {
+needing(onNode).it("an awake durable process keeps no closure or `Set` of its own in memory", async () => {
   const { meter, run } = await openMeters({ backend: "gossip", tripMs: 1, ids: ["a"] })
   const objectsAfter = async (batch: string): Promise<number> => {
     await run(Effect.forEach(namesOf(batch, BATCH), (name) => meter(name).Add(), { concurrency: 10, discard: true }))

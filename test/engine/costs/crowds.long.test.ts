@@ -20,13 +20,13 @@ describe.each([["gossip", false], ["strict", true]] as const)(
   (backend, groupCommit) => {
     const options = { backend, groupCommit }
 
-    it("a send costs no more if there are more senders than a receiver remembers", async () => {
+    it("a send costs less than twice as much with ten times as many senders, more than a receiver remembers", async () => {
       const [few, many] = [await costOfEach(options, 120, 1), await costOfEach(options, 1200, 1)]
       assert.isBelow(many.writes, 1.3 * few.writes)
       assert.isBelow(many.bytes, 2 * few.bytes)
     })
 
-    it("a send costs no more with ten times as many receivers", async () => {
+    it("a send costs less than twice as much with ten times as many receivers", async () => {
       const [few, many] = [await costOfEach(options, 1, 30), await costOfEach(options, 1, 300)]
       assert.isBelow(many.writes, 1.3 * few.writes)
       assert.isBelow(many.bytes, 2 * few.bytes)

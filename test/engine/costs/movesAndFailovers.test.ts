@@ -60,7 +60,7 @@ const writesPerProcess = async (backend: string, { event, run }: typeof CASES[nu
 
 describe.each(backends)("on the %s backend", { timeout: TIMEOUT_MS }, (backend) => {
   it.each(CASES)(
-    "the number of writes per process stays the same with ten times as many processes (scenario: $what)",
+    "the number of writes per process doesn't grow with ten times as many processes (scenario: $what)",
     async (testCase) => {
       const few = await writesPerProcess(backend, testCase, FEW)
       const many = await writesPerProcess(backend, testCase, 10 * FEW)

@@ -116,7 +116,7 @@ const cases: Record<string, (names: ReadonlyArray<string>) => () => void> = {
   }
 }
 
-describe("with ten times as many other names in the registry", () => {
+describe("with ten times as many other names on a node", () => {
   for (const [what, setUp] of Object.entries(cases)) {
     it(`an operation takes the same number of steps: ${what}`, () => {
       const stepsAmong = (length: number): number => stepsOf(setUp(Array.from({ length }, (_, at) => `name-${at}`)))

@@ -175,7 +175,7 @@ describe("if only the layer of the called sworm closes", () => {
     assert.isBelow(client.tookMs, PROMPT_MS)
   })
 
-  it("a call to a name that no other host has fails immediately", async () => {
+  it("a handler's call to an unregistered name fails immediately if another node hosts that sworm", async () => {
     const { close, run, timed } = await startApart(["a", "b"])
     const { outcome, tookMs } = await run(
       "a",

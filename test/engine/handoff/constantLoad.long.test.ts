@@ -230,7 +230,7 @@ const weathers: ReadonlyArray<VirtualNetwork.Weather> = [
 
 describe("[D12] 100 moves, 10 joins, 10 leaves and a rolling restart under constant load", () => {
   it.each([1, 2, 3, 4, 5, 6])(
-    "execute each call once and in order, and lose no acknowledged call (seed %i)",
+    "execute each call at most once and in order, and lose no acknowledged call (seed %i)",
     async (seed) => {
       const history = new History(seed, weathers[seed % weathers.length]!)
       const { cluster } = history

@@ -42,7 +42,7 @@ describe("a cordoned node", () => {
     await cluster.together()
   }, TIMEOUT_MS)
 
-  it("registers, calls and moves processes away like any other", async () => {
+  it("still registers and calls processes, and a process can be moved off it but not onto it", async () => {
     const cluster = clusterOf({ redistribution: "passive" })
     await cluster.form("a", "b")
     await register(cluster, "b", "one@b")
@@ -117,7 +117,7 @@ describe("a cordoned node", () => {
     for (let i = 6; i < 20; i++) assert.strictEqual(await register(cluster, "a", `thing-${i}`), "b")
   }, TIMEOUT_MS)
 
-  it("is shown as cordoned by explain and plan", async () => {
+  it("is shown as cordoned by `explain`, and `plan` moves no process to it", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     await register(cluster, "a", "one@a")

@@ -56,7 +56,7 @@ describe("draining a node", () => {
     }, TIMEOUT_MS)
   }
 
-  it("moves no process to another node that is being drained at the same time", async () => {
+  it("at the same time as another one leaves both empty, with all processes on the remaining nodes", async () => {
     const cluster = clusterOf({ placement: Placement.rendezvous })
     await cluster.form("a", "b", "c", "d")
     for (let i = 0; i < 60; i++) await register(cluster, "a", `thing-${i}`)

@@ -54,7 +54,7 @@ describe("a node that leaves", () => {
     assert.deepStrictEqual(new Set(await statesOn(cluster, count)), new Set([7]))
   })
 
-  it("finishes before it would be killed, however many processes remain", { timeout: TIMEOUT_MS }, async () => {
+  it("finishes within 30 seconds even if its processes need longer to move", { timeout: TIMEOUT_MS }, async () => {
     const { cluster } = await clusterOf(7000, 4000, { shutdownTimeout: undefined })
     const since = cluster.nowMs
     await cluster.leave("a")

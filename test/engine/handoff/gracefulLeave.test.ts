@@ -4,7 +4,7 @@ import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 describe("a node that leaves", () => {
-  it("doesn't wait for processes that can't move", { timeout: TIMEOUT_MS }, async () => {
+  it("finishes within 20 seconds although a handler never ends", { timeout: TIMEOUT_MS }, async () => {
     const stage = new Stage()
     const cluster = new TestCluster(thingsOf(stage), { settings: { shutdownTimeout: undefined } })
     await cluster.form("a", "b")

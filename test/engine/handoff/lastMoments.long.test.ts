@@ -132,7 +132,7 @@ it("the caller of a linked process gets OutcomeUnknown if a shutdown interrupts 
 })
 
 it.each([0, 10, 30])(
-  "when two nodes leave %i ms apart and the quorum is lost, a process commits no turn after it has rejected a call",
+  "when two nodes leave %i ms apart and the quorum is lost, a turn whose call to another process fails is not committed",
   async (gapMs) => {
     const work: Setup["work"] = (state) => Effect.andThen(Ref.set(state, 100), callUntilRefused)
     const { cluster, registerOnA } = await open(["a", "b", "c"], {
@@ -171,7 +171,7 @@ it("a process with an uncommitted turn closes as soon as its quorum returns", as
 })
 
 it.each([2000, 60_000])(
-  "a cast from init to a process that starts within %i ms isn't lost silently",
+  "a cast from init to a process that needs %i ms to start is handled or logged as dropped when the node leaves",
   async (initMs) => {
     let startMs = 0
     const init = (name: string): Effect.Effect<unknown> =>
@@ -196,7 +196,7 @@ it.each([2000, 60_000])(
   }
 )
 
-it("the final commit of a stopping process continues if the quorum returns", async () => {
+it("a process that stops for lack of a quorum keeps its last state change if the quorum returns meanwhile", async () => {
   const run: Setup["run"] = (state) => Effect.onInterrupt(Effect.never, () => Effect.delay(Ref.set(state, 100), 3000))
   const { cluster, registerOnA } = await open(["a", "b"], { durable: true, placement: Placement.quorum(2), run })
   const [name] = await registerOnA(1)
@@ -209,7 +209,7 @@ it("the final commit of a stopping process continues if the quorum returns", asy
 })
 
 it.each([2000, 5000])(
-  "init waits only once for a slow receiver, and loses no cast, with a timeout of %i ms",
+  "an `init` that casts five times to a slowly starting process ends within callTimeout (%i ms), and loses no cast",
   async (callTimeout) => {
     let startMs = 0
     const init = (name: string): Effect.Effect<unknown> =>

@@ -87,7 +87,7 @@ describe("fields of a state that the node of a process doesn't know", { timeout:
     assert.deepStrictEqual(await backOnNew(cluster), { ...first, title: "three" })
   })
 
-  it("are merged if both sides of a partition had the process", async () => {
+  it("survive the merge of two instances after a partition", async () => {
     const cluster = await moved()
     await cluster.leave("new")
     await cluster.part(["old1"], ["old2"])

@@ -88,7 +88,7 @@ describe("[R6] many processes that move concurrently", () => {
     assert.strictEqual(errorOf(await cluster.ended(cluster.moving("n1001@a", "nowhere", "b")))?.reason, "UnknownNode")
   }, TIMEOUT_MS)
 
-  it("move one after the other if they are requested for the same process", async () => {
+  it("can include the same process several times, whose moves then run in order", async () => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     const names = namesOf(1)
     await cluster.form("a", "b", "c")
@@ -143,19 +143,23 @@ describe("[R6] many processes that move concurrently", () => {
     for (const [i, state] of (await statesOn(cluster, "c", names)).entries()) assert.include([0, 1 + i], state)
   }, TIMEOUT_MS)
 
-  it("all arrive over a network that loses, repeats and reorders frames", async () => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
-    const names = namesOf(300)
-    await cluster.form("a", "b")
-    await filled(cluster, names)
-    const delay = { minMs: 1, maxMs: 20 }
-    cluster.world.network.change({ delay, loss: 0.1, duplication: 0.1, reordering: 0.3 })
-    const moves = names.map((name) => cluster.moving(name, "b", "a"))
-    const exits = []
-    for (const move of moves) exits.push(await cluster.ended(move))
-    cluster.world.network.change({ delay })
-    await cluster.untilLasting("one copy each", () => cluster.running().length === names.length && cluster.isAgreed())
-    assert.deepStrictEqual(await statesOn(cluster, "a", names), names.map((_, i) => 1 + i))
-    assert.isAbove(exits.filter(Exit.isSuccess).length, names.length / 2)
-  }, TIMEOUT_MS)
+  it(
+    "each keep one instance and their state, and most arrive, over a network that loses, repeats and reorders frames",
+    async () => {
+      const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+      const names = namesOf(300)
+      await cluster.form("a", "b")
+      await filled(cluster, names)
+      const delay = { minMs: 1, maxMs: 20 }
+      cluster.world.network.change({ delay, loss: 0.1, duplication: 0.1, reordering: 0.3 })
+      const moves = names.map((name) => cluster.moving(name, "b", "a"))
+      const exits = []
+      for (const move of moves) exits.push(await cluster.ended(move))
+      cluster.world.network.change({ delay })
+      await cluster.untilLasting("one copy each", () => cluster.running().length === names.length && cluster.isAgreed())
+      assert.deepStrictEqual(await statesOn(cluster, "a", names), names.map((_, i) => 1 + i))
+      assert.isAbove(exits.filter(Exit.isSuccess).length, names.length / 2)
+    },
+    TIMEOUT_MS
+  )
 })

@@ -136,7 +136,7 @@ itVirtual("`stop` isn't called for a process that is still opening its resource"
     yield* stage.open("opening")
   }).pipe(Effect.scoped))
 
-it("a resource that opens immediately is open when the process serves, without a warning", async () => {
+it("moving a process whose resource opens immediately logs no warning", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     let opened = 0
     const implementation = Roaming.toLayer(Camera, () => Effect.sync(() => ++opened), {

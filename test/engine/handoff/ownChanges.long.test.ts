@@ -144,7 +144,7 @@ describe.each(["strict", "gossip"])("on the %s backend, a process that changes i
   })
 })
 
-it("unregister fails with an error that names the store if a strict backend is unavailable", async () => {
+it("`unregister` fails with an error that names the store if a strict backend is unavailable", async () => {
   const cluster = await clusterOf("strict", ParcelLayer)
   cluster.world.stores.change({ away: "refusing" })
   await cluster.pass(20_000)

@@ -81,7 +81,7 @@ describe.each([[false, 0], [false, 1], [true, 0], [true, 1]] as const)(
 )
 
 it.each([false, true])(
-  "a process that has just moved stops soon if the loss of a third node has ended the quorum (strict: %s)",
+  "a process that has just moved stops soon if a third node has left during the move, which ended the quorum (strict: %s)",
   async (isStrict) => {
     const { cluster, increment, source, stops } = await open(isStrict, { durable: true }, 3)
     const [target, third] = NODES.filter((id) => id !== source)

@@ -84,7 +84,7 @@ describe("[D17] movesPerSecond", () => {
 })
 
 it(
-  "[R6] a leaving node moves each process once, and pauses only a limited number at a time",
+  "[R6] a leaving node hands over all its processes, and pauses only a limited number at a time",
   async () => {
     const stage = new Stage()
     const arrives = ({ handoff }: { readonly handoff: number | undefined }) =>
@@ -237,7 +237,7 @@ describe("changed labels of a node", () => {
     await cluster.until("it has its share", () => cluster.running("c").length > 0 && cluster.running().length === 30)
   }, TIMEOUT_MS)
 
-  it("move only a share of the processes if only a weight has changed", async () => {
+  it("move all processes off the node if they set its weight to 0 for `Placement.weighted`", async () => {
     const cluster = clusterOf({}, { placement: Placement.weighted() })
     await cluster.form("a", "b")
     await register(cluster, "a", numbered(30, "any"))

@@ -81,7 +81,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
     await cluster.until("it serves", () => cluster.running("a").length === 1, 100)
   })
 
-  it("isn't delayed by a process whose init never ends on the target", async () => {
+  it("isn't delayed by a process whose init never ends on the target in moving the others", async () => {
     const stuck = NAMES[3]!
     const slowly = Lists.toLayer(List, {
       init: ({ handoff, name }) =>

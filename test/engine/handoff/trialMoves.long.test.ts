@@ -200,7 +200,7 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
   )
 
   it.each([20, 200])(
-    "during an outage, each attempt to rebalance interrupts only one of %i processes",
+    "during an outage, each attempt to rebalance interrupts `run` in only one of %i processes",
     async (size) => {
       const { app, cluster } = await addNode(fails, { size })
       // The rounds begin after 0, 1, 3, 7, 15 and 31 seconds.

@@ -163,7 +163,7 @@ describe("[R4] a state that the next node of its process can't read", { timeout:
     assert.strictEqual(await state(cluster, "new5", name, kind), `{"visits":2}`)
   })
 
-  it.each(kinds)("is dropped by unregister (%s)", async (kind) => {
+  it.each(kinds)("is dropped by `unregister` (%s)", async (kind) => {
     const cluster = clusterOf()
     const name = await stranded(cluster, kind)
     await cluster.get("new2", (users) => users.unregister(name))
@@ -171,7 +171,7 @@ describe("[R4] a state that the next node of its process can't read", { timeout:
     assert.strictEqual(await state(cluster, "new2", name, kind), `{"visits":0,"plan":"free"}`)
   })
 
-  it.each(kinds)("is dropped by reset, which starts the process afresh (%s)", async (kind) => {
+  it.each(kinds)("is dropped by `reset`, which starts the process afresh (%s)", async (kind) => {
     const cluster = clusterOf()
     const name = await stranded(cluster, kind)
     const ref = await cluster.get("new2", (users) => users.reset(name))
@@ -184,7 +184,7 @@ describe("[R4] a state that the next node of its process can't read", { timeout:
     assert.strictEqual(await state(cluster, "new1", name, kind), `{"visits":1,"plan":"free"}`)
   })
 
-  it("is dropped by reset even if the node that found the problem no longer runs the program", async () => {
+  it("is dropped by `reset` even if the node that found the problem no longer runs the program", async () => {
     const cluster = clusterOf()
     cluster.start("old1", "bare1")
     await cluster.until("they know each other", () => cluster.syncedOn("old1").length === 2)

@@ -14,7 +14,7 @@ const spoilt = async (cluster: Versions, kind: Kind): Promise<void> => {
 }
 
 describe("a state that doesn't fit its schema", { timeout: TIMEOUT_MS }, () => {
-  it("is lost with its node, and an event says which state was lost and why", async () => {
+  it("is lost when its node leaves if it has no snapshot, and a warning says which state was lost and why", async () => {
     const cluster = clusterOf()
     await cluster.form("old1", "old2")
     const { machine } = cluster.world.nodes.get("old1")!

@@ -8,7 +8,7 @@ import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 const clusterOf = (stage = new Stage()): TestCluster<Things> =>
   new TestCluster(thingsOf(stage, { redistribution: "passive" }))
 
-it("[R6] casts that wait when their process moves are handled on the new node, once each and in order", async () => {
+it("[R6] casts that wait when their process moves are handled exactly once each", async () => {
   const stage = new Stage()
   const cluster = clusterOf(stage)
   await cluster.form("a", "b")
@@ -91,19 +91,23 @@ it("[H21] a resent call gets its response even if the process has been deleted s
   assert.deepStrictEqual(exit, Exit.succeed(7))
 }, TIMEOUT_MS)
 
-it("[H21] a resent call to a name that no longer exists fails as possibly executed", async () => {
-  const stage = new Stage()
-  const exit = await unheard(stage, async (cluster) => {
-    // the call waits, and moves with the process
-    const moving = cluster.moving("one", "b", "a")
-    await cluster.pass(50)
-    Effect.runSync(stage.open("first"))
-    assert.isTrue(Exit.isSuccess(await cluster.ended(moving)))
-    await cluster.get("b", (things) => things.unregister("one"))
-  })
-  const error = Option.getOrThrow(Exit.findErrorOption(exit))
-  assert.strictEqual((error as { readonly reason?: string }).reason, "OutcomeUnknown")
-}, TIMEOUT_MS)
+it(
+  "[H21] a resent call to a name that no longer exists fails as possibly executed if the process had moved first",
+  async () => {
+    const stage = new Stage()
+    const exit = await unheard(stage, async (cluster) => {
+      // the call waits, and moves with the process
+      const moving = cluster.moving("one", "b", "a")
+      await cluster.pass(50)
+      Effect.runSync(stage.open("first"))
+      assert.isTrue(Exit.isSuccess(await cluster.ended(moving)))
+      await cluster.get("b", (things) => things.unregister("one"))
+    })
+    const error = Option.getOrThrow(Exit.findErrorOption(exit))
+    assert.strictEqual((error as { readonly reason?: string }).reason, "OutcomeUnknown")
+  },
+  TIMEOUT_MS
+)
 
 it("the callers of a move don't hang if the requesting node leaves during the move", async () => {
   const stage = new Stage()

@@ -49,7 +49,7 @@ describe("a process that is moved", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("starts on its new node after its resource is closed, if it was passive and still closing", () => {
+  itVirtual("while it is becoming passive handles no call on its new node until its `stop` hook has ended", () => {
     const stage = new Stage()
     const app = thingsOf(stage, {
       redistribution: "passive",
@@ -94,18 +94,21 @@ describe("a process that is moved", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("rejects messages immediately if it was adopted", () => {
-    const test = Effect.gen(function* () {
-      const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
-      yield* a.things.adopt("by hand")
-      for (const { things } of [a, b]) {
-        yield* until("it is known", Effect.map(things.whereis("by hand"), Option.isSome))
-        const error = yield* Effect.flip(things.client(Thing, "by hand", { timeout: "1 hour" }).Get())
-        assert.strictEqual(error.reason, "NotRegistered", error.message)
-        assert.isFalse(yield* things.cast(Thing, "by hand", "Add", { by: 1 }))
-        assert.strictEqual((yield* things.countChildren).get("a"), undefined)
-      }
-    })
-    return Effect.scoped(test)
-  })
+  itVirtual(
+    "differs from a name adopted without handlers, which rejects messages immediately and isn't counted as a child",
+    () => {
+      const test = Effect.gen(function* () {
+        const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
+        yield* a.things.adopt("by hand")
+        for (const { things } of [a, b]) {
+          yield* until("it is known", Effect.map(things.whereis("by hand"), Option.isSome))
+          const error = yield* Effect.flip(things.client(Thing, "by hand", { timeout: "1 hour" }).Get())
+          assert.strictEqual(error.reason, "NotRegistered", error.message)
+          assert.isFalse(yield* things.cast(Thing, "by hand", "Add", { by: 1 }))
+          assert.strictEqual((yield* things.countChildren).get("a"), undefined)
+        }
+      })
+      return Effect.scoped(test)
+    }
+  )
 })

@@ -61,7 +61,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   })
 
   it.each(["stays", "leaves"])(
-    "paused processes that no node can start keep their states when their node goes away (it %s)",
+    "paused processes that no node can start keep their states until `init` works again (their node %s)",
     async (how) => {
       const plant = await paused(backend)
       let starts = 0
@@ -86,7 +86,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   })
 })
 
-it("idle processes sleep although a node is dead, and no live node is evicted", async () => {
+it("idle processes sleep although a node is dead, and `forget` rejects a reachable or unknown node", async () => {
   const plant = await Plant.open("gossip")
   const forget = (id: string) => Effect.flatMap(inside, (node) => node.forget(id))
   assert.include((await plant.get(Effect.flip(forget("c")))).detail, "can be reached")

@@ -107,7 +107,7 @@ describe("an overloaded node keeps its lease", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("registrations", { timeout: TIMEOUT_MS }, () => {
-  it("are queued if the store is slow", async () => {
+  it("are queued if the store is slow, so that at most 1,024 are in progress", async () => {
     const plant = await Plant.open("gossip", "a")
     plant.world.stores.change({ delay: { minMs: 100, maxMs: 100 } })
     let [open, most] = [0, 0]

@@ -55,7 +55,7 @@ const quarantined = async (backend: Backend, cause: keyof typeof causes, ids: st
 
 describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   describe.each(["timer", "send", "run"] as const)("a process that kills its node (by a %s)", (cause) => {
-    it.each(["a", "abc"])("is the only one to be quarantined, and a restart resumes it (nodes: %s)", async (ids) => {
+    it.each(["a", "abc"])("is the only one to be quarantined, and `restart` resumes it (nodes: %s)", async (ids) => {
       const { plant, running } = await quarantined(backend, cause, ids, 6)
       const { deaths } = plant
       assert.isAtMost(deaths, 6)

@@ -37,7 +37,7 @@ const noises: ReadonlyArray<Simulation.StoreCondition> = [
 
 describe.each(noises)("after the store has been slow for a while (%j)", (noise) => {
   it.each([[1, 20, "running"], [5, 100, "running"], [50, 1000, "running"], [10, 1000, "fresh"]] as const)(
-    "no call is rejected as overload (%i calls every %i ms to %s names)",
+    "no call is rejected as overload from 10 seconds after its recovery (%i calls every %i ms to %s names)",
     async (size, everyMs, kind) => {
       const { plant, [kind]: nextName } = await open(kind === "running" ? 200 : 1)
       const rejections = async (seconds: number) =>

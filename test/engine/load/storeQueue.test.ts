@@ -61,7 +61,7 @@ describe("the overload protection for a store", () => {
   })
 
   it.each([[300, true], [600, false]])(
-    "rejects calls only if wakes take longer than the store's latency explains (latency: %i ms, rejected: %s)",
+    "rejects calls only if wakes take longer than the latency explains and over 50 starts are open (latency: %i ms, rejected: %s)",
     (tookMs, isRefused) => {
       const { queue, refusesAfter } = start()
       refusesAfter(2, 10, tookMs)

@@ -49,7 +49,7 @@ describe("a discovered address", () => {
       assert.isTrue(state.connected.has("other"))
     }))
 
-  it.effect("of a node that is already connected isn't dialled until that node is gone", () =>
+  it.effect("of a node that is already connected is dialled less often, but immediately once that node is gone", () =>
     Effect.gen(function* () {
       const { during, state } = setup({ alias: "other" })
       assert.strictEqual(yield* during("alias", 1), 2)
@@ -88,7 +88,7 @@ describe("nodes with the same address", () => {
   })
   const shared = [member("one", "service"), member("two", "service"), member("three", "service")]
 
-  it("are reported once by nodes that can't reach them, except after a restart", () => {
+  it("are reported once if one of them stays unreachable", () => {
     const sharing = new SharedAddresses()
     const look = (atMs: number, members = shared) => sharing.detect(members, new Set(["two", "one"]), atMs)
     assert.deepStrictEqual([look(0), look(10_000)], [[], []])
@@ -97,7 +97,7 @@ describe("nodes with the same address", () => {
     assert.deepStrictEqual([more, look(50_000), look(500_000)], [[], [], []])
   })
 
-  it("aren't reported while all are connected, or if one is an earlier boot of the other", () => {
+  it("aren't reported while all are connected, or if the unreachable one is soon declared dead, as after a restart", () => {
     const sharing = new SharedAddresses()
     const all = new Set(["one", "two", "three"])
     for (const atMs of [0, 100_000]) assert.deepStrictEqual(sharing.detect(shared, all, atMs), [])

@@ -60,7 +60,7 @@ describe("[P79] a node that is repeatedly declared dead and returns", () => {
     await cluster.until("a second node takes part", () => cluster.syncedOn("a").length >= 2, 3000)
   }, TIMEOUT_MS)
 
-  it("keeps running the processes that no other node could run", async () => {
+  it("stays synced in a cluster of only two nodes", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { seed: 4 })
     await cluster.form("a", "b")
     for (let times = 1; times <= 4; times++) await flap(cluster, "b", ["a"])

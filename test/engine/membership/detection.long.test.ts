@@ -29,7 +29,7 @@ describe("a lost node", () => {
     ["whose cable is cut", (cluster) => cluster.world.network.partition(["c"], ["a", "b", "d"])]
   ]
   it.each(detection)(
-    "[D24] is declared dead by all others within 5 s, and its processes run again 2 s later (%s)",
+    "[D24] is declared dead by all others within 5 s, and its processes run again within another 2 s (%s)",
     async (_, lose) => {
       const cluster = clusterOf()
       await cluster.form("a", "b", "c", "d")
@@ -145,7 +145,7 @@ describe("a node that has left", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P81] has handed over all the processes it could, even if it was alone, left twice, or left together with another node",
+    "[P81] leaves its processes to the last node, even if it called `leave` twice and left together with another node",
     async () => {
       const cluster = clusterOf()
       await cluster.form("a", "b", "c")

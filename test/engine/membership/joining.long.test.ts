@@ -249,7 +249,7 @@ describe("discovery", () => {
     await cluster.together()
   }, TIMEOUT_MS)
 
-  it("[P70] doesn't dial connected nodes again, so repeated results cost nothing", async () => {
+  it("[P70] causes hardly any traffic if it keeps returning nodes that are already connected", async () => {
     const framesOf = async (told: ReadonlyArray<string>): Promise<number> => {
       let answer = ["a", "b", "c"].map(at)
       const cluster = clusterOf({ discovery: () => ({ addresses: Effect.sync(() => answer) }) })
@@ -337,7 +337,7 @@ describe("the first start of a cluster", () => {
     assert.isAbove(several, 0, "without it, too: then this shows nothing")
   }, TIMEOUT_MS)
 
-  it("logs that a node waits for others, and later why; a node that finds them continues immediately", async () => {
+  it("waits for the number of nodes in `expect`, warns of that once, and continues when they appear", async () => {
     const cluster = clusterOf({ settings: (id) => ({ expect: id === "late" ? "existing" : 2 }) })
     cluster.start("a")
     await cluster.always("it forms no cluster alone", () => !cluster.isTogether(["a"]), 15_000)

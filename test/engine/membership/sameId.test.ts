@@ -115,18 +115,22 @@ describe("a node whose id another one has taken", () => {
 })
 
 describe("a node whose clock was set back", () => {
-  it.each(["a", "a2"])("joins with a higher boot number than before, and its data is kept (%s)", async (host) => {
-    const cluster = clusterOf()
-    await cluster.form("a", "b")
-    cluster.world.crash("a")
-    cluster.start(host)
-    cluster.world.nodes.get(host)!.machine.jump(-3_600_000)
-    await cluster.until(
-      "it is a member",
-      () => isSynced(cluster, host) && seenBy(cluster, "b") === `virtual:${host} alive`
-    )
-    await cluster.get(host, (things) => things.register("one@b", Thing, { start: 7 }))
-    await cluster.leave("b")
-    assert.strictEqual(await add(cluster, host, "one@b"), 8)
-  }, TIMEOUT_MS)
+  it.each(["a", "a2"])(
+    "rejoins after a crash, and takes over a process with its state (on machine %s)",
+    async (host) => {
+      const cluster = clusterOf()
+      await cluster.form("a", "b")
+      cluster.world.crash("a")
+      cluster.start(host)
+      cluster.world.nodes.get(host)!.machine.jump(-3_600_000)
+      await cluster.until(
+        "it is a member",
+        () => isSynced(cluster, host) && seenBy(cluster, "b") === `virtual:${host} alive`
+      )
+      await cluster.get(host, (things) => things.register("one@b", Thing, { start: 7 }))
+      await cluster.leave("b")
+      assert.strictEqual(await add(cluster, host, "one@b"), 8)
+    },
+    TIMEOUT_MS
+  )
 })

@@ -152,7 +152,7 @@ itVirtual(
 )
 
 itVirtual(
-  "the doctor stops warning of different settings once the other node has left",
+  "a harmful difference in settings is no longer listed, nor among the recent warnings, once the other node has left",
   () =>
     reading(() =>
       Effect.gen(function* () {

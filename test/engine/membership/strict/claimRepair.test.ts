@@ -266,7 +266,7 @@ describe("a name that this node has reserved in a strict backend", () => {
       }))
   }
 
-  it.effect("stays reserved for the duration of a lease, since etcd may be unavailable for that long", () =>
+  it.effect("waits one lease duration for the store's confirmation before failing, since etcd may be unavailable for that long", () =>
     Effect.gen(function* () {
       const { names } = make({ deadlines: yield* makeDeadlines, ttlSeconds: 30 })
       const taken = yield* Effect.forkChild(Effect.flip(names.acquire("Bells", "bell", 1)), { startImmediately: true })

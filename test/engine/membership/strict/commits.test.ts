@@ -205,7 +205,7 @@ describe("a node's registry writes to a strict backend", () => {
       assert.strictEqual((yield* bed.other.range({ prefix: layout.name("") })).count, 0)
     }))
 
-  it.effect("continue after a rejected write, except for those that depend on it", () =>
+  it.effect("are rejected as a whole if another node holds one of their names, while the other writes succeed", () =>
     Effect.gen(function* () {
       const bed = yield* open({ drives: false })
       yield* bed.other.put(layout.name(keyOf("taken")), encodeName(held(OTHER, 7)))
@@ -253,7 +253,7 @@ describe("a node's registry writes to a strict backend", () => {
       }
     }))
 
-  it.effect("are executed even if the node's cache of the store would reject them", () =>
+  it.effect("are executed even if the node's outdated cache of the store would reject them", () =>
     Effect.gen(function* () {
       const bed = yield* open({ watches: false })
       // the node that has it, as far as is known here, has just given it up

@@ -62,7 +62,7 @@ describe("linearizable look-ups", () => {
       assert.strictEqual(counts.transactions, 2)
     }))
 
-  it.effect("don't affect each other when one is cancelled, and cancelled ones aren't sent", () =>
+  it.effect("don't affect each other when one is cancelled, even if they are for the same name", () =>
     Effect.gen(function* () {
       const { counts, gate, look, other } = yield* open
       const free = Deferred.makeUnsafe<void>()

@@ -7,7 +7,7 @@ import { makeDeadlines } from "./deadlines.ts"
 
 const limitMs = 5000
 
-describe("a wait for etcd", () => {
+describe("a wait for a response from etcd", () => {
   const cases: ReadonlyArray<readonly [what: string, answersUntilMs: number, endsAfterMs: number]> = [
     ["without responses", 0, 5000],
     ["with responses that stop", 7000, 12_000],

@@ -117,7 +117,7 @@ const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: 
     alias: "nothing",
     leftAlias: "nothing"
   }],
-  ["to give it an alias", { _tag: "Alias", of: "Things\nmine" }, {
+  ["to make it an alias of this node's process", { _tag: "Alias", of: "Things\nmine" }, {
     nobody: aliasOf("Things\nmine"),
     mine: "refused",
     mineAndNew: "refused",
@@ -128,7 +128,7 @@ const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: 
     alias: "refused",
     leftAlias: aliasOf("Things\nmine")
   }],
-  ["to change its metadata", { _tag: "Alias", of: "Things\nthere" }, {
+  ["to make it an alias of another node's process", { _tag: "Alias", of: "Things\nthere" }, {
     nobody: aliasOf("Things\nthere"),
     mine: "refused",
     mineAndNew: "refused",
@@ -139,7 +139,7 @@ const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: 
     alias: "nothing",
     leftAlias: aliasOf("Things\nthere")
   }],
-  ["to end another name", { _tag: "Unalias", of: "Things\nthere" }, {
+  ["to remove it as an alias", { _tag: "Unalias", of: "Things\nthere" }, {
     nobody: "nothing",
     mine: "nothing",
     mineAndNew: "nothing",
@@ -207,7 +207,7 @@ describe("the transaction that changes the owner of a name", () => {
     assert.deepStrictEqual(conditions(again), ["same as at 70"])
   })
 
-  it("reports which condition has failed", () => {
+  it("is refused, with the holder's record, if another live node holds the name", () => {
     const refused = plan(held(OTHER), { _tag: "Hold", epoch: 5, isNew: true })
     assert.deepStrictEqual(refused, { _tag: "Refused", by: held(OTHER) })
   })
@@ -263,7 +263,7 @@ describe("random histories of three nodes with late updates", () => {
     for (const [what, times] of Object.entries(seen)) assert.isAbove(times, SEEDS / 4, what)
   })
 
-  it("converge on all nodes: the names of live nodes are taken, and the others are free", () => {
+  it("end in a state in which a rejoining node can acquire exactly the names that no live node holds", () => {
     let [taken, refused] = [0, 0]
     for (let seed = 1; seed <= SEEDS; seed++) {
       const etcd = play(seed)
