@@ -208,7 +208,7 @@ describe("a large message that is sent in chunks", () => {
     ["with a missing field", [ChunkMessage.chunk, 1, 0, 1, 10]],
     ["with an invalid time", [ChunkMessage.chunk, 1, 0, 1, 10, -1, bytesOf(10)]]
   ]
-  it.each(broken)("is protected from invalid chunks: a chunk %s is rejected", (_, message) => {
+  it.each(broken)("reserves no buffer space for an invalid chunk, which is rejected (a chunk %s)", (_, message) => {
     const post = new Post()
     assert.throws(() => post.in.chunk(a, message), BadFrame)
     assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)

@@ -29,9 +29,10 @@ const ENOUGH = 100_000
 describe("the check of Effect's internals", () => {
   it("accepts the installed Effect", () => assert.isTrue(counted.stepCounterProbe.passes))
 
-  it("rejects an Effect that ignores the op counter", () => assert.isFalse(fallback.stepCounterProbe.passes))
+  it("rejects a version of Effect whose scheduler ignores a fiber's operation counter", () =>
+    assert.isFalse(fallback.stepCounterProbe.passes))
 
-  it.effect("decides whether Sworm writes the fiber's op counter", () =>
+  it.effect("decides whether Sworm writes a fiber's operation counter", () =>
     Effect.withFiber((fiber) => {
       const stepsOf = ({ countProcess, immediate, onExitOfBegun }: Internals): number => {
         const before = fiber.currentOpCount

@@ -43,7 +43,7 @@ it(
 // both would end with `Timeout` after 20 s without this: correct, but later and with less information
 
 it(
-  "[H21] after a move, a call from the old node fails with OutcomeUnknown before its deadline if the new node is lost",
+  "[H21] a local call that was forwarded with its process fails with OutcomeUnknown before its deadline if the new node is lost",
   async () => {
     const { call, cluster } = await forwarded("a")
     cluster.world.crash("b")
@@ -53,17 +53,21 @@ it(
   TIMEOUT_MS
 )
 
-it("after a move, a call from the old node requests its response again if the response was lost", async () => {
-  const { call, stage, cluster } = await forwarded("a")
-  cluster.world.network.change({ delay: { minMs: 1, maxMs: 2 }, loss: 1 })
-  Effect.runSync(stage.open("second"))
-  await cluster.pass(50)
-  cluster.world.network.change({ delay: { minMs: 1, maxMs: 2 } })
-  assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
-}, TIMEOUT_MS)
+it(
+  "a local call that was forwarded with its process requests its response again if the response was lost",
+  async () => {
+    const { call, stage, cluster } = await forwarded("a")
+    cluster.world.network.change({ delay: { minMs: 1, maxMs: 2 }, loss: 1 })
+    Effect.runSync(stage.open("second"))
+    await cluster.pass(50)
+    cluster.world.network.change({ delay: { minMs: 1, maxMs: 2 } })
+    assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
+  },
+  TIMEOUT_MS
+)
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "a call that is queued at the loser of a conflict is handled by the surviving instance (seed %i)",
+  "calls that are made while a conflict is resolved either succeed or fail with OutcomeUnknown (seed %i)",
   async (seed) => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed,

@@ -87,28 +87,32 @@ const asking = (dice: Simulation.Dice, id: number) => {
 
 describe("many interrupted and timed-out calls", () => {
   const seeds = Array.from({ length: 6 }, (_, i) => i + 1)
-  it.each(seeds)("[H21] leave nothing behind, and none is executed twice (seed %i)", async (seed) => {
-    const dice = new Simulation.Dice(seededRandom(seed))
-    const executed: Array<number> = []
-    const cluster = await clusterOf(seed, executed)
-    const { network } = cluster.world
-    for (let round = 0, id = 0; round < 20; round++) {
-      for (let i = 0; i < 40; i++) cluster.begin(dice.pick(cluster.world.ready).id, asking(dice, id++))
-      await cluster.pass(dice.below(200))
-      if (dice.chance(0.5)) cluster.moving(dice.pick(names), dice.pick(ids), dice.pick(cluster.world.ready).id)
-      if (seed % 2 === 0) network.change({ loss: dice.pick([0, 0.05, 0.2]), duplication: 0.2, reordering: 0.2 })
-      if (seed % 2 === 1 && round === 10) cluster.world.crash("c")
-      if (seed % 2 === 1 && round === 12) cluster.start("c")
-    }
-    network.change({ loss: 0, duplication: 0, reordering: 0 })
-    await cluster.together()
-    const nothing = ids.map((id) => `${id}: 0 calls, 0 casts, 0 streams, 0 questions`)
-    assert.notDeepEqual(kept(cluster), nothing)
-    // longer than a copy of the last message can be in flight
-    await cluster.pass(150_000)
-    assert.deepStrictEqual(kept(cluster), nothing)
-    if (!isKept(seed)) assert.strictEqual(new Set(executed).size, executed.length, "executed twice")
-  }, TIMEOUT_MS)
+  it.each(seeds)(
+    "[H21] leave nothing behind, and none is executed twice in a sworm without snapshots (seed %i)",
+    async (seed) => {
+      const dice = new Simulation.Dice(seededRandom(seed))
+      const executed: Array<number> = []
+      const cluster = await clusterOf(seed, executed)
+      const { network } = cluster.world
+      for (let round = 0, id = 0; round < 20; round++) {
+        for (let i = 0; i < 40; i++) cluster.begin(dice.pick(cluster.world.ready).id, asking(dice, id++))
+        await cluster.pass(dice.below(200))
+        if (dice.chance(0.5)) cluster.moving(dice.pick(names), dice.pick(ids), dice.pick(cluster.world.ready).id)
+        if (seed % 2 === 0) network.change({ loss: dice.pick([0, 0.05, 0.2]), duplication: 0.2, reordering: 0.2 })
+        if (seed % 2 === 1 && round === 10) cluster.world.crash("c")
+        if (seed % 2 === 1 && round === 12) cluster.start("c")
+      }
+      network.change({ loss: 0, duplication: 0, reordering: 0 })
+      await cluster.together()
+      const nothing = ids.map((id) => `${id}: 0 calls, 0 casts, 0 streams, 0 questions`)
+      assert.notDeepEqual(kept(cluster), nothing)
+      // longer than a copy of the last message can be in flight
+      await cluster.pass(150_000)
+      assert.deepStrictEqual(kept(cluster), nothing)
+      if (!isKept(seed)) assert.strictEqual(new Set(executed).size, executed.length, "executed twice")
+    },
+    TIMEOUT_MS
+  )
 })
 
 it("[H21] a late duplicate of a call that was abandoned in the queue isn't executed", async () => {

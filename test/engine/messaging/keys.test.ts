@@ -123,7 +123,7 @@ describe("a sworm's keys with a schema", () => {
     assert.deepStrictEqual(key, new UserId({ tenant: "t", id: 7 }))
   })
 
-  it("encode fields in the order of their code units, on every runtime", () => {
+  it("encode fields in the order of their code units", () => {
     const keys = makeKeys(Schema.Record(Schema.String, Schema.Int))
     const name = `{"":1,"B":2,"__proto__":3,"a":4,"é":5,"日":6,"😀":7,"\uffee":8}`
     const entries = Object.entries(JSON.parse(name) as Record<string, number>)
@@ -200,7 +200,7 @@ describe("a sworm's keys with a schema", () => {
 
   it.each<readonly [string, Schema.Top, unknown]>([
     ["another type", Schema.Int, "5"],
-    ["a number that is NaN", Schema.Int, 1.5],
+    ["a number that is not an integer", Schema.Int, 1.5],
     ["nothing", Schema.String, undefined],
     ["null", Schema.Struct({ a: Schema.Int }), null],
     ["a missing field", Schema.Struct({ a: Schema.Int }), {}],
@@ -268,7 +268,7 @@ describe("metadata", () => {
   })
 
   it.prop(
-    "survives encoding and decoding, whatever its value",
+    "survives encoding and decoding if it fits its schema",
     [Schema.Struct({ a: int(1, 9), b: list(text, 0, 3) })],
     ([metadata]) => {
       const { decode, encode } = makeMetadata(Schema.Struct({ a: int(1, 9), b: list(text, 0, 3) }))

@@ -160,7 +160,7 @@ describe("messages within a node", () => {
       })
   )
 
-  itVirtual("cause no warning for any value that is passed as `void`", () =>
+  itVirtual("cause no warning if a handler returns the result of `Ref.set` as `void`", () =>
     Effect.gen(function* () {
       const { log } = yield* alone(Memory.layer, (shelf) => Effect.andThen(shelf.Clear(), shelf.Reset()))
       assert.deepStrictEqual(log.filter((line) => line.includes("On its way to another node")), [])

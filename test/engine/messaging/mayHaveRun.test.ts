@@ -86,7 +86,7 @@ it("a call that is rejected after a lost attempt fails with mayHaveRun: true", a
   assert.include(Effect.runSync(await cluster.ended(calling)), { code: "MailboxFull", mayHaveRun: true })
 }, TIMEOUT_MS)
 
-it("a rejected publish has mayHaveRun set, unlike a single rejected cast", async () => {
+it("an invalid payload fails `publish` with mayHaveRun: true, but a single cast with mayHaveRun: false", async () => {
   const { cluster, failure, relays } = await start("a")
   await cluster.get("a", () => relays.join("all", name))
   const payload = { cents: 0.5 }

@@ -89,7 +89,7 @@ describe("middleware of a message", () => {
       }).pipe(Effect.scoped)
   )
 
-  itVirtual("does not send headers that are larger than a frame", () =>
+  itVirtual("can't get headers larger than a frame from another node: the call fails", () =>
     Effect.gen(function* () {
       const { a, b } = yield* startCluster(boxes(new Stage()), ["a", "b"])
       yield* a.things.register("box@a", Box, {})
@@ -151,7 +151,7 @@ describe("middleware of a message", () => {
       }).pipe(Effect.scoped)
   )
 
-  itVirtual("also protects an adopted process", () =>
+  itVirtual("also provides its services to an adopted process", () =>
     Effect.gen(function* () {
       const { a, b } = yield* startCluster(boxes(new Stage()), ["a", "b"])
       const nothing = () => Effect.void

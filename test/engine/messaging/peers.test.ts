@@ -50,7 +50,7 @@ describe("a node that has announced its supported features", () => {
     assert.isUndefined(peers.can("b", "sleepingNames"))
   })
 
-  it("is remembered however many visitors connect, whereas visitors are dropped", () => {
+  it("is remembered however many visitors connect, whereas the oldest visitor's features are forgotten", () => {
     const members = new Map([["b", { boot: 1 }]])
     const peers = new Peers(() => Effect.never, { member: (id) => members.get(id), letsSleep: undefined })
     peers.onAnnounced(from, peers.own)

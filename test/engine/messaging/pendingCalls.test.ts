@@ -66,7 +66,7 @@ describe("calls that wait for a response from another node", () => {
     assert.isFalse(twice.calls.isUncertain(twice.seq))
   })
 
-  it("[H21] fail as not executed if a node rejects all attempts", () => {
+  it("[H21] fail as not executed if a node rejects all attempts with a single response", () => {
     const known = calling()
     known.look(2)
     known.calls.reply("b", known.seq, REFUSED_FOR_ALL)

@@ -35,7 +35,7 @@ const typed = (exchange: Exchange) => makeRequests(exchange, { member: () => und
 const named = { sworm: "S", name: "name" }
 
 describe("[U4] a request between nodes", () => {
-  itVirtual("that the other node doesn't know fails immediately with that reason", () =>
+  itVirtual("whose method the other node doesn't know fails with that reason", () =>
     Effect.gen(function* () {
       const { asker } = yield* two
       const { detail, reason } = yield* Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))

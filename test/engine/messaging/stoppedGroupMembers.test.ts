@@ -185,7 +185,7 @@ describe.each(SETUPS)(
       assert.deepStrictEqual(received[ABSENT], [1, 2, 3, 4])
     })
 
-    it("is not overtaken by a later unregister", async () => {
+    it("is not overtaken by a later `unregister` of a member that is still starting", async () => {
       const { cluster, loseMember, publish, received, returnAfter } = await groupOn(setup, ["a", "b", "c"])
       await loseMember("slow")
       returnAfter(3000)

@@ -287,7 +287,7 @@ describe("the flow-control window of a stream", () => {
 })
 
 describe("a remote stream", () => {
-  it.effect("ends if an element doesn't fit its schema, or can't be decoded", () =>
+  it.effect("fails if an element doesn't fit its schema, or can't be decoded", () =>
     Effect.gen(function* () {
       const { outbound, outcome, read, run, until } = setup()
       run(1, Stream.rechunk(Stream.fromIterable<unknown>([1, 2, "no number", 4]), 2))
@@ -306,7 +306,7 @@ describe("a remote stream", () => {
       assert.deepInclude(waiting, ["holder", [CANCEL, 1]], "and is stopped")
     }))
 
-  it.effect("whose producer is lost ends after the received elements, and other streams continue", () =>
+  it.effect("fails after the received elements if its producer's node is lost, but not if another node is lost", () =>
     Effect.gen(function* () {
       const { inbound, outcome, read, run, settle } = setup()
       for (const seq of [1, 2]) run(seq, Stream.concat(numbers(3, 1), Stream.never))
@@ -324,7 +324,7 @@ describe("a remote stream", () => {
       assert.strictEqual(inbound.size, 0)
     }))
 
-  it.effect("that has ended ignores a later failure", () =>
+  it.effect("whose end has arrived is read in full, even if its producer's node is then lost", () =>
     Effect.gen(function* () {
       const { inbound, outcome, read, run, settle, until, waiting } = setup()
       run(1, numbers(3, 1))

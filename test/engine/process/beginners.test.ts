@@ -128,13 +128,16 @@ const mistakes: ReadonlyArray<Mistake> = [
 ]
 
 for (const [title, program, error, log] of mistakes) {
-  itVirtual(`a beginner's mistake gets an error message that names the cause: ${title}`, () =>
-    Effect.gen(function* () {
-      const lines: Array<string> = []
-      const exit = yield* Effect.exit(Effect.provide(program, loggingTo(lines)))
-      expect(exit._tag === "Success" ? "" : String(Cause.squash(exit.cause))).toMatch(error ?? /^$/)
-      if (log !== undefined) expect(lines.join("\n")).toMatch(log)
-    }))
+  itVirtual(
+    `a beginner's mistake gets an error or a log line that names the cause: ${title}`,
+    () =>
+      Effect.gen(function* () {
+        const lines: Array<string> = []
+        const exit = yield* Effect.exit(Effect.provide(program, loggingTo(lines)))
+        expect(exit._tag === "Success" ? "" : String(Cause.squash(exit.cause))).toMatch(error ?? /^$/)
+        if (log !== undefined) expect(lines.join("\n")).toMatch(log)
+      })
+  )
 }
 
 itVirtual(

@@ -53,7 +53,7 @@ describe("a process that closes", () => {
   })
 
   it(
-    "passes a long-queued, unhandled call on to the next process of its name",
+    "after a crash, and is temporary, passes a waiting call through `ensure` on to the next process of its name",
     async () => {
       const stage = new Stage()
       const stop = (reason: string) => reason === "Crashed" ? stage.pass("closing") : Effect.void
@@ -93,7 +93,7 @@ describe("a process that closes", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("and can't start elsewhere can be unregistered immediately", () => {
+  itVirtual("with its lost node, and can't start elsewhere, can be unregistered immediately", () => {
     const stage = new Stage()
     let mayStart = true
     const init = () => Effect.suspend(() => mayStart ? Effect.void : Effect.die("not here"))

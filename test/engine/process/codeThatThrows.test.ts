@@ -58,7 +58,7 @@ const withNodes = Effect.gen(function* () {
 
 describe("if user code throws", () => {
   itVirtual(
-    "in init, a handler or the stop hook, callers get typed errors, and the name is freed",
+    "in init or a handler, the caller gets an error, and in the stop hook, the name is still freed",
     () =>
       Effect.gen(function* () {
         const { a } = yield* withNodes

@@ -97,7 +97,7 @@ describe("a timer that init sets at the first start of a process", { timeout: TI
     }
   )
 
-  it("neither delays register nor fires twice if the first state is never stored", async () => {
+  it("neither delays `register` nor fires twice if the first state is never stored", async () => {
     let isHanging = true
     const store: SnapshotStore.SnapshotStore = {
       get: () => Effect.undefined,

@@ -8,7 +8,7 @@ import { type TestNode, until } from "../support.ts"
 const holder = (node: TestNode<Client>) =>
   Effect.map(node.things.whereis("cam@a"), (ref) => ref._tag === "Some" ? ref.value.node : "")
 
-itVirtual("handlers, init and stop get the args and the acquired resource", () =>
+itVirtual("handlers and the stop hook get the args and the acquired resource", () =>
   Effect.gen(function* () {
     const rack = new CameraRack()
     const { a, b } = yield* cluster(rack, ["a", "b"])
@@ -25,7 +25,7 @@ itVirtual("handlers, init and stop get the args and the acquired resource", () =
   }).pipe(Effect.scoped))
 
 itVirtual(
-  "a move closes the resource on the old node before it opens on the new one, with the state, while callers wait",
+  "a move closes the resource on the old node before it opens on the new one, and keeps the state",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
@@ -78,7 +78,7 @@ itVirtual(
 )
 
 itVirtual(
-  "a process whose resource no node can acquire follows its restart policy, and fails permanently",
+  "a process whose resource no node can acquire after a move is listed by `givenUp`, with the reason",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()

@@ -206,7 +206,7 @@ describe("a message with an idempotency key", () => {
       }).pipe(Effect.scoped)
   )
 
-  itVirtual("fails with Reentrant instead of waiting for itself", () =>
+  itVirtual("fails with Reentrant if its own handler sends it again with the same key", () =>
     Effect.gen(function* () {
       const { there } = yield* start()
       assert.strictEqual(yield* there.Circle(ONE), "Reentrant")

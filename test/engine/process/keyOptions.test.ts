@@ -179,7 +179,7 @@ describe("an idempotency key that requires the same payload", { timeout: TIMEOUT
   })
 })
 
-describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
+describe("the option `rememberKeys`", { timeout: TIMEOUT_MS }, () => {
   it("keeps responses for the configured time, through a move, a merge and a failover", async () => {
     const { all, move, pay, cluster } = await form()
     await cluster.part(["a"], ["b"])
@@ -208,7 +208,7 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await pay("b", "ada", 11), 2)
   })
 
-  it("must be finite and positive", () => {
+  it("falls back to ten minutes, with a warning, unless it is finite and positive", () => {
     for (const rememberKeys of [0, -1, NaN, Infinity]) {
       assert.match(
         checkOptions("it", { rememberKeys }).warnings.join(),
@@ -220,7 +220,7 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS }, () => {
-  it("are deleted with their process, so a retry through ensure runs again", async () => {
+  it("are deleted with their process, so a retry through `ensure` runs again", async () => {
     const { cluster } = await form()
     const close = (books: Client) =>
       RpcClient.withHeaders(books.ensure(Account, ONE, {}).Pay({ id: "close", cents: 0 }), { user: "ada" })

@@ -94,7 +94,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     assert.deepStrictEqual(await all("b"), ["y", "x"])
   })
 
-  it("survive a failover, a move and a crash even if the process has no state", async () => {
+  it("survive failovers and a move even if the process has no state, as long as it has snapshots", async () => {
     const { all, pay, cluster } = await form(Gate)
     assert.deepStrictEqual([await pay("b", "x"), await pay("a", "y")], [1, 2])
     cluster.world.crash("a")
@@ -140,7 +140,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
 
   for (const type of [Kept, Merged, Lost] as const) {
     const how = type === Merged ? "of both copies are merged with their states" : "stay with the state that survives"
-    it(`still prevent a second execution after a partition heals (they ${how}, ${type.name})`, async () => {
+    it(`still prevent a second execution after a partition heals (responses ${how}, ${type.name})`, async () => {
       const { all, pay, cluster } = await form(type)
       await pay("b", "before")
       await cluster.part(["a"], ["b", "c"])

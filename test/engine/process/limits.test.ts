@@ -27,8 +27,8 @@ const replicates = (from: TestNode<ThingsClient>, to: TestNode<ThingsClient>, na
 const crash = (node: TestNode<ThingsClient>, name: string, bytes = 4) =>
   Effect.flip(node.things.client(Thing, name).Crash({ bytes }))
 
-describe("numbers in the options of a registration", () => {
-  itVirtual("mean no limit if they are Infinity, on any node", () => {
+describe("numbers in the options of a registration or a call", () => {
+  itVirtual("allow an infinite restartLimit and mailboxCapacity, on any node", () => {
     const test = Effect.gen(function* () {
       const { a, b } = yield* pair
       const restartLimit = { max: Infinity, within: "1 hour" } as const

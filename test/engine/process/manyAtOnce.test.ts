@@ -23,7 +23,7 @@ const turnsDuring = <E, R>(effect: Effect.Effect<void, E, R>): Effect.Effect<num
   })
 
 describe("a thousand processes", () => {
-  itVirtual("start and end without delaying others", () =>
+  itVirtual("let other fibers run while they start and end", () =>
     Effect.gen(function* () {
       const guests = yield* Guests
       const started = yield* turnsDuring(

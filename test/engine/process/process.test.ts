@@ -57,15 +57,18 @@ describe("a process", () => {
       assert.deepStrictEqual(yield* probes.client(Probe, "plain").Args(), {})
     }).pipe(Effect.provide(App)))
 
-  itVirtual("that calls itself gets an error, but a fiber that it forks may call it", () =>
-    Effect.gen(function* () {
-      const probes = yield* Probes
-      yield* probes.register("self", Probe, {})
-      const self = probes.client(Probe, "self")
-      assert.strictEqual(yield* self.CallSelf(), "Reentrant")
-      assert.strictEqual(yield* self.ForkToSelf(), 1)
-      while ((yield* self.Get()) !== 11) yield* Effect.sleep(1)
-    }).pipe(Effect.provide(App)))
+  itVirtual(
+    "that isn't reentrant and calls itself gets an error, but a fiber that it forks may call it",
+    () =>
+      Effect.gen(function* () {
+        const probes = yield* Probes
+        yield* probes.register("self", Probe, {})
+        const self = probes.client(Probe, "self")
+        assert.strictEqual(yield* self.CallSelf(), "Reentrant")
+        assert.strictEqual(yield* self.ForkToSelf(), 1)
+        while ((yield* self.Get()) !== 11) yield* Effect.sleep(1)
+      }).pipe(Effect.provide(App))
+  )
 
   itVirtual(
     "that is unregistered ends its current handler, then runs the stop hook, then closes its scope",

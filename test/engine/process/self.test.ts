@@ -71,7 +71,7 @@ describe("the `self` object of a process", () => {
       })
   )
 
-  itVirtual("commits nothing in a read-only handler", () =>
+  itVirtual("is rejected by Process.commit if it comes from a read-only handler", () =>
     Effect.gen(function* () {
       const exit = yield* Effect.exit(Process.commit((yield* selves).read!, Effect.void))
       assert.include(Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "", "only reads can't commit")

@@ -27,7 +27,7 @@ const PagesLayer = Pages.toLayer(Visits, {
 const layer = Layer.provide(Pages.layer, PagesLayer)
 
 it(
-  "a mergeable counter (tally) keeps one entry per node however often its process moves, and adds one after a crash",
+  "a mergeable counter (tally) keeps one entry per node however often its process moves, and starts anew after a crash without snapshots",
   async () => {
     const cluster = new TestCluster<Pages, Context.Service.Shape<typeof Pages>>({ service: Pages, layer })
     await cluster.form("a", "b")

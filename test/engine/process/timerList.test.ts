@@ -84,7 +84,7 @@ describe.each([true, false])("the list of timers, with durable: %s,", (durable) 
   })
 })
 
-it("a read-only handler lists the stored timers, without the changes of the turn in progress", async () => {
+it("a read-only handler of a durable process lists the stored timers, without the changes of the turn in progress", async () => {
   const { alarm, cluster, idsIn } = await open(true)
   cluster.begin("a", () => alarm.CancelSlowly())
   await cluster.pass(100)

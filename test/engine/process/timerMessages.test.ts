@@ -72,7 +72,7 @@ const clusterOf = async (initMs = 0, idleTimeout?: number) => {
 
 const poller = (pollers: Client) => pollers.client(Poller, NAME, { timeout: "1 minute" })
 
-describe("a repeated timer whose handler takes longer than its period", () => {
+describe("a repeated timer whose process can't keep up with its period", () => {
   it("leaves time for other messages, since at most one tick is queued", async () => {
     const { ask, slowest, stage } = await clusterOf()
     await ask((client) => client.Start({ everyMs: 20, forMs: 100 }))

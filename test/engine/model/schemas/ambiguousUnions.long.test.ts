@@ -106,13 +106,13 @@ describe("a union whose members can encode to the same data", () => {
     for (const [schema, expected] of found) assert.deepStrictEqual(ambiguousUnions(plainCodec(schema).schema), expected)
   })
 
-  it("causes no warning if its members differ", () => {
+  it("is not falsely detected in common schemas", () => {
     for (const [what, schema] of Object.entries(common)) {
       assert.deepStrictEqual(ambiguousUnions(plainCodec(schema).schema), [], what)
     }
   })
 
-  it("always decodes to the same value, or causes a warning", () => {
+  it("is detected in each random schema that changes a value on its way through encoding and decoding", () => {
     const seen = { whole: 0, changed: 0 }
     for (let seed = 0; seed < 150; seed++) {
       const [schema, make] = randomUnion(seededRandom(seed), 1)
@@ -132,7 +132,7 @@ describe("a union whose members can encode to the same data", () => {
     assert.isAbove(seen.whole, seen.changed * 10)
   })
 
-  itVirtual("is reported once by a node that hosts or calls its process type", () => {
+  itVirtual("is reported once even by a node that only calls its process type", () => {
     const Price = Schema.Union([Schema.String, Schema.BigInt])
     const Shop = Process.make("Shop", {
       state: Schema.Struct({ last: Price }),

@@ -109,7 +109,7 @@ describe("a value that doesn't fit its schema", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("as a result: the caller gets an error, and the process's node logs it", () => {
+  itVirtual("as a result: a remote caller gets an error, and the process's node logs it", () => {
     const test = Effect.gen(function* () {
       const { here, log, there } = yield* office
       const reply = `reply to "Get": Expected JSON value, not an instance of Date\n  at ["found"][1]["when"]`

@@ -102,7 +102,7 @@ const whole: ReadonlyArray<readonly [what: string, Schema.Top, data: unknown]> =
 
 describe("fields of a value that this node's schema doesn't declare", () => {
   for (const [what, schema, data, expected = data, change] of cases) {
-    it(`survive decoding and encoding again: ${what}`, () => {
+    it(`survive decoding and encoding again where possible: ${what}`, () => {
       const arrived = through(schema, data, change)
       assert.deepStrictEqual(JSON.stringify(arrived), JSON.stringify(expected))
       assert.strictEqual(JSON.stringify(msgpack.decode(msgpack.encode(arrived))), JSON.stringify(expected))
@@ -110,7 +110,7 @@ describe("fields of a value that this node's schema doesn't declare", () => {
     })
   }
 
-  it("are ordinary data if the schema accepts all fields", () => {
+  it("are not found in a value that the schema covers completely", () => {
     for (const [what, schema, data] of whole) assert.isUndefined(collected(schema, data), what)
   })
 

@@ -22,7 +22,7 @@ it("a Bloom filter of names matches every added name, and almost no other", () =
   assert.isBelow(others.filter(has).length, 1000)
 })
 
-it("look-ups in a very large registry stay correct while names are added and removed", () => {
+it("look-ups in a registry that expects a million names stay correct while names are added and removed", () => {
   const sworm = new SwormNames("Things")
   const slots = Array.from({ length: 3000 }, (_, at) => new NameSlot("Things", `größe ${at}`))
   for (const [at, slot] of slots.entries()) {

@@ -10,14 +10,18 @@ const registerAll = (names: ReadonlyArray<string>) => (things: ThingsClient) =>
 
 const listed = (things: ThingsClient) => Stream.runCollect(Stream.map(things.list(), ({ name }) => name))
 
-it("listing processes includes the names that any node has registered since the previous listing", async () => {
-  const cluster = new TestCluster(thingsOf(new Stage()), { coolFrom: 0 })
-  await cluster.form("a", "b")
-  const names: Array<string> = []
-  for (const more of [Array.from({ length: SLICE_SIZE + 1 }, (_, at) => `${at}@a`), ["new@a", "new@b"]]) {
-    names.push(...more)
-    await cluster.get("a", registerAll(more))
-    await cluster.pass(1000)
-    for (const id of ["a", "b"]) assert.deepStrictEqual(await cluster.get(id, listed), names.toSorted())
-  }
-}, TIMEOUT_MS)
+it(
+  "listing processes includes the names that any node has registered into cold storage since the previous listing",
+  async () => {
+    const cluster = new TestCluster(thingsOf(new Stage()), { coolFrom: 0 })
+    await cluster.form("a", "b")
+    const names: Array<string> = []
+    for (const more of [Array.from({ length: SLICE_SIZE + 1 }, (_, at) => `${at}@a`), ["new@a", "new@b"]]) {
+      names.push(...more)
+      await cluster.get("a", registerAll(more))
+      await cluster.pass(1000)
+      for (const id of ["a", "b"]) assert.deepStrictEqual(await cluster.get(id, listed), names.toSorted())
+    }
+  },
+  TIMEOUT_MS
+)

@@ -131,7 +131,7 @@ describe("a full node", () => {
   const plan = (change: Supervisor.PlanChange) =>
     Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.plan("Things", change))
 
-  it("is named by explain as the reason why a process is elsewhere, or waits", async () => {
+  it("is named by `explain` as the reason why a process is elsewhere, or waits", async () => {
     const cluster = clusterOf({ a: 1, b: 1 })
     await cluster.form("a", "b")
     for (const name of ["one@a", "two@a"]) {
@@ -150,7 +150,7 @@ describe("a full node", () => {
     assert.include(why, "no node that may run it has room")
   }, TIMEOUT_MS)
 
-  it("is assigned no more processes by plan than it has room for", async () => {
+  it("is assigned no more processes by `plan` than it has room for", async () => {
     for (const placement of [steer, Placement.rendezvous, Placement.leastLoaded]) {
       const cluster = clusterOf({ a: 4, b: 4, c: 8 }, { placement })
       await cluster.form("a", "b", "c")

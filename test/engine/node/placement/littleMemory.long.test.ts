@@ -155,7 +155,7 @@ describe("the free memory of a node", () => {
     assert.strictEqual(limit(226, "", true), 130)
   })
 
-  it("includes young objects if their promotion could exhaust the heap", () => {
+  it("is reduced by young objects only if their promotion could exhaust the heap", () => {
     // a heap of 130 MiB has up to 32 MiB of them
     assert.strictEqual(heapInUse(60, 32, 130), 60)
     assert.strictEqual(heapInUse(90, 10, 130), 90)

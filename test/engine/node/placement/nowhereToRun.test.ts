@@ -69,7 +69,7 @@ const countingLogs = <A, E, R>(effect: (lines: () => number) => Effect.Effect<A,
 
 describe("a process that placement allows on no node", () => {
   itVirtual(
-    "[D28] costs next to nothing while it waits",
+    "[D28] causes few frames and log lines while it waits, and starts once a suitable node joins",
     () =>
       countingLogs((lines) =>
         Effect.scoped(Effect.gen(function* () {
@@ -85,7 +85,7 @@ describe("a process that placement allows on no node", () => {
   )
 
   itVirtual(
-    "[D28] is tried again with growing delays by calls and registrations",
+    "[D28] causes few frames and log lines while calls and registrations wait, and responds once a suitable node joins",
     () =>
       countingLogs((lines) =>
         Effect.scoped(Effect.gen(function* () {

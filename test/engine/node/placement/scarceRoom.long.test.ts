@@ -36,7 +36,7 @@ describe("a full node", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("gets no process in a failover: a sticky placement finds a node with room", () => {
+  itVirtual("stays within maxChildren in a failover: a sticky placement finds a node with room", () => {
     const stage = new Stage()
     const placement = Placement.leastLoaded
     const names = Array.from({ length: 12 }, (_, i) => `thing-${i}`)
@@ -86,7 +86,7 @@ describe("a lost node with many processes", () => {
   )
 })
 
-describe("ensure", () => {
+describe("a call through `ensure`", () => {
   itVirtual("doesn't retry a handler that fails with NotRegistered for another name", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {

@@ -89,7 +89,7 @@ describe("[H20] in a network partition", () => {
     }
   })
 
-  it("a suspended node handles no message after the others have taken over its processes", async () => {
+  it("a call from a suspended node that returns after a failover takes effect at most once", async () => {
     const cluster = await parted(Placement.quorum(3, steer))
     cluster.world.hold("e", true)
     await cluster.until("the others have it", () => cluster.running("a", "b", "c", "d").length === names.length)

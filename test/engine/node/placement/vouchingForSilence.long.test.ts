@@ -45,17 +45,21 @@ const history = async (seed: number): Promise<ReadonlyArray<Tick>> => {
   return ticks
 }
 
-it("[H20] in forty random histories, no instance keeps running after its successor has started", async () => {
-  for (let seed = 1; seed <= 40; seed++) {
-    const latest = new Map<string, Tick>()
-    for (const tick of await history(seed)) {
-      const before = latest.get(tick.name)
-      assert.isAtLeast(
-        tick.epoch,
-        before?.epoch ?? 0,
-        `seed ${seed}: ${tick.name} at ${tick.node} after ${before?.node}`
-      )
-      latest.set(tick.name, tick)
+it(
+  "[H20] with a quorum, no instance runs beside its successor if the only node that reaches both sides restarts",
+  async () => {
+    for (let seed = 1; seed <= 40; seed++) {
+      const latest = new Map<string, Tick>()
+      for (const tick of await history(seed)) {
+        const before = latest.get(tick.name)
+        assert.isAtLeast(
+          tick.epoch,
+          before?.epoch ?? 0,
+          `seed ${seed}: ${tick.name} at ${tick.node} after ${before?.node}`
+        )
+        latest.set(tick.name, tick)
+      }
     }
-  }
-}, TIMEOUT_MS)
+  },
+  TIMEOUT_MS
+)

@@ -57,7 +57,7 @@ describe.each(["defect", "kill"])(
       return [await diaries.words(), diaries.failedTimers]
     }
 
-    it("is reported once, and not repeated", async () => {
+    it("is reported once, and not repeated, if that call has committed some of its changes", async () => {
       expect(await cutShort("after", firstHalf)).toEqual(["first", ["Work"]])
     })
 

@@ -23,7 +23,7 @@ describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
         expect(await words()).toBe("hello")
       })
 
-      it("from the stop hook wakes the process, which then sleeps again", async () => {
+      it("is delivered if the stop hook sends it before a sleep, and the process still falls asleep", async () => {
         const { cluster, words } = await openDiaries({ ...sleepy, init: join, stop: onlyAt(1, greet) })
         await cluster.until("it sleeps", () => cluster.names("a").length === 0)
         expect(await words()).toBe("hello")
@@ -124,7 +124,7 @@ it("a change that a stop hook makes before it times out is stored, even if the c
   expect(await words()).toBe("early")
 })
 
-it("the snapshot that stores a change of the `run` hook includes no change of an unfinished handler", async () => {
+it("no change of an unfinished handler is stored if the `run` hook changes the state meanwhile", async () => {
   const run = onlyAt(1, inOrder(sleep(500), note("loose")))
   const { begin, cluster, words } = await openDiaries({
     nodes: ["a", "b"],

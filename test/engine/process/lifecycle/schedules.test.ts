@@ -12,7 +12,7 @@ const cron = (schedule: string, zone = "UTC"): Init => (self) =>
   Process.timers(self).cron("Work", Cron.parseUnsafe(schedule, zone))
 
 describe("a deploy", () => {
-  it("changes the schedule of the jobs from whereisOrRegister, and wakes no other process", async () => {
+  it("changes the schedule of the jobs from whereisOrRegister calls on the new node, and wakes no other process", async () => {
     const ran = new Set<string>()
     let schedule = YEARLY
     const { ask, cluster } = await openDiaries({

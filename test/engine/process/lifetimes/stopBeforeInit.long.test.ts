@@ -72,7 +72,7 @@ describe("a move", () => {
   })
 
   it.each([["is running", 0], ["has ended", SECOND_MS]])(
-    "leaves a passive process in place, whose next init waits for its stop hook (the hook %s)",
+    "of a passive process without its state runs init after the stop hook, and fails if init fails (the hook %s)",
     async (_, afterMs) => {
       const { cluster, log, move } = await openWorkers((note, node) => ({
         init: init(note, () => node === "b"),
@@ -85,7 +85,7 @@ describe("a move", () => {
     }
   )
 
-  it("stops waiting for the old instance after shutdownTimeout, logs a warning, and runs init", async () => {
+  it("stops waiting for the old instance after shutdownTimeout, logs a warning, and runs init, if it carries no state", async () => {
     const { call, log, move, overdue } = await openWorkers(
       (note) => ({ init: init(note), stop: () => Effect.delay(note("stop"), MINUTE_MS) }),
       { handoff: false }
@@ -179,7 +179,7 @@ describe.each(["init", "acquire"] as const)("a process whose %s hook fails on ev
     expect((await cluster.get("b", (workers) => workers.whereisOrRegister(NAME, Worker, {}))).name).toBe(NAME)
   })
 
-  it("is listed by givenUp, started by reset, and then subject to its restart policy again", async () => {
+  it("is listed by `givenUp`, started by `reset`, and then subject to its restart policy again", async () => {
     const { call, cluster, outage } = await breakEverywhere({ restart: "temporary" })
     expect((await cluster.get("b", (workers) => workers.givenUp)).map(({ name }) => name)).toEqual([NAME])
     outage.isOn = false

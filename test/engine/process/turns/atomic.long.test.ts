@@ -5,14 +5,17 @@ import { SwormError } from "@sworm/sworm"
 import { Account, AccountCluster, NAME, Plain, textOf } from "./accounts.ts"
 
 describe("a handler whose caller stops waiting", () => {
-  it.each(["a", "b"])("commits no state change, timer or stop (caller on node %s)", async (id) => {
-    const books = await new AccountCluster().open()
-    await books.done(id, "+first")
-    const steps = ["+half", "after 50 +rang", "stop", "sleep 500"]
-    assert.match(textOf(await books.cluster.ask(id, (bank) => books.client(bank, 100).Do({ steps }))), /Timeout/)
-    await books.cluster.pass(1000)
-    assert.deepStrictEqual(await books.lines(id), ["first"])
-  })
+  it.each(["a", "b"])(
+    "commits no state change, timer or stop if its process has eachCall snapshots (caller on node %s)",
+    async (id) => {
+      const books = await new AccountCluster().open()
+      await books.done(id, "+first")
+      const steps = ["+half", "after 50 +rang", "stop", "sleep 500"]
+      assert.match(textOf(await books.cluster.ask(id, (bank) => books.client(bank, 100).Do({ steps }))), /Timeout/)
+      await books.cluster.pass(1000)
+      assert.deepStrictEqual(await books.lines(id), ["first"])
+    }
+  )
 
   it.each([Account, Plain])(
     "is rolled back, so that a retry with the same idempotency key takes effect once ($name)",
@@ -127,7 +130,7 @@ describe("a read-only message", () => {
     assert.deepStrictEqual([await books.lines("b"), slow.exit], [["stored"], undefined])
   })
 
-  it("waits until the initial state of its process is stored", async () => {
+  it("waits until the initial state of its process is stored after a move", async () => {
     const books = await new AccountCluster().open()
     await books.done("b", "+stored")
     books.stores.cut.add("all")

@@ -91,7 +91,7 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     same(seconds().map((second) => second - second % 5), [0, 60, 120])
   })
 
-  it("is visible in `init` after an idle period, a move and a failover", async () => {
+  it("is known to init after an idle period, a move and a failover", async () => {
     const { cluster, job, ran } = await open(durable, "init")
     await cluster.form("b")
     await ran(2)
@@ -118,7 +118,7 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     same(seconds(), [0, 61])
   })
 
-  it("rejects a date that doesn't exist, and no longer fires once it is cancelled", async () => {
+  it("rejects a date that doesn't exist, and has no due time once it is cancelled", async () => {
     const { cluster } = await open(durable, "a handler")
     same(await cluster.get("a", (jobs) => jobs.client(Job, NAME).Ask()), [5, 7, null])
     const set = await cluster.ask("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "0 0 30 2 *" }))
@@ -127,14 +127,17 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
 })
 
 describe("a cron timer", () => {
-  it.each(["init", "a handler"] as const)("fires only once for all the runs that it has missed (%s)", async (setBy) => {
-    const { cluster, ran, seconds } = await open(true, setBy)
-    cluster.world.crash("a")
-    await cluster.pass(190_000)
-    await cluster.form("b")
-    await ran(3)
-    same(seconds().map((second) => Math.floor(second / 60)), [0, 3, 4])
-  })
+  it.each(["init", "a handler"] as const)(
+    "of a durable process fires only once for all the runs that it has missed (set by %s)",
+    async (setBy) => {
+      const { cluster, ran, seconds } = await open(true, setBy)
+      cluster.world.crash("a")
+      await cluster.pass(190_000)
+      await cluster.form("b")
+      await ran(3)
+      same(seconds().map((second) => Math.floor(second / 60)), [0, 3, 4])
+    }
+  )
 
   it("that is due every few seconds stays on schedule although every run fails", async () => {
     const { cluster, job, ran, seconds } = await open(true, "a handler")
@@ -161,7 +164,7 @@ describe("a cron timer", () => {
     same(pausesMs, [100, 200, 400, 800, 1000, 1000])
   })
 
-  it("fires an overdue run once if init changes its schedule", () => {
+  it("drops an overdue run if init changes its schedule", () => {
     const hourly = timerOf(Cron.parseUnsafe("0 * * * *"), 90_000)
     same(withTimerOfInit([first], hourly, 90_000), [hourly])
   })

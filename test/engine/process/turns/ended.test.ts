@@ -96,7 +96,7 @@ describe.each([true, false])("when a process is deleted (conditional writes: %s)
     }
   )
 
-  it("the state is removed when unregister returns", async () => {
+  it("the state has been removed by the time `unregister` returns", async () => {
     const { books, delays } = withDelays("memory", isFenced)
     await books.open()
     await books.done("a", "+old")

@@ -13,7 +13,7 @@ const open = async () => {
   return { ...lists, readLater }
 }
 
-it("a read after a crashed first turn sees no change of that turn", async () => {
+it("a read sees no change of a first turn that joins a group and later crashes", async () => {
   const { burst, readLater, to } = await open()
   const outcomes = await burst("a", to(NEW, add("lost"), join, sleep(1000), die), readLater, to(NEW))
   expect(outcomes).toEqual(["Crashed", "", ""])

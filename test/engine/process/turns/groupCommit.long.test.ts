@@ -68,7 +68,7 @@ describe("with groupCommit, turns that end during a write", () => {
   })
 })
 
-describe("a state that is not stored yet", () => {
+describe("with groupCommit, a state that is not stored yet", () => {
   it("is not visible to reads", async () => {
     const { burst, read, turn } = await openLists()
     const answers = await burst(
@@ -358,7 +358,7 @@ describe("with groupCommit, turns that wait to be stored", () => {
 })
 
 it.each([false, true])(
-  "doctor advises groupCommit only where it would help a waiting process, with groupCommit: %s",
+  "`doctor` advises groupCommit only where it would help a waiting process, with groupCommit: %s",
   async (groupCommit) => {
     const { cluster, turn } = await openLists({ snapshot: { every: "call", groupCommit } })
     cluster.world.stores.heal()

@@ -43,7 +43,7 @@ describe.each(["stop", "unregister"])("a process that is being deleted (by %s)",
     await assertWholeOrGone(books)
   })
 
-  it("has its state removed on a strict backend, even if its node is killed first", async () => {
+  it("has its state removed on a strict backend, even if its node is killed during the removal", async () => {
     let removals = 0
     const books = await new AccountCluster({
       cluster: { strict: () => ({}) },

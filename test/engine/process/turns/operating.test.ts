@@ -83,7 +83,7 @@ describe("an operator's `restart`", () => {
 })
 
 describe("a store under a write lock", () => {
-  it("is reported, with advice, by the log, explain and doctor", async () => {
+  it("is reported, with advice, by the log, `explain` and `doctor`", async () => {
     const faults = new Faults()
     const books = await new AccountCluster(faults).open()
     await books.done("a", "+kept")

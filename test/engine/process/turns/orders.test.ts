@@ -24,7 +24,7 @@ describe("a process whose state is in the store", () => {
     assert.deepStrictEqual([await books.lines("a"), books.told("StateLost")], [["kept"], []])
   })
 
-  it("waits if that state is damaged, and only reset starts it from its args", async () => {
+  it("waits if that state is damaged, and only `reset` starts it from its args", async () => {
     const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     await Effect.runPromise(books.stores.snapshots.put("Bank", NAME, Uint8Array.of(1, 2, 3)))
@@ -59,7 +59,7 @@ describe("a durable process that exceeds its restart limit", () => {
   })
 })
 
-describe.each(["durable", "memory"] as const)("reset of a permanently failed process, with %s names,", (names) => {
+describe.each(["durable", "memory"] as const)("`reset` of a permanently failed process, with %s names,", (names) => {
   it.each([[false, ["kept"]], [true, []]])(
     "restarts the process, and keeps its state unless dropState is set (dropState: %s, state: %j)",
     async (dropState, lines) => {

@@ -26,19 +26,22 @@ describe("a name that is registered again on one side of a partition keeps its s
     }
   )
 
-  it.each([0, 1, 2, 3])("if an instance of its earlier registration crashes %i times there", async (crashes) => {
-    const books = await new AccountCluster().open()
-    await books.done("a", "+first")
-    books.cluster.world.network.partition(["a"], ["b"])
-    await books.cluster.until("b has taken it over", () => books.cluster.whereis("b", NAME) === "b")
-    await books.done("b", "+second")
-    books.stores.cut.add("b")
-    await registerAgain(books)
-    books.cluster.world.crash("a")
-    for (let crash = 0; crash < crashes; crash++) await books.do("b", "die")
-    books.stores.cut.clear()
-    await books.do("b", "+late")
-    await books.cluster.pass(60_000)
-    assert.deepStrictEqual((await books.lines("b")).filter((line) => line !== "late"), ["anew"])
-  })
+  it.each([0, 1, 2, 3])(
+    "if an instance of its earlier registration crashes %i times on the other side",
+    async (crashes) => {
+      const books = await new AccountCluster().open()
+      await books.done("a", "+first")
+      books.cluster.world.network.partition(["a"], ["b"])
+      await books.cluster.until("b has taken it over", () => books.cluster.whereis("b", NAME) === "b")
+      await books.done("b", "+second")
+      books.stores.cut.add("b")
+      await registerAgain(books)
+      books.cluster.world.crash("a")
+      for (let crash = 0; crash < crashes; crash++) await books.do("b", "die")
+      books.stores.cut.clear()
+      await books.do("b", "+late")
+      await books.cluster.pass(60_000)
+      assert.deepStrictEqual((await books.lines("b")).filter((line) => line !== "late"), ["anew"])
+    }
+  )
 })

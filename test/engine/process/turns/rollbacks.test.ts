@@ -64,7 +64,7 @@ describe("a reentrant call that times out", () => {
     same([[...writes], await burst("a", turn())], [["1"], ["1"]])
   })
 
-  it("keeps running if its handler is uninterruptible", async () => {
+  it("is awaited by the outer message if its handler is uninterruptible, and the changes of both are kept", async () => {
     const { burst, tryFor, turn } = await open()
     const back = toItsEnd(tryFor(4000, NAME, sleep(2500), add("1")))
     same(await burst("a", turn(toItsEnd(tryFor(500, OTHER, back)), add("2"))), ["1 2"])

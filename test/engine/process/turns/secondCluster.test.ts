@@ -35,17 +35,20 @@ describe("if two clusters share a store and one deletes a process, the other's i
     }
   )
 
-  it.each([false, true])("if the name has been registered and deleted again; overtaken: %s", async (isOvertaken) => {
-    const books = await withTwoCopies()
-    await books.done("b", "+second")
-    while (isOvertaken && textOf(await books.do("a", "+third")) !== "") await books.cluster.pass(1000)
-    await books.cluster.get("a", (bank) => bank.unregister(NAME))
-    await books.cluster.get("a", (bank) => bank.register(NAME, Account, { init: [] }))
-    await books.done("a", "+anew")
-    await books.cluster.get("a", (bank) => bank.unregister(NAME))
-    await books.cluster.pass(100)
-    assert.match(textOf(await books.do("b", "+late")), /CallError/)
-  })
+  it.each([false, true])(
+    "if the name has been registered and deleted again (latest write by the deleting cluster: %s)",
+    async (isOvertaken) => {
+      const books = await withTwoCopies()
+      await books.done("b", "+second")
+      while (isOvertaken && textOf(await books.do("a", "+third")) !== "") await books.cluster.pass(1000)
+      await books.cluster.get("a", (bank) => bank.unregister(NAME))
+      await books.cluster.get("a", (bank) => bank.register(NAME, Account, { init: [] }))
+      await books.done("a", "+anew")
+      await books.cluster.get("a", (bank) => bank.unregister(NAME))
+      await books.cluster.pass(100)
+      assert.match(textOf(await books.do("b", "+late")), /CallError/)
+    }
+  )
 
   it("if only the name store records the deletion", async () => {
     const books = await withTwoCopies()
@@ -58,7 +61,7 @@ describe("if two clusters share a store and one deletes a process, the other's i
 })
 
 it.each([false, true])(
-  "a deletion by an outdated instance also removes the state of a lost newer one (earlier release: %s)",
+  "a deletion by an outdated instance also removes the state of a lost newer one (row of an earlier release: %s)",
   async (isEarlier) => {
     const books = await withTwoCopies()
     await books.done("b", "+second")

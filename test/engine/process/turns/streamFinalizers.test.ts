@@ -156,7 +156,7 @@ describe("a stream", () => {
     same(stored(), "left")
   })
 
-  it("with a slow finalizer doesn't delay a move, and the loss of the finalizer's change is logged", async () => {
+  it("with a slow finalizer doesn't prevent a move, and the loss of the finalizer's change is logged", async () => {
     const { burst, cluster, follow, losses, move, turn } = await open()
     await follow("b", add("joined"), atEnd(sleep(3000), add("left")))
     same(await move(), "Success")

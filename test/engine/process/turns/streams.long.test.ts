@@ -93,7 +93,7 @@ describe("the state changes that a stream makes", () => {
     same(await burst("b", flow(all(note("n", 7), copy))), ["7"])
   })
 
-  it("wait for the end of a running turn", async () => {
+  it("are stored only at the end of a running turn", async () => {
     const { burst, flow, turn, writes } = await open()
     await burst("a", flow(all(sleep(100), add("s"))), turn(add("1"), sleep(1000), add("2")))
     same(writes, ["1 s 2"])

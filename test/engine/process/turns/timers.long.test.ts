@@ -36,7 +36,7 @@ describe("a one-shot timer", () => {
 })
 
 describe("a timer whose handler dies", () => {
-  it("is tried again after growing pauses, which don't count towards the restart limit", async () => {
+  it("is tried again after growing pauses, and its process doesn't exceed the restart limit", async () => {
     const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
     await books.done("a", "after 100 +rang;flaky")
     const pauses: Array<number> = []
@@ -66,7 +66,7 @@ describe("a timer whose handler dies", () => {
     }
   )
 
-  it("seven times stops firing until a move, unless its process is durable", async () => {
+  it("seven times stops firing if its process isn't durable, and the report says that a move resumes it", async () => {
     const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
     await books.done("a", "after 100 die")
     await books.cluster.pass(200_000)

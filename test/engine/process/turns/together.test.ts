@@ -140,7 +140,7 @@ describe("an uninterruptible handler that outlives a restart of its process", ()
 })
 
 describe("a timer", () => {
-  it("whose handler always dies eventually stops crashing the process, even if `init` sets it at each start", async () => {
+  it("whose handler always dies pauses after repeated crashes, even if `init` sets it at each start", async () => {
     let deaths = 0
     const { cluster } = await open({
       type: eachCall,
@@ -163,7 +163,7 @@ describe("a timer", () => {
     assert.deepStrictEqual(rung, ["look"])
   })
 
-  it("fires once if its handler interrupts itself", async () => {
+  it("of a process without snapshots fires once if its handler interrupts itself", async () => {
     const { ask, count, cluster } = await open({
       handlers: {
         First: (self) => self.timers.after("Ring", 100),
@@ -209,7 +209,7 @@ describe("a timer", () => {
   })
 })
 
-describe("reset with dropState", () => {
+describe("`reset` with `dropState`", () => {
   const sworm = { names: "durable" } as const
 
   it("starts a process whose stored state makes `init` crash", async () => {
@@ -225,7 +225,7 @@ describe("reset with dropState", () => {
     assert.strictEqual(await count("b"), 0)
   })
 
-  it("works on a sleeping process", async () => {
+  it("drops the state of a sleeping process", async () => {
     const { ask, count, cluster } = await open({ type: { ...eachCall, idleTimeout: "1 second" }, sworm })
     await ask((counter) => counter.Add())
     await cluster.pass(10_000)

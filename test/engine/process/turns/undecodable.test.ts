@@ -54,7 +54,7 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
     assert.deepStrictEqual(await books.lines("a"), ["kept"])
   })
 
-  it("is replaced after reset", async () => {
+  it("is replaced after a `reset` of its process", async () => {
     const { books } = await damaged(["a"])
     await books.restart()
     assert.notStrictEqual(textOf(await books.do("a", "+over")), "")
