@@ -22,7 +22,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged metadata change survives its 
   }
 })
 
-it("many registry changes over a slow link are all acknowledged as long as replication progresses, with one log line", async () => {
+it("many large registrations over a slow link all succeed, and send less than three times their size", async () => {
   const weather = { delay: { minMs: 300, maxMs: 300 } }
   const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
     weather,

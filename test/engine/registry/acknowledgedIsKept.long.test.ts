@@ -88,7 +88,7 @@ describe("an acknowledged request", () => {
 
 describe("[H12] if the node that coordinates a registration dies", () => {
   it.each([2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 24, 28])(
-    "[H12] %i ms after a request: the registration succeeds or fails, and no other process has the name",
+    "[H12] %i ms after a request: the registration fails with Unavailable, or succeeds with exactly one instance",
     async (afterMs) => {
       const cluster = clusterOf({ seed: afterMs, weather: { delay: { minMs: 3, maxMs: 5 } } })
       await cluster.form("a", "b", "c")
@@ -288,7 +288,7 @@ it("[H14] exactly one of two concurrent registrations succeeds, even if placemen
 
 describe("[H15] registrations while nodes join and leave", () => {
   it.each(seeds)(
-    "[H15] succeed once if several nodes register a name concurrently, and the others find it taken (seed %i)",
+    "[H15] succeed at most once if two nodes register a name concurrently (seed %i)",
     async (seed) => {
       const cluster = clusterOf({ seed, weather: { delay: { minMs: 1, maxMs: 15 } } })
       await cluster.form("a", "b", "c")

@@ -109,7 +109,7 @@ describe.each<[string, GatewayOptions]>([
 })
 
 describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: TIMEOUT_MS }, (backend) => {
-  it("doesn't change the stored record and state of a durable process with the same name", async () => {
+  it("ends without a write that could erase a durable process with the same name", async () => {
     const cluster = await startGateways({ backend })
     const socket = await connect(cluster, "a", "bob", "socket")
     await connect(cluster, "a", "ada", "socket")
@@ -133,7 +133,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
     await answersEverywhere(cluster, "ada", "acknowledged")
   })
 
-  it("is restored when its node returns, if another process has held it in between", async () => {
+  it("is restored when its node returns, even if another node has adopted and released it in between", async () => {
     const cluster = await startGateways({ backend })
     await connect(cluster, "a", "ada", "first")
     await loseNode(cluster)

@@ -42,7 +42,7 @@ describe("[R2] while a process closes after its registration has ended", () => {
     assert.strictEqual(stage.count("init one@a"), 2)
   }, TIMEOUT_MS)
 
-  it("the process gets its type's shutdownTimeout, and no longer", async () => {
+  it("a `stop` hook that hangs delays the next registration for shutdownTimeout, and no longer", async () => {
     const stage = new Stage()
     const cluster = clusterOf(stage, { stop: () => Effect.never, shutdownTimeout: "3 seconds" })
     await cluster.form("a", "b")
@@ -68,7 +68,7 @@ describe("[R2] while a process closes after its registration has ended", () => {
 })
 
 it(
-  "a start that fails frees its name, even if its acquired resource never closes",
+  "a process whose restarts keep failing frees its name, even if a resource that `init` has acquired never closes",
   async () => {
     const stage = new Stage()
     let isBroken = false

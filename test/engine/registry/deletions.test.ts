@@ -148,7 +148,7 @@ describe.each(SETUPS)("on $setup", { timeout: TIMEOUT_MS }, (setup) => {
     }
   )
 
-  it("the response to self.stop waits for a slow stop hook only in a durable sworm on a strict backend", async () => {
+  it("the response to self.stop precedes the end of a slow stop hook: within 1 s, or 3 s if durable on a strict backend", async () => {
     const { cluster } = await cartsOn(setup, 4000)
     await cluster.get("a", (carts) => carts.register("cart@c", Cart, {}))
     const sinceMs = cluster.nowMs

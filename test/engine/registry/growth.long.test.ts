@@ -39,7 +39,7 @@ describe("[D14] the registry's data", () => {
 })
 
 describe("[D14] a single name that is registered and unregistered for ever", () => {
-  it("keeps only the last thousand deletions if they come faster than they expire", async () => {
+  it("is replicated in frames of bounded size, even if its deletions come faster than they expire", async () => {
     const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
     await cluster.form("a", "b")
     const counted = counting(cluster, "a")

@@ -7,7 +7,7 @@ import { TestCluster } from "../testCluster.ts"
 
 const clusterOf = (): TestCluster<Things> => new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
 
-describe("explain", () => {
+describe("the `explain` method of a sworm", () => {
   it("shows where a process has run and since when, on any node", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")

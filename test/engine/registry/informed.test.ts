@@ -158,7 +158,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about a released alias can give it to another process",
+    "about a released alias can register a new process under that name",
     Effect.gen(function* () {
       const { b, c, deafen, whileDeaf } = yield* cluster("b")
       const alias = yield* nameAt(c, "a")

@@ -26,7 +26,7 @@ const renewing = (cluster: TestCluster<Things>, id: string): Simulation.Running<
 const state = (cluster: TestCluster<Things>, id: string): Promise<number> =>
   cluster.get(id, (things) => things.client(Thing, "one@a").Get())
 
-describe("the expiry of a lease", () => {
+describe("the expiry of a name's lease", () => {
   const held = claim(1, ["1/1/a"], { merged: ["1@1/b"], extras: { ...NO_EXTRAS, leaseMs: 100 } })
   const changes: ReadonlyArray<readonly [what: string, after: Claim, endsAtMs: number, former?: Claim]> = [
     ["is later if the backend had released the registry entry", held, 160, { ...held, mode: "released" }],

@@ -34,7 +34,7 @@ describe("[H12] a registration whose response is lost", () => {
   )
 
   it.each([1, 2, 3, 4])(
-    "[H12] is rejected if the process existed all along, whichever node doesn't respond (seed %i)",
+    "[H12] fails with NameTaken if the name was taken all along, even if the coordinating node dies (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed)
       await cluster.form("a", "b", "c")

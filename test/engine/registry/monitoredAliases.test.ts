@@ -11,7 +11,7 @@ class Sessions extends Sworm.Service<Sessions>()("Sessions", { processes: [Sessi
 const handlers = { Ping: () => Effect.void }
 const App = Layer.provide(Sessions.layer, Sessions.toLayer(Session, { init: () => Effect.void, handlers }))
 
-it("the alias of an adopted process is reported as down once after its node is lost", async () => {
+it("the alias of an adopted process gets exactly one final Down after its node is lost", async () => {
   const { form, pass, run, world } = makeWorld<Sessions | Memory.Services, unknown>({
     seed: 1,
     node: (id, seeds) => Layer.provideMerge(App, Memory.layerNode({ id, seeds }))

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { Device, socketOf, startGateways, who } from "./devices.ts"
 
-describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s backend", (backend) => {
+describe.each(["strict", "gossip"] as const)("an `adopt` with `replace`, on the %s backend", (backend) => {
   const open = async () => {
     const cluster = await startGateways({ backend })
     const lost: Array<string> = []
@@ -73,7 +73,7 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
   })
 })
 
-it("the newest adoption keeps a name that both sides of a partition have adopted", async () => {
+it("with `replace`, the newest adoption keeps a name that both sides of a partition have adopted", async () => {
   const cluster = await startGateways({ backend: "gossip" })
   // each name lists the nodes that adopt it, in their order
   const names = ["ac", "ca", "abac", "ccca"]

@@ -74,7 +74,7 @@ describe.each(["strict", "gossip"] as const)(
       expect(outcomes).toEqual(["changed", "changed"])
     })
 
-    it("don't wait for each other's first start", async () => {
+    it("don't deadlock during their first start: at least one of the changes fails promptly", async () => {
       const { init, outcomes } = changingNext(PAIR, join)
       const { ask, cluster } = await openDiaries({ backend, init, names: [] })
       const sinceMs = cluster.nowMs

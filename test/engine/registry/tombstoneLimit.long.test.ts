@@ -27,7 +27,7 @@ describe("[R11] [D14] more deletion records than maxTombs allows", () => {
 
 describe("[R11] [H24] a node that returns from a partition after the others have evicted it because of maxTombs", () => {
   it.each([1, 2, 3, 4, 5])(
-    "rejoins the cluster, and so does a new node that joined its side of the partition (seed %i)",
+    "has to rejoin, and so does a new node that joined its side of the partition, even if it returns alone (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
       await cluster.form("a", "b", "c", "x")
@@ -74,7 +74,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
 })
 
 it(
-  "[R11] [H20] the losing side of a partition can't evict the others and count as the whole cluster",
+  "[R11] [H20] with keepMajority, the minority side of a partition can't evict the others and count as the whole cluster",
   async () => {
     const cluster = clusterOf(1, small, { placement: Placement.keepMajority() })
     await cluster.form("a", "b", "x", "y", "z")

@@ -78,7 +78,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
     return cluster
   }
 
-  it.each([1, 2, 3])("registers those of its processes again that no other node has (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("with `onReturn: register`, revives even its deleted processes (seed %i)", async (seed) => {
     const cluster = await away("register", seed)
     await cluster.heal()
     await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.names("a").length === 3)
@@ -89,7 +89,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
     )
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("stops its processes if so configured, and revives no deleted one (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("with `onReturn: stop`, stops its processes and revives none (seed %i)", async (seed) => {
     const cluster = await away("stop", seed)
     await cluster.heal()
     await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.names("a").length === 1)
@@ -167,7 +167,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
     await cluster.untilLasting("it has ended everywhere", () => cluster.isAgreed() && cluster.running().length === 0)
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("rejoins if it was on the smaller side of a partition (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("rejoins if its side was the smaller one, which evicts no node (seed %i)", async (seed) => {
     const cluster = clusterOf(seed)
     const there = ["x", "y", "z"]
     await cluster.form("a", "b", ...there)

@@ -24,7 +24,7 @@ it.effect("names can be registered, called and unregistered while the test's clo
   }).pipe(Effect.provide(App)))
 
 it.effect.each(["Stop", "Crash"] as const)(
-  "register waits for the previous process's stop hook (after a %s), even while the test's clock stands still",
+  "`register` waits for the stop hook of the name's previous, temporary process (after a %s), even while the test's clock stands still",
   (tag) => {
     const Pan = Process.make("Pan", { restart: "temporary", protocol: [Rpc.make("Stop"), Rpc.make("Crash")] })
     class Stove extends Sworm.Service<Stove>()("Stove", { processes: [Pan] }) {}

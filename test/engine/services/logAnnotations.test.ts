@@ -44,7 +44,7 @@ it.effect("a crash log names its process, even in a delayed line, and newlines i
     assert.deepStrictEqual(yield* annotationsOf("crashed", crashes), expected)
   }))
 
-it.effect("a warning that a process logs names that process", () =>
+it.effect("the warning about a `stop` hook that has died names its process", () =>
   Effect.gen(function* () {
     const stops = withLamps((lamps) => Effect.andThen(lamps.register("a", Lamp, {}), lamps.unregister("a")))
     assert.deepStrictEqual(yield* annotationsOf("stop hook", stops), [{ sworm: "Lamps", name: "a", node: "memory" }])

@@ -113,7 +113,7 @@ const table: ReadonlyArray<readonly [layer: string, Made, Readonly<Record<string
 
 describe("NaN as an option is rejected where it could lose states or hang, and otherwise ignored with a warning", () => {
   for (const [layer, made, options] of table) {
-    itVirtual(`in the options of the layer ${layer}`, () =>
+    itVirtual(`in the options of ${layer}`, () =>
       Effect.gen(function* () {
         for (const [option, refuses] of Object.entries(options)) {
           const { isRefused, said } = yield* build(made(option, NaN))

@@ -151,7 +151,7 @@ describe("checks of the cluster", () => {
       assert.match(a.warnings()[0]!, /"Room" of "Rooms" have 1 of 2 replicas, .* Run 3 such nodes/)
     }))
 
-  itVirtual("warn of a single-node cluster only if its states are not stored anywhere", () =>
+  itVirtual("warn of a lone gossip node only if no store keeps its snapshots", () =>
     Effect.gen(function* () {
       yield* warns(hosting(kept), gossip(), [/0 of 1 replicas, .* the loss of this node loses their states/], 61_000)
       yield* warns(hosting(kept), Layer.provide(gossip(), lastingStates), [], 61_000)

@@ -56,7 +56,7 @@ describe("a follower whose fiber yields at any step", () => {
       assert.deepStrictEqual(wrong, [])
     }))
 
-  itVirtual("leaks no subscription on its own node", () =>
+  itVirtual("leaks no subscription on its own node if it is interrupted", () =>
     Effect.gen(function* () {
       const wrong = yield* atEachStep(() => {
         let open = 0
@@ -79,7 +79,7 @@ describe("a follower whose fiber yields at any step", () => {
       assert.deepStrictEqual(wrong, [])
     }))
 
-  itVirtual("leaks no subscription at the process", () =>
+  itVirtual("leaks no subscription at the process if it is interrupted", () =>
     Effect.gen(function* () {
       const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const wrong = yield* atEachStep(() => {

@@ -48,7 +48,7 @@ const clusterOf = (storage: Storage) => {
 }
 
 describe("[T11] a storage that checks fencing tokens", () => {
-  it("[T11] rejects the earlier instance of a partition once the later one has written", async () => {
+  it("[T11] rejects the older instance during a partition once the newer one has written", async () => {
     const storage = new Storage()
     const { cluster, write } = clusterOf(storage)
     await cluster.form("a", "b")
@@ -66,7 +66,7 @@ describe("[T11] a storage that checks fencing tokens", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[T11] [H5] [H8] gets a higher token after each crash, move, node restart and new registration",
+    "[T11] [H5] [H8] gets a higher token after each failover, move, node restart and new registration",
     async () => {
       const storage = new Storage()
       const { cluster, write } = clusterOf(storage)

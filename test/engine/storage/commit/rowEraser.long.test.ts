@@ -19,7 +19,7 @@ eitherWay((start, transactions) => {
     ["a temporary crash", ({ inRun }) => inRun("a", "crash")],
     ["an expiry", ({ pass }) => pass(6000), 5000]
   ])(
-    "no data of a deleted process remains if its node is killed at any write of the deletion (%s)",
+    "a process is either intact or leaves no data if its node is killed at any write of its deletion (%s)",
     async (_, end, lease = undefined) => {
       const left: Array<string> = []
       for (let writes = 1, isKilled = true; isKilled; writes++) {
@@ -46,7 +46,7 @@ eitherWay((start, transactions) => {
     }
   )
 
-  it("killing a node at any write of remembered responses or logs leaves no data lost, duplicated or orphaned", async () => {
+  it("a kill at any write of responses or logs loses and duplicates nothing, and with transactions orphans nothing", async () => {
     const left: Array<string> = []
     for (let writes = 1, isKilled = true; isKilled; writes++) {
       const wallet = await start(ALONE)
@@ -70,7 +70,7 @@ eitherWay((start, transactions) => {
     assert.deepStrictEqual([await traces(), await logged("a")], [["row"], []])
   })
 
-  it("the state that a reset backs up is kept with its log until the process is deleted", async () => {
+  it("an unreadable state that a reset backs up is kept with its log until the process is deleted", async () => {
     const wallet = await start(ALONE)
     const { add, coins, inStore, on, pay, restart, row, traces, until } = wallet
     await pay("a", 1, 2, 3, 4)
@@ -99,7 +99,7 @@ eitherWay((start, transactions) => {
   })
 
   it.each([false, true])(
-    "a deleted process's row is removed after seven days, only with transactions (registered again: %s)",
+    "a deleted process's row is removed after seven days, only with transactions and if its name is unused (registered again: %s)",
     async (isBack) => {
       const wallet = await start(ALONE)
       const { add, bytes, pass, register, row, traces, world } = wallet

@@ -61,7 +61,7 @@ eitherWay((start) => {
   })
 
   it.each(["stop", "crash"] as const)(
-    "a process is not deleted if the `run` hook of an outdated instance ends that instance (by a %s)",
+    "even if it is temporary, a process is not deleted if the `run` hook of an outdated instance ends that instance (by a %s)",
     async (task) => {
       const { add, coins, heal, holder, inRun, other, split, traces, until } = await start({
         options: { restart: "temporary" }

@@ -93,7 +93,7 @@ eitherWay((start, transactions) => {
     }
   )
 
-  it("a process with periodic snapshots stays in memory until a dead node is evicted", async () => {
+  it("an idle process with periodic snapshots stays in memory until a dead node is evicted", async () => {
     const { add, coins, holder, on, other, pass, run, until, world } = await start({
       options: { snapshot: { every: 1000 }, idleTimeout: 5000 }
     })

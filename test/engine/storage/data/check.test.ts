@@ -116,7 +116,7 @@ it("States.check skips a cancelled timer that the name record still has", async 
   same(await depot.run(failuresOf("timer")), [])
 })
 
-it("States.check reads responses wherever they are stored, until they expire", async () => {
+it("States.check reads remembered responses wherever they are stored, until they expire", async () => {
   const depot = await openDepot(program, ["a"], { maxStateBytes: 65_536 })
   const many = upTo(100).map((n) => `new ${n}`.padEnd(500))
   const keysOf = { block: ["old", ...many], row: ["old"], spilled: [...many, "old"] }

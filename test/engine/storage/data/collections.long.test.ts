@@ -78,7 +78,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read("b"), "7: a,b,c,d,e,f,g")
     })
 
-    it("never show an instance the entries of the other side of a partition", async () => {
+    it("match the state and the acknowledged writes in each successful read, on both sides of a partition", async () => {
       const { add, depot, read, summary, turn } = await open("b")
       await depot.part(["a"], ["b"])
       const kept = ["a"]
@@ -95,7 +95,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read(), `${kept.length}: ${kept}`)
     })
 
-    it("roll back a call while the store is unavailable, even if its handler continues", async () => {
+    it("roll back a call whose read fails in a store outage, even if its handler catches the error", async () => {
       const { add, depot, page, read, turn } = await open()
       depot.world.stores.change({ away: "refusing" })
       assert.match(

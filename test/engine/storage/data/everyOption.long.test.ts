@@ -103,7 +103,7 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
     { type: { restart: "temporary" } },
     { type: { snapshot: { every: "1 hour" }, handoff: false } },
     { type: { snapshot: { every: "1 hour" }, shutdownTimeout: "brutal" }, answer: Handoff.ignore }
-  ])("keeps its state through graceful shutdowns whichever options are set (%j)", async (variant) => {
+  ])("keeps its state through graceful stops, even with options that allow a loss in a crash (%j)", async (variant) => {
     expect(await (await open(backend, variant))(GRACEFUL)).toEqual(GRACEFUL)
   })
 

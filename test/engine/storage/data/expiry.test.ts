@@ -86,7 +86,7 @@ describe("remembered responses whose idempotency keys have expired", () => {
 })
 
 describe("the deduplication record of a former caller", () => {
-  it("is removed from the row when the process wakes", async () => {
+  it("is removed from the row when the process wakes an hour later", async () => {
     const program = plainProgram()
     const depot = await openDepot(program, ["a", "b"])
     const entries = async () => (decodeRow(await depot.run(storedRow)).handled as Array<unknown>).flat().length

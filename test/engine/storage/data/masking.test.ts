@@ -113,7 +113,7 @@ describe("the masking of secrets in a state that an operator reads or corrects",
     same(corrected(Schema.Array(Login), all, given), [all[2], given[1]])
   })
 
-  it("rejects a correction that would show a secret, or doesn't fit", () => {
+  it("rejects a correction that would show a secret, or doesn't fit the schema", () => {
     assert.match(`${corrected(Login, stored, { user: hidden(0), password: "" })}`, /can't move/)
     assert.match(
       `${corrected(Either, { _tag: "Closed", text: TEXT }, { _tag: "Open", text: hidden(0) })}`,

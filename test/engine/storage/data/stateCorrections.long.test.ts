@@ -59,7 +59,7 @@ describe("an operator's correction of a state", () => {
     })
   }
 
-  it("can't recover an unreadable state or its collection entries after a reset has dropped them", async () => {
+  it("differs from a reset, after which a process with an unreadable state starts afresh, without its collection entries", async () => {
     const { depot } = await open()
     const next = programOf({ schema: Schema.String }, "", { schema: Schema.String })
     await depot.restart(next)

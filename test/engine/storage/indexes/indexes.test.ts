@@ -45,7 +45,7 @@ describe("an index in memory", () => {
       assert.throws(() => Index.of(Twin, "bySite", () => []), /no other index/)
     })))
 
-  it.effect("needs a store with transactions", () =>
+  it.effect("makes its sworm's layer fail if the store has no transactions", () =>
     Effect.gen(function* () {
       const wrapped = Layer.succeed(SnapshotStore.SnapshotStore)({ ...SnapshotStore.makeMemory() })
       const built = Layer.build(indexed.layer.pipe(Layer.provide(Memory.layer), Layer.provide(wrapped)))
@@ -142,7 +142,7 @@ describe("an index", () => {
     same(await run("a", Effect.andThen(move("x", "rome"), listed)), ["x rome"])
   })
 
-  it("is updated by an operator's state corrections and resets, without waking any process", async () => {
+  it("is updated by an operator's state corrections and resets, and a correction doesn't wake a sleeping process", async () => {
     const { pass, run } = await open("strict", "a")
     await run("a", register("x", "oslo"))
     same(await run("a", Effect.andThen(correct("x", "rome"), listed)), ["x rome"])

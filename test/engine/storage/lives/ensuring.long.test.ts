@@ -19,7 +19,7 @@ describe.each(Object.entries(ways))("getting or creating a process (by %s)", (_,
         ["a temporary crash", "Crash", true],
         ["the stop of a name that is not durable", "Close", false]
       ] as const
-    )("starts a new process on any node after the previous one has ended (by %s)", async (_, tag, isDurable) => {
+    )("starts a new process on any node after a temporary one has ended (by %s)", async (_, tag, isDurable) => {
       const carts = await openCarts({ backend, options: { restart: "temporary" }, isDurable: () => isDurable })
       await carts.register("a", "first")
       for (const id of "abc") {

@@ -5,7 +5,7 @@ import { backends, LEASE_MS, NAME, openCarts } from "./carts.ts"
 describe.each([true, false])("names and rows in one store: %s", (isOneStore) => {
   describe.each(backends)("on the %s backend", (backend) => {
     it.each(["stop", "crash"] as const)(
-      "an outdated instance whose `run` hook ends it (by a %s) deletes no data of the next instance",
+      "an outdated, temporary instance whose `run` hook ends it (by a %s) deletes no data of the next instance",
       async (task) => {
         const carts = await openCarts({ backend, isOneStore, options: { restart: "temporary" } })
         await carts.register("a", "first")

@@ -194,14 +194,14 @@ it("an idle process still sleeps after the database has lost one of its turns", 
   await assertHas(["old"])
 })
 
-it("a process starts afresh if a database failover also loses the backend's writes", async () => {
+it("a process returns to its earlier state if a database failover also loses the strict backend's writes", async () => {
   const { assertHas, play, standby } = await open("strict")
   await play("register lag new timer")
   await standby.promote()
   await assertHas([])
 })
 
-it("a state survives a database failover that loses the remembered responses that were stored separately", async () => {
+it("on gossip, a state survives a database failover that loses the remembered responses that were stored separately", async () => {
   const { cart, each, play } = await open("gossip")
   await play("lag register")
   for (let round = 0; round < 21; round++) {

@@ -78,7 +78,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.deepStrictEqual(await livesOf(carts), before)
   })
 
-  it("reset doesn't bring back a paused process that was unregistered", async () => {
+  it("`reset` doesn't bring back a paused process that was unregistered", async () => {
     const carts = await openCarts({ backend, options: { restartLimit: { max: 0, within: "1 minute" } } })
     await carts.register("a", "first")
     await carts.call("a", "Crash")

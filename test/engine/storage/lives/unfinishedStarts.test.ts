@@ -20,7 +20,7 @@ const registering = async (init: Effect.Effect<unknown, never, Scope.Scope>) => 
 }
 
 describe("a process that is starting", () => {
-  it("acknowledges no change that would be lost if its start failed", async () => {
+  it("acknowledges no change to its lease or metadata if its start then fails", async () => {
     const cluster = await registering(Effect.delay(Effect.die("no power"), 1000))
     await cluster.pass(500)
     const changes = [

@@ -5,7 +5,7 @@ import { TIMEOUT_MS } from "../../support.ts"
 import { openDesksOn, prepare } from "./desks.ts"
 
 describe.each(["gossip", "strict"])("on %s, a sleeping process", { timeout: TIMEOUT_MS }, (backend) => {
-  it("keeps its alias", async () => {
+  it("keeps its alias, which no other process can take", async () => {
     const { asleep, cluster } = await openDesksOn(backend)
     await cluster.get("a", prepare("ada"))
     await asleep()

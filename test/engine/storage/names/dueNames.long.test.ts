@@ -12,7 +12,7 @@ import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
 
 describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
-  it.each(["a", "b"])("are still woken if their node can't reach the store for a minute: %s", async (id) => {
+  it.each(["a", "b"])("are woken once their node reaches the store again after a long outage (node %s)", async (id) => {
     const stores = new Stores()
     const names = namesOf(10, `@${id}`)
     await leaveBehind(stores, names, 60_000)

@@ -69,7 +69,7 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
       same(await cluster.get(asker, listed()), [...names.map((name) => `${name} asleep`), ...adopted].sort())
     })
 
-    it("make exists and list fail with Unavailable during a store outage", async () => {
+    it("make `exists` and `list` fail with Unavailable during a store outage", async () => {
       const cluster = await withSleeping("d")
       cluster.world.stores.change({ away: "refusing" })
       for (const name of ["d", "nobody"]) {
@@ -84,7 +84,7 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
       same(await cluster.get(asker, listed()), ["d asleep"])
     })
 
-    it("are distinguished from unknown names by a monitor that has started during an outage", async () => {
+    it("are distinguished from unknown names once a store outage ends, by a monitor that has started during it", async () => {
       const cluster = await withSleeping("d")
       cluster.world.stores.change({ away: "refusing" })
       const seen = { d: [] as Array<string>, nobody: [] as Array<string> }

@@ -201,7 +201,7 @@ describe("looking up a name doesn't reserve it in the strict backend", { timeout
     assert.deepStrictEqual(trips, [["lookUp"]])
   })
 
-  it("for a process whose row is not the source of truth", async () => {
+  it("for a process with periodic snapshots", async () => {
     const { cluster, name, trips } = await open()
     await cluster.get("b", (lamps) => lamps.ensure(Candle, name, {}).Add())
     assert.deepStrictEqual(trips[0], ["lookUp"])

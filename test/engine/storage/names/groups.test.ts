@@ -39,7 +39,7 @@ const asleep = async (count: number, namesOfStores?: (stores: Stores) => NameSto
   return { names, serial, stores, cluster }
 }
 
-describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
+describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, () => {
   it("reaches all members, however long waking them takes", async () => {
     const { names, serial, stores, cluster } = await asleep(400)
     serial.readMs = 15

@@ -134,7 +134,7 @@ const FROM = Number(process.env["SWORM_FROM"] ?? 1)
 
 describe("in random histories of operations and faults", { timeout: TIMEOUT_MS }, () => {
   it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))(
-    "durable processes keep their guarantees (seed %i)",
+    "durable processes keep their acknowledged changes, and deleted ones stay deleted (seed %i)",
     async (seed) => {
       const stores = new Stores(seed)
       const history = new History(seed)

@@ -83,7 +83,7 @@ describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
     await asleep(cluster)
   })
 
-  it("is not reported as ended", async () => {
+  it("is not reported as unregistered to watchers and monitors when it falls asleep", async () => {
     const cluster = clusterOn(new Stores())
     await cluster.form("a", "b")
     await cluster.get("b", (rooms) => rooms.register("one@a", sleeper, {}))
@@ -109,7 +109,7 @@ describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
-  it("is rejected by a node whose names are in another store", async () => {
+  it("is not hosted by a node whose name store differs from that of the other hosts", async () => {
     const [stores, others] = [new Stores(), NameStore.makeMemory()]
     const cluster = clusterOn(stores, { names: (id) => id === "c" ? others : stores.namesFor(id) })
     await cluster.form("a", "b")
@@ -135,7 +135,7 @@ describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
       assert.deepStrictEqual((yield* Stream.runCollect(plains.stored())).map(({ name }) => name), ["one"])
     }).pipe(Effect.provide(Layer.fresh(Plains.layer.pipe(Layer.provide(PlainLayer), Layer.provide(Memory.layer))))))
 
-  it("does not start without a store, and says why", async () => {
+  it("keeps its node from starting without a name store", async () => {
     const cluster = clusterOn(new Stores(), { names: undefined as unknown as NameStore.NameStore })
     cluster.start("a")
     await cluster.pass(5000)

@@ -77,7 +77,7 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await lines("a"), Exit.succeed(["first"]))
   })
 
-  it("is unregistered with a definite outcome, even if that races with its start", async () => {
+  it("can be unregistered from another node while it sleeps, and leaves the name store", async () => {
     const { add, asleep, cluster } = await open(WITH, "a", "b")
     const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
     for (const name of names) await add(name)
@@ -115,7 +115,7 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("if sleepingNames is off", { timeout: TIMEOUT_MS }, () => {
-  it("a process stays in memory, and an empty name store stays empty", async () => {
+  it("an idle process stays in memory, and an empty name store stays empty", async () => {
     const { add, inMemory, record, cluster } = await open({}, "a", "b")
     await add()
     await cluster.always("it is in memory", () => inMemory().length === 1, 10_000)

@@ -26,7 +26,7 @@ const withSleeping = async (stores: Stores, type = Room): Promise<RoomCluster> =
 }
 
 describe("a network partition", { timeout: TIMEOUT_MS }, () => {
-  it("lets both sides wake a process, and their states are merged afterwards", async () => {
+  it("lets both sides wake a process, and the instance that remains has every acknowledged change", async () => {
     const cluster = await withSleeping(new Stores())
     await cluster.part(["a", "b"], ["c", "d"])
     const [one, other] = [await say(cluster, "b", "one side"), await say(cluster, "d", "other side")]

@@ -14,7 +14,7 @@ import {
   withoutRoom
 } from "./rooms.ts"
 
-it("a permanent process that stops reports that its state is dropped", async () => {
+it("a permanent process that calls `stop` reports that its state is dropped", async () => {
   const books = new AccountCluster()
   await books.cluster.form("a")
   await books.cluster.get("a", (bank) => bank.register(NAME, Account, { init: [] }, { restart: "permanent" }))

@@ -62,7 +62,7 @@ describe("a process that wakes on a strict backend", { timeout: TIMEOUT_MS }, ()
     assert.strictEqual(starts, 1)
   })
 
-  it("has its name released immediately if it can't start, and the start is retried", async () => {
+  it("has its name released immediately if it can't start, but stays registered, and the start is retried", async () => {
     const { add, cluster, start } = await open(NAME)
     const steps: Array<string> = []
     cluster.world.stores.observe(({ args, method }) => void (method === "txn" && steps.push(JSON.stringify(args))))

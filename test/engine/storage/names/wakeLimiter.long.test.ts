@@ -30,7 +30,7 @@ describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(warningsOf(cluster), "")
   })
 
-  it("don't wait for each other's init", async () => {
+  it("don't wait for each other's init hooks", async () => {
     const stores = new Stores()
     const names = namesOf(130)
     await leaveBehind(stores, names, 60_000)

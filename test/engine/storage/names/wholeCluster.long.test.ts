@@ -28,7 +28,7 @@ const said = async (cluster: RoomCluster, id: string, name: string, line: string
 const linesOf = (cluster: RoomCluster, id: string, name: string) =>
   cluster.get(id, (rooms) => rooms.client(Room, name).Lines())
 
-describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
+describe("a cluster with durable names that loses every node", { timeout: TIMEOUT_MS }, () => {
   it("restores its processes on first use, with state, groups, aliases and timers", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
@@ -101,7 +101,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.match(messageOf(await after.ask("a", (rooms) => rooms.client(Room, HALL).Lines())), /NotRegistered/)
   })
 
-  it("keeps a stored name taken, and ensure returns its existing process", async () => {
+  it("keeps a stored name taken, and `ensure` returns its existing process", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")

@@ -9,7 +9,7 @@ const Lamp = Process.make("Lamp", { protocol: [] })
 class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], names: "durable" }) {}
 const host = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, { init: () => Effect.void, handlers: {} }))
 
-itVirtual("unregister fails, and deletes nothing, until a host can store the deletion", () =>
+itVirtual("unregistering a durable name fails until a host can store the deletion", () =>
   Effect.gen(function* () {
     yield* Effect.provide(Effect.flatMap(Lamps, (lamps) => lamps.register("hall", Lamp, {})), host)
     const unregister = (yield* Registry.Registry).unregister("Lamps", "hall")
@@ -18,7 +18,7 @@ itVirtual("unregister fails, and deletes nothing, until a host can store the del
     assert.isEmpty(yield* (yield* NameStore.NameStore).list("Lamps", { limit: 1 }))
   }).pipe(Effect.provide(Layer.provideMerge(Memory.layer, NameStore.layerMemory))))
 
-it("unregister deletes nothing while all hosts are dead", async () => {
+it("unregistering a durable name fails, and deletes nothing, while all hosts are dead", async () => {
   const cluster = new TestCluster((id) => ({ service: Lamps, layer: id === "caller" ? Lamps.layerClient : host }), {
     names: NameStore.makeMemory()
   })

@@ -118,7 +118,7 @@ describe("a sender that is busy in a long turn", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), [])
   })
 
-  it("responds to a receiver's request that has arrived during its start", async () => {
+  it("doesn't delay its receiver's deletion if that was requested while the sender was restarting", async () => {
     const bank = await openAlone()
     await deliver(bank)
     bank.onInit = Effect.sleep(300)

@@ -48,7 +48,7 @@ describe.each(backends)("on %s", (backend) => {
     })
   })
 
-  it("a call from another node to a stopping sender is retried until that sender is deleted", async () => {
+  it("a call from another node to a stopping sender times out, and fails with NotRegistered once the sender is deleted", async () => {
     const bank = await new Tellers(backend, 1).open(["a", "b"], BO)
     await ends.stop(bank, `>${BO} wait door`)
     assert.include(textOf(await bank.do("a", ADA, "+late")), "(Stopped)")
@@ -179,7 +179,7 @@ describe("a receiver of sends", () => {
   })
 })
 
-describe("reset with dropState", () => {
+describe("a `reset` that drops a sender's state", () => {
   const drop = (bank: Tellers, id: string) => bank.cluster.get(id, (names) => names.reset(ADA, { dropState: true }))
 
   it("drops the pending sends of a running process, and reports those without a receipt", async () => {

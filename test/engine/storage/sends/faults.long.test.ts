@@ -136,7 +136,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [[], ["1"]])
   })
 
-  it("wake a sleeping receiver, and their sender stays awake until they are confirmed", async () => {
+  it("reach an idle receiver, and are handled or returned even if that outlasts their sender's idleTimeout", async () => {
     const bank = await new Tellers(backend).open(["a", "b"])
     for (const name of [ADA, BO]) {
       await bank.cluster.get("a", (names) => names.register(name, Account, {}, { idleTimeout: 1000 }))

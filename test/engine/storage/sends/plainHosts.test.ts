@@ -7,7 +7,7 @@ import { ADA, backends, Tellers } from "./tellers.ts"
 const RECEIVER = "receiver@a"
 
 describe.each(backends)("on %s, in a cluster where one host has no durable names", (backend) => {
-  it("a sender is never moved or drained to that host, and keeps its send through a failover", async () => {
+  it("a process with a pending send is never moved or drained to that host, and keeps its send through a failover", async () => {
     const bank = await new Tellers(backend, 1, { plainHost: "b" }).open(["a", "b"], ADA, RECEIVER)
     const { cluster } = bank
     await bank.done("a", ADA, `>${RECEIVER} wait door;+paid`)

@@ -71,7 +71,7 @@ describe("a send whose receipt is not stored", () => {
   it.each([
     ["is not handled again after a reset", false, []],
     ["is returned as OutcomeUnknown after a reset that lets its receiver end", true, ["OutcomeUnknown: +credit"]]
-  ])("is never handled twice if a process is reset: it %s", async (_, isEnding, returned) => {
+  ])("is never handled twice if its receiver is reset: it %s", async (_, isEnding, returned) => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
     await delivered(bank, `>${BO} +credit`)
     // the sender can't store its receipt
@@ -95,7 +95,7 @@ describe("a send whose receipt is not stored", () => {
 })
 
 describe("a process that makes sends", () => {
-  it("is reported once if it is deleted by force, and the store's response is lost", async () => {
+  it("is reported once if it is deleted by force with a pending send, even if the store's response is lost", async () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
     await bank.restart("z")

@@ -25,7 +25,7 @@ describe("a send", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["first", "failed"])
   })
 
-  it("can start its receiver, and starts it again each time it has stopped", async () => {
+  it("with the `start` option can start its receiver, and starts it again each time it has stopped", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, ">>job +1;stop", ">>job +2")
     await bank.settled([ADA])
@@ -80,7 +80,7 @@ describe("a send", () => {
     )
   })
 
-  it("makes its handler die with a defect if it can't be sent", async () => {
+  it("is rejected with the reason if its receiver, message or payload is invalid", async () => {
     const bank = await openAlone()
     const Other = { ...Account, name: "Other" } as never
     const cases: ReadonlyArray<readonly [(self: Self) => Effect.Effect<unknown>, RegExp]> = [

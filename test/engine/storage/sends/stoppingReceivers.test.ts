@@ -44,7 +44,7 @@ describe("stopping processes whose sends have the `start` option", () => {
   })
 })
 
-it("one send can stop a receiver, and the next send of the same turn starts a new process with that name", async () => {
+it("one send can stop a receiver, and the turn's next send with the `start` option starts a new process with that name", async () => {
   const bank = await openAlone()
   await bank.done("a", ADA, `>${BO} +old`, `>${BO} stop`, `>>${BO} +new`)
   await bank.settled()

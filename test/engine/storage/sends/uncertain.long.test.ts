@@ -61,7 +61,7 @@ describe.each(backends)("on %s, a send with args to start its receiver", (backen
 
 describe("a process with pending sends whose type no node has", () => {
   it.each([["gossip", 1], ["strict", 0]] as const)(
-    "reports the dropped sends when it is deleted (%s)",
+    "is deleted with a report of dropped sends on gossip, but can't be deleted on a strict backend without sleepingNames (%s)",
     async (backend, reports) => {
       const bank = await new Tellers(backend).open(["a", "b", "z"], ADA, BO)
       await bank.do("a", ADA, `>${BO} sleep 600000`)

@@ -185,7 +185,7 @@ describe("[H23] if the snapshot store fails", { timeout: TIMEOUT_MS }, () => {
       assert.includeMembers([...ops], ["x", "z"])
     })
 
-    it(`during a read (${how}), no newer stored state is overwritten`, async () => {
+    it(`during a read (${how}), a call that changes the state fails, and the next succeeds once the store works again`, async () => {
       const store = await memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
@@ -342,7 +342,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     await added(cluster, "b", "y")
   })
 
-  it("is written only by the newest instance after a partition, and no other instance acknowledges a change", async () => {
+  it("has every change that any instance has acknowledged during a partition, even after the loss of all nodes", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")

@@ -101,7 +101,7 @@ describe("[R7] after a partition, an `eachCall` process without `resolveConflict
     assert.deepStrictEqual(await healed(sides), ["before", "there"])
   })
 
-  it.each([1, 2, 3])("has the changes of the only side that writes, wherever it ran (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("has the changes of the only writing side, if that had its state (seed %i)", async (seed) => {
     const cluster = await clusterOf(IDS, { seed }, { merges: false })
     const names = Array.from({ length: 30 }, (_, at) => `n${at}`)
     for (const name of names) {
