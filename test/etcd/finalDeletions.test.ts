@@ -121,15 +121,18 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable process that is bei
       yield* cutOff(false)
     }))
 
-  itVirtual("confirms a stop while a slow hook still runs", () =>
-    Effect.gen(function* () {
-      let isOver = false
-      const { a } = yield* setUp(backend, Effect.map(Effect.sleep("4 seconds"), () => void (isOver = true)))
-      yield* a.till.Close()
-      assert.isFalse(isOver)
-      yield* a.tills.ensure(Till, "till", {}, { timeout: "20 seconds" }).Add()
-      assert.isTrue(isOver)
-    }))
+  itVirtual(
+    "confirms a stop while its slow `stop` hook still runs, and starts again only after the hook",
+    () =>
+      Effect.gen(function* () {
+        let isOver = false
+        const { a } = yield* setUp(backend, Effect.map(Effect.sleep("4 seconds"), () => void (isOver = true)))
+        yield* a.till.Close()
+        assert.isFalse(isOver)
+        yield* a.tills.ensure(Till, "till", {}, { timeout: "20 seconds" }).Add()
+        assert.isTrue(isOver)
+      })
+  )
 })
 
 describe.each([false, true])("with sleepingNames: %s, an expiry that etcd never got", (sleepingNames) => {

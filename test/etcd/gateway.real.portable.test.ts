@@ -135,7 +135,7 @@ describe("a server that doesn't behave like etcd", () => {
     ]
   ]
   for (const [what, status, body, reason, isUnknown] of answers) {
-    it.live(`${what}: ${reason}`, () =>
+    it.live(`makes requests fail with ${reason} (${what})`, () =>
       Effect.gen(function* () {
         const client = yield* open([yield* answering(status, body)])
         const error = yield* Effect.flip(client.put("a", "1"))
@@ -145,7 +145,7 @@ describe("a server that doesn't behave like etcd", () => {
       }))
   }
 
-  it.live("with an endless response: it is not read to the end", () =>
+  it.live("that sends an endless response: reads and watches fail with TooLarge", () =>
     Effect.gen(function* () {
       const endless = yield* serving((_, response) => {
         const piece = "x".repeat(64 * 1024)
@@ -162,7 +162,7 @@ describe("a server that doesn't behave like etcd", () => {
       assert.strictEqual(seen.error()?.reason, "TooLarge")
     }))
 
-  it.live("with an invalid address: that is rejected before any request", () =>
+  it.live("whose address is invalid: creating the client fails with Invalid", () =>
     Effect.gen(function* () {
       for (const endpoints of [[], [""], ["10.0.0.9:2379"], ["http://a", "http://b/path"]]) {
         yield* fails(Effect.scoped(open(endpoints)), "Invalid")

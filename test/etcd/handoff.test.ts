@@ -111,7 +111,7 @@ describe("a move on etcd", () => {
       }))
   )
 
-  itVirtual("of a state that is too large for etcd fails, and the process continues", () =>
+  itVirtual("of a state that exceeds `maxKeptBytes` fails, and the process continues", () =>
     Effect.gen(function* () {
       const etcd = yield* Etcd.EtcdMemory.make
       const harness = yield* harnessOn((name) => etcd.client({ name }), { maxKeptBytes: 1000 })

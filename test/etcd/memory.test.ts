@@ -127,7 +127,7 @@ describe("an etcd client during a fault", () => {
       yield* client.status
     }))
 
-  it.effect("of a full database: can only read and delete", () =>
+  it.effect("of a full database: can delete, while puts and new leases fail with NoSpace", () =>
     Effect.gen(function* () {
       const { client, memory } = yield* open({ retryFor: "1 minute" })
       yield* client.put("a", "1")
@@ -138,7 +138,7 @@ describe("an etcd client during a fault", () => {
       assert.strictEqual((yield* client.deleteRange({ key: "a" })).deleted, 1)
     }))
 
-  it.effect("retries requests with delays until they succeed, or until the limit", () =>
+  it.effect("retries requests with delays until they succeed, or until `retryFor` has passed", () =>
     Effect.gen(function* () {
       const { client, memory } = yield* open({ retryFor: "5 seconds", endpoints: two })
       yield* memory.fault("unreachable")
@@ -175,7 +175,7 @@ describe("a watch during a fault", () => {
       return { memory, other, seen }
     })
 
-  it.effect("replaces a silent connection within the limit", () =>
+  it.effect("replaces a silent connection after `watchIdle`", () =>
     Effect.gen(function* () {
       const { memory, other, seen } = yield* watched({ watchIdle: "10 seconds", endpoints: two })
       yield* memory.fault("silent", { endpoint: "http://one" })
@@ -198,7 +198,7 @@ describe("a watch during a fault", () => {
       assert.deepStrictEqual(brief(seen.events(), ""), ["put a 1", "put a 2", "put a 3"])
     }))
 
-  it.effect("fails after the limit if it can't be opened again", () =>
+  it.effect("fails after `watchRetryFor` if it can't be opened again", () =>
     Effect.gen(function* () {
       const { memory, seen } = yield* watched({ watchRetryFor: "30 seconds" })
       yield* memory.fault("unreachable", { client: "watcher" })
@@ -208,7 +208,7 @@ describe("a watch during a fault", () => {
       assert.strictEqual(seen.error()?.reason, "Unreachable")
     }))
 
-  it.effect("reports a compaction that it has missed", () =>
+  it.effect("fails with Compacted if the revisions that it has missed were compacted", () =>
     Effect.gen(function* () {
       const { memory, other, seen } = yield* watched()
       yield* memory.fault("unreachable", { client: "watcher" })
@@ -231,7 +231,7 @@ describe("a watch during a fault", () => {
       assert.deepStrictEqual(seen.batches[1], { revision, events: [] })
     }))
 
-  it.effect("leaves a member that has lost its leader", () =>
+  it.effect("switches to another etcd member if its own has lost its leader", () =>
     Effect.gen(function* () {
       const { memory, other, seen } = yield* watched({ endpoints: two })
       yield* memory.fault("noLeader", { endpoint: "http://one" })

@@ -8,7 +8,7 @@ import { clientOptions } from "../../adapters/etcd/Options.ts"
 
 const endpoints = ["http://127.0.0.1:1"]
 
-describe("requestTimeout", () => {
+describe("the `requestTimeout` of the etcd backend", () => {
   it("is a quarter of the lease, at most two seconds, unless it is set", () => {
     const of = (options: Etcd.BackendOptions) => clientOptions({ endpoints, ...options }).requestTimeout
     assert.strictEqual(of({}), 1250)

@@ -179,7 +179,7 @@ describe("while etcd is unavailable", () => {
   )
 
   itVirtual(
-    "register fails one lease duration after the lease was lost, long before its own limit",
+    "for longer than a lease: `register` fails with Unavailable within 15 seconds, and works again afterwards",
     () =>
       Effect.gen(function* () {
         const { etcd, start } = yield* startTestCluster("2 seconds")

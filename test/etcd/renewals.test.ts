@@ -56,7 +56,7 @@ const lostBy = (
 
 describe("an outage of etcd", () => {
   for (const fault of ["unreachable", "silent", "noLeader"] as const) {
-    it.effect(`${fault}: a lease survives ${OUTAGE_MS} ms of it`, () =>
+    it.effect(`costs a node its lease if it lasts as long as the lease, but not if it lasts ${OUTAGE_MS} ms (${fault})`, () =>
       Effect.gen(function* () {
         for (let phaseMs = 0; phaseMs < RENEWED_EVERY_MS; phaseMs += 200) {
           assert.strictEqual(yield* Effect.scoped(lostBy(fault, OUTAGE_MS, phaseMs)), 0, `begun after ${phaseMs} ms`)

@@ -35,7 +35,7 @@ needing(withEtcd).describe("the client's contract on a real etcd server", () => 
   }
 })
 
-needing(withEtcd).describe("users", () => {
+needing(withEtcd).describe("an etcd server with authentication", () => {
   const enable = (endpoint: string) =>
     Effect.gen(function* () {
       const key = btoa("open/")
@@ -49,7 +49,7 @@ needing(withEtcd).describe("users", () => {
       yield* administer(endpoint, "/v3/auth/enable", {})
     })
 
-  it.live("users have their permissions, and a token that the server has forgotten is replaced", () =>
+  it.live("enforces each user's permissions, and the client replaces a token that the server has forgotten", () =>
     Effect.gen(function* () {
       const servers = yield* startServers()
       yield* enable(servers.endpoints[0] ?? "")
@@ -78,7 +78,7 @@ needing(withEtcd).describe("users", () => {
     }))
 })
 
-needing(withEtcd).describe("three members", () => {
+needing(withEtcd).describe("with three etcd members", () => {
   it.live("the client uses the next member when its own is killed, and reports that there is no leader when one is left", () =>
     Effect.gen(function* () {
       const servers = yield* startServers({ members: 3 })
@@ -105,8 +105,8 @@ needing(withEtcd).describe("three members", () => {
     }))
 })
 
-needing(withEtcd).describe("a full database", () => {
-  it.live("a full server rejects writes with the reason", () =>
+needing(withEtcd).describe("an etcd server whose database is full", () => {
+  it.live("rejects puts with NoSpace, but still allows reads and deletions", () =>
     Effect.gen(function* () {
       const servers = yield* startServers({ flags: ["--quota-backend-bytes", String(1024 * 1024)] })
       const client = yield* open(servers)

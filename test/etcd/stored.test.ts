@@ -103,7 +103,7 @@ for (const [title, backend] of Object.entries(backends)) {
 
 describe("on a strict backend", () => {
   itVirtual(
-    "names that wait for a node are listed, and a node without a lease lists none",
+    "names that wait for a node are listed, and counting them fails on a node without a lease",
     () =>
       Effect.gen(function* () {
         const start = yield* onEtcd

@@ -38,7 +38,7 @@ for (const runtime of runtimeNames) {
   needing(onNode, onLinux, withRuntime(runtime)).describe(`a program on ${runtime}`, () => {
     const start = startChild(runtime, PROGRAM)
 
-    it.live("releases its ports when it is killed, but not while it runs or is stopped", () =>
+    it.live("releases its ports when it is killed, but not while it runs or is suspended", () =>
       Effect.gen(function* () {
         const [owner, witness] = [yield* start, yield* start]
         const ports: Array<string> = []
@@ -58,7 +58,7 @@ for (const runtime of runtimeNames) {
         assert.deepStrictEqual(yield* abandonedOf(witness, ports), ports)
       }))
 
-    it.live("is proven dead only with its marker and in its namespace, also by the successor at its port", () =>
+    it.live("is proven dead only with its marker file and in its network namespace, also by the next node at its port", () =>
       Effect.gen(function* () {
         const [owner, witness] = [yield* start, yield* start]
         const listen = `127.0.0.1:${yield* freePort}`

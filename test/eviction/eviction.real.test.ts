@@ -44,7 +44,7 @@ const startPair = Effect.fnUntraced(function* (options: SetupOptions, ofVictim: 
 })
 
 const cases = (backend: Effect.Effect<SetupOptions, unknown, Scope.Scope>): void => {
-  it.live("is evicted by a neighbour, and by its successor at the same address", () =>
+  it.live("is evicted by another node on its machine, or by its successor at the same address", () =>
     Effect.gen(function* () {
       const [options, listen] = [yield* backend, yield* freeAddress]
       const { name, survivor, victim } = yield* startPair({ ...options, listen }, options)
@@ -87,7 +87,7 @@ needing(onNode, onLinux, withPostgres).describe("a dead node", () => {
       cases(Effect.zipWith(onPostgres, startServers(), (options, { endpoints }) => ({ ...options, etcd: endpoints })))
   )
 
-  it.live("keeps its lease without a proof of death, unless it has evictOnSuspicion itself", () =>
+  it.live("keeps its lease without a proof of death if only the other node has evictOnSuspicion", () =>
     Effect.gen(function* () {
       const options = yield* onPostgres
       const { survivor, victim } = yield* startPair({ ...options, evictOnSuspicion: true }, options)

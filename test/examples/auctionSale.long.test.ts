@@ -130,7 +130,7 @@ describe("a lot of examples/auction", () => {
       assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA, when)
     }
 
-    it("is charged once, before and after each write from its close to its payout", async () => {
+    it("charges its winner once, at whichever write between its close and its payout the kill happens", async () => {
       let steps = 0
       for (let hasAsked = false; !hasAsked;) {
         assert.isBelow(steps++, 100, "the payment service is never asked")

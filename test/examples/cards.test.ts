@@ -30,7 +30,10 @@ it.each([
   ["a deal for one player with two tabs", deal(NEW_GAME, ["ada", "ada"], CARDS), undefined],
   ["a forfeit of the player who has the turn", forfeit(game, "ada"), "ben"],
   ["a forfeit of another player", forfeit(game, "ben"), "ada"]
-])("The right player has the next turn after %s", (_, next, turn) => assert.strictEqual(next?.turn, turn))
+])(
+  "The rules pick the next player, or reject an illegal move: %s",
+  (_, next, turn) => assert.strictEqual(next?.turn, turn)
+)
 
 it("A player draws no card that is in a hand or on top", () => {
   assert.deepStrictEqual(draw(game, "ada", ["4♥", "10♥", "A♠", "K♠"])!.seats[0]!.hand, [...seats[0]!.hand, "A♠"])

@@ -39,16 +39,19 @@ const beginningAt = (date: string) =>
   )
 
 describe("examples/chat", () => {
-  itVirtual("shows edits of old messages immediately, reports, and erases one customer", () =>
-    Effect.gen(function* () {
-      const { chat, texts } = yield* open("acme/1/a", 60)
-      yield* Effect.all([chat.Edit({ n: 1, text: "new" }), chat.Delete({ n: 2 }), chat.Edit({ n: 2, text: "back" })])
-      same([yield* texts(4), (yield* texts()).length], [["m3", "new"], 50])
-      yield* Effect.delay(open("acme/10/a", 1), 10)
-      same((yield* latestConversations("acme")).map(({ state }) => state.posted), [1, 60])
-      yield* erase("acme", "1")
-      yield* waitUntil("one message is left", Effect.map(itemKeys("entry"), ({ length }) => length === 1))
-    }).pipe(inApp()))
+  itVirtual(
+    "shows edits of old messages immediately, lists the latest conversations, and erases one customer",
+    () =>
+      Effect.gen(function* () {
+        const { chat, texts } = yield* open("acme/1/a", 60)
+        yield* Effect.all([chat.Edit({ n: 1, text: "new" }), chat.Delete({ n: 2 }), chat.Edit({ n: 2, text: "back" })])
+        same([yield* texts(4), (yield* texts()).length], [["m3", "new"], 50])
+        yield* Effect.delay(open("acme/10/a", 1), 10)
+        same((yield* latestConversations("acme")).map(({ state }) => state.posted), [1, 60])
+        yield* erase("acme", "1")
+        yield* waitUntil("one message is left", Effect.map(itemKeys("entry"), ({ length }) => length === 1))
+      }).pipe(inApp())
+  )
 
   itVirtual("answers each question once, word by word", () =>
     Effect.gen(function* () {

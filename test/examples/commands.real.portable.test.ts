@@ -88,37 +88,41 @@ const assertPrints = ({ code, output, stdout = "" }: Outcome, expected: Readonly
 
 describe(`the commands of the examples, on ${currentRuntimeName}`, () => {
   for (const [example, expected] of Object.entries(stories)) {
-    it(`examples/${example}/main.ts`, async () => assertPrints(await start(example), expected))
+    it(`print the expected lines: examples/${example}/main.ts`, async () =>
+      assertPrints(await start(example), expected))
   }
 })
 
 const HEALS_ON_ETCD = "The network heals: node b reaches the workers again, and there is no conflict to resolve:"
 
-describe.each(["workers", "my-processes", "dynamic-supervisor"])(`the port %s, on ${currentRuntimeName}`, (example) => {
-  const expected = stories[example]!
-  const onEtcd = expected.map((line) => line.startsWith("It heals") ? HEALS_ON_ETCD : line)
+describe.each(["workers", "my-processes", "dynamic-supervisor"])(
+  `the ported example %s, on ${currentRuntimeName}`,
+  (example) => {
+    const expected = stories[example]!
+    const onEtcd = expected.map((line) => line.startsWith("It heals") ? HEALS_ON_ETCD : line)
 
-  it("runs on gossip", async () => assertPrints(await start(example, ["gossip"]), expected))
+    it("runs on gossip", async () => assertPrints(await start(example, ["gossip"]), expected))
 
-  it("runs on an etcd in memory if it has no endpoints, and says so", async () => {
-    const outcome = await start(example, ["etcd"])
-    assertPrints(outcome, onEtcd)
-    assert.include(outcome.output, "an etcd in memory")
-  })
+    it("runs on an etcd in memory if it has no endpoints, and says so", async () => {
+      const outcome = await start(example, ["etcd"])
+      assertPrints(outcome, onEtcd)
+      assert.include(outcome.output, "an etcd in memory")
+    })
 
-  needing(withEtcd).live("runs on an etcd server, and leaves no keys there", () =>
-    Effect.gen(function* () {
-      const { endpoints } = yield* startServers()
-      assertPrints(yield* Effect.promise(() => start(example, ["etcd"], endpoints.join())), onEtcd)
-      const read = Etcd.EtcdClient.use((client) => client.range({ prefix: "sworm" }))
-      const { count, revision } = yield* Effect.provide(read, Etcd.layerEtcdClient({ endpoints }))
-      assert.isAbove(revision, 1, "the example has written to this server")
-      assert.strictEqual(count, 0)
-    }))
+    needing(withEtcd).live("runs on an etcd server, and leaves no keys there", () =>
+      Effect.gen(function* () {
+        const { endpoints } = yield* startServers()
+        assertPrints(yield* Effect.promise(() => start(example, ["etcd"], endpoints.join())), onEtcd)
+        const read = Etcd.EtcdClient.use((client) => client.range({ prefix: "sworm" }))
+        const { count, revision } = yield* Effect.provide(read, Etcd.layerEtcdClient({ endpoints }))
+        assert.isAbove(revision, 1, "the example has written to this server")
+        assert.strictEqual(count, 0)
+      }))
 
-  it("names the backends if it is given an unknown one", async () => {
-    const { code, output } = await start(example, ["redis"])
-    assert.strictEqual(code, 2)
-    assert.include(output, "Pass memory, gossip or etcd")
-  })
-})
+    it("names the backends if it is given an unknown one", async () => {
+      const { code, output } = await start(example, ["redis"])
+      assert.strictEqual(code, 2)
+      assert.include(output, "Pass memory, gossip or etcd")
+    })
+  }
+)

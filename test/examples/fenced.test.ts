@@ -23,7 +23,7 @@ const balance = (cents: number, deposits: number) => ({ cents, deposits })
 
 describe("examples/fenced", () => {
   itVirtual(
-    "keeps every deposit from any node, also after a move and the loss of a node",
+    "keeps every deposit from any node, also after the loss of a node",
     () =>
       play(() =>
         Effect.gen(function* () {

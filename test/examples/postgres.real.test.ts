@@ -10,7 +10,7 @@ import { withPostgres } from "../postgres/servers.ts"
 const program = fileURLToPath(new URL("../../examples/postgres/main.ts", import.meta.url))
 
 needing(withPostgres).describe("examples/postgres", () => {
-  it("numbers invoices without a gap, on another node after one is killed", async () => {
+  it("numbers invoices in order, and continues on another node after one is killed", async () => {
     const { stdout } = await promisify(execFile)(same.command, same.argsFor(program, []), { timeout: 200_000 })
     const numbered = [...stdout.matchAll(/^invoice (\d+), numbered by (\w)$/gm)]
     // a call whose answer is lost with its node has taken a number

@@ -80,7 +80,7 @@ describe(`examples/web, on ${currentRuntimeName}`, () => {
     }
   }, 120_000)
 
-  it("returns a failed call with the reason, and with 503 only if it was not executed", async () => {
+  it("responds to a failed call with its reason, and with the status 503 only if the call was not executed", async () => {
     const statuses: Record<SwormError.CallFailure, number> = {
       NotRegistered: 404,
       MailboxFull: 503,

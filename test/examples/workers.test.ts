@@ -98,7 +98,7 @@ describe("examples/workers", () => {
   )
 
   itVirtual(
-    "a crash loses no timer or group, and the stop hook gets the reason",
+    "a crash loses no timer or group, and the `stop` hook gets the reason",
     () =>
       play((lines) =>
         Effect.gen(function* () {

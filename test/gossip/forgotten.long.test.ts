@@ -89,19 +89,22 @@ describe("a network partition in which one side evicts the other early", () => {
     assert.deepStrictEqual(cluster.returned, ["x"])
   })
 
-  it.each(seeds)("makes two nodes rejoin that only a third one connects (seed %i)", (seed) => {
-    const cluster = new SwimCluster(["a", "b", "c"], config, seed)
-    cluster.run(30_000)
-    cluster.part(["a"], ["b"], ["c"])
-    cluster.run(30_000)
-    while (cluster.forgetLongestDead("a") !== undefined) cluster.run(1000)
-    while (cluster.forgetLongestDead("c") !== undefined) cluster.run(1000)
-    cluster.heal()
-    cluster.cut("a", "c")
-    cluster.run(60_000)
-    seesAll(cluster)
-    assert.notInclude(cluster.returned, "a")
-  })
+  it.each(seeds)(
+    "heals even if only a third node connects two nodes that have evicted each other (seed %i)",
+    (seed) => {
+      const cluster = new SwimCluster(["a", "b", "c"], config, seed)
+      cluster.run(30_000)
+      cluster.part(["a"], ["b"], ["c"])
+      cluster.run(30_000)
+      while (cluster.forgetLongestDead("a") !== undefined) cluster.run(1000)
+      while (cluster.forgetLongestDead("c") !== undefined) cluster.run(1000)
+      cluster.heal()
+      cluster.cut("a", "c")
+      cluster.run(60_000)
+      seesAll(cluster)
+      assert.notInclude(cluster.returned, "a")
+    }
+  )
 
   it.each(seeds)("makes a node rejoin only if its own data is outdated (seed %i)", (seed) => {
     const cluster = new SwimCluster(["a", "b", "c", "w", "z"], config, seed)

@@ -62,7 +62,7 @@ describe("a full sync of the registry", () => {
     assert.strictEqual(b.replica.digestHash(), a.replica.digestHash())
   })
 
-  it("announces its number of keys, so that even the first names are stored compactly", () => {
+  it("announces its total number of keys with each part, whereas a later update announces none", () => {
     const expected: Array<number | undefined> = []
     const { a, b, frames, later } = pair((_section, _sworm, keys) => void expected.push(keys))
     const run = (): void => {

@@ -238,7 +238,7 @@ describe("the order of updates about a member", () => {
   })
 })
 
-describe("joining", () => {
+describe("when a cluster forms", () => {
   it("a single node sees itself and sends nothing", () => {
     const cluster = new Cluster(1, "a")
     cluster.run(10_000)
@@ -258,7 +258,7 @@ describe("joining", () => {
     }
   )
 
-  it("sends the complete data about members", () => {
+  it("two nodes that connect exchange their complete member data once", () => {
     const a = make("a", { labels: { zone: "eu" }, address: "10.0.0.1:4100", synced: false, boot: 7 })
     const b = make("b")
     const [state] = a.linkUp("b")
@@ -278,7 +278,7 @@ describe("joining", () => {
     assert.deepStrictEqual(a.roster.present().map(({ id }) => id), ["a", "b"])
   })
 
-  it("sends changes of a node's own data to everyone", () => {
+  it("a node sends changes of its own data to all others", () => {
     const cluster = formed(1, ...three)
     cluster.perform("b", cluster.swims.get("b")!.announce({ synced: false }))
     cluster.run(100)
@@ -339,7 +339,7 @@ describe("a silent node", () => {
     assert.isAtLeast(after[3]!, config.suspicionMinMs)
   })
 
-  it("[H19] counts one observer once, however often that repeats its report", () => {
+  it("[H19] stays suspect if only one observer reports it, however often", () => {
     const a = deaf()
     a.receive("b", { _tag: "State", updates: ["x", "b", "c", "d"].map((id) => update(id)), answer: true, digest: 0 }, 0)
     for (let i = 0; i < 5; i++) a.receive("b", { _tag: "Gossip", updates: [update("x", { status: "suspect" })] }, 0)
@@ -348,7 +348,7 @@ describe("a silent node", () => {
     assert.strictEqual(a.members.get("x")!.status, "suspect")
   })
 
-  it("[H19] is confirmed by one observer and this node's own failed probe", () => {
+  it("[H19] is declared dead after one observer's report and this node's own failed probe", () => {
     const a = make("a")
     a.receive("b", { _tag: "State", updates: ["x", "b", "c", "d"].map((id) => update(id)), answer: true, digest: 0 }, 0)
     a.receive("b", { _tag: "Gossip", updates: [update("x", { status: "suspect" })] }, 0)
@@ -410,7 +410,7 @@ describe("a second node's confirmation of a death", () => {
     }
   }
 
-  it("[H19] is required for a reported death if the member still answers this node's pings", () => {
+  it("[H19] is still missing after one node's suspicion if the member still answers this node's pings", () => {
     const a = make("a")
     a.receive("b", { _tag: "State", updates: [update("b"), update("x")], answer: true, digest: 0 }, 0)
     a.receive("b", { _tag: "Gossip", updates: [update("x", { status: "suspect" })] }, 0)
@@ -441,7 +441,7 @@ describe("a second node's confirmation of a death", () => {
     assert.strictEqual(a.members.get("x")!.status, "dead")
   })
 
-  it("[H19] doesn't count if its report is about a refuted suspicion, another boot, or nothing", () => {
+  it("[H19] doesn't count if its report is about a refuted suspicion, another boot, or no suspicion at all", () => {
     const diesAt = (...late: ReadonlyArray<Partial<Update>>): number => {
       const a = deaf()
       const members = [update("b"), update("c"), update("d"), update("x", { boot: 2, incarnation: 5 })]
@@ -504,7 +504,7 @@ describe("a crashed node whose port refuses connections", () => {
     cluster.until("dead everywhere", () => cluster.everyoneSees("b", "dead"), config.suspicionMaxMs)
   })
 
-  it.each(seeds)("seed %i: is declared dead immediately by the other of two nodes alone", (seed) => {
+  it.each(seeds)("seed %i: is declared dead immediately, without a second observer, in a cluster of two", (seed) => {
     const cluster = formed(seed, "a", "b")
     cluster.run(1000)
     cluster.crash("b")
@@ -616,27 +616,30 @@ describe("a node that was wrongly suspected or declared dead", () => {
     ["dead as an earlier boot", { status: "dead", incarnation: 9, boot: 4 }, 3, 0],
     ["dead as a later boot", { status: "dead", incarnation: 9, boot: 6 }, 3, 0]
   ]
-  it.each(told)("[P77] that receives an update that says %s", (_, change, incarnation, deaths) => {
-    for (const tag of ["Gossip", "Ping", "Ack", "State"] as const) {
-      const a = make("a", { boot: 5, incarnation: 3 })
-      a.receive("b", { _tag: "State", updates: [update("b")], answer: true, digest: 0 }, 0)
-      const updates = [update("a", { boot: 5, ...change })]
-      const message: SwimMessage = tag === "Gossip"
-        ? { _tag: tag, updates }
-        : tag === "State"
-        ? { _tag: tag, updates, answer: true, digest: 0 }
-        : tag === "Ack"
-        ? { _tag: tag, seq: 99, updates, digest: a.digest }
-        : { _tag: tag, seq: 99, updates }
-      const outputs = a.receive("b", message, 0)
-      assert.deepStrictEqual([a.self.status, a.self.boot, a.self.incarnation], ["alive", 5, incarnation])
-      assert.strictEqual(deathsIn(outputs), deaths)
-      const loud = outputs.some((output) =>
-        output._tag === "Send" && output.to === "b" && output.message._tag === "Gossip"
-      )
-      assert.strictEqual(loud, incarnation > 3, "says so to everyone, at once")
+  it.each(told)(
+    "[P77] that receives an update that says %s: stays alive, and refutes if needed",
+    (_, change, incarnation, deaths) => {
+      for (const tag of ["Gossip", "Ping", "Ack", "State"] as const) {
+        const a = make("a", { boot: 5, incarnation: 3 })
+        a.receive("b", { _tag: "State", updates: [update("b")], answer: true, digest: 0 }, 0)
+        const updates = [update("a", { boot: 5, ...change })]
+        const message: SwimMessage = tag === "Gossip"
+          ? { _tag: tag, updates }
+          : tag === "State"
+          ? { _tag: tag, updates, answer: true, digest: 0 }
+          : tag === "Ack"
+          ? { _tag: tag, seq: 99, updates, digest: a.digest }
+          : { _tag: tag, seq: 99, updates }
+        const outputs = a.receive("b", message, 0)
+        assert.deepStrictEqual([a.self.status, a.self.boot, a.self.incarnation], ["alive", 5, incarnation])
+        assert.strictEqual(deathsIn(outputs), deaths)
+        const loud = outputs.some((output) =>
+          output._tag === "Send" && output.to === "b" && output.message._tag === "Gossip"
+        )
+        assert.strictEqual(loud, incarnation > 3, "says so to everyone, at once")
+      }
     }
-  })
+  )
 
   it("counts each death once, however many nodes report it", () => {
     const a = make("a")
@@ -727,7 +730,7 @@ describe("a node that was suspended", () => {
     )
 
   it.prop(
-    "[D22] [P83] declares nobody else dead because of that, whenever and for however long it was frozen",
+    "[D22] [P83] suspects nobody if all nodes were suspended together, whenever and for however long",
     [int(0, 150), int(50, 3000), int(1, 9999)],
     ([
       start,
@@ -748,7 +751,7 @@ describe("a node that was suspended", () => {
     { arbitrary: { runs: 40 } }
   )
 
-  it.each(seeds)("seed %i: if it is alone, declares nobody dead, and is accepted again", (seed) => {
+  it.each(seeds)("seed %i: while the others kept running, suspects nobody, and is accepted again", (seed) => {
     const cluster = formed(seed, ...five)
     cluster.run(1000 + 110 * seed)
     cluster.frozen.add("b")
@@ -762,7 +765,7 @@ describe("a node that was suspended", () => {
     assert.isAtLeast(cluster.swims.get("b")!.self.incarnation, 1)
   })
 
-  it("extends its current probe and suspicion by the same time", () => {
+  it("extends its current probe and suspicion by the same time as it was suspended", () => {
     const a = make("a")
     a.receive("b", { _tag: "State", updates: [update("b"), update("c"), update("x")], answer: true, digest: 0 }, 0)
     a.receive("b", { _tag: "Gossip", updates: [update("x", { status: "suspect" })] }, 0)
@@ -814,7 +817,7 @@ describe("a node whose tick is late", () => {
     assert.strictEqual(a.members.get("x")!.status, "suspect")
   })
 
-  it("doesn't extend them if the tick is only a little late", () => {
+  it("doesn't extend its deadlines if the tick is only a little late", () => {
     const { a } = heldUp(450, 450 + config.probeTimeoutMs)
     assert.strictEqual(a.members.get("x")!.status, "suspect")
   })
@@ -946,7 +949,7 @@ describe("the nodes of a SWIM cluster", () => {
     assert.strictEqual(a.digest, b.digest)
   })
 
-  it("[P82] probe each member within two rounds, in random order", () => {
+  it("[P82] probe each member within two rounds", () => {
     const cluster = formed(1, ...five)
     const before = cluster.sent.length
     cluster.run(2 * 4 * config.probeIntervalMs + 1000)

@@ -81,7 +81,7 @@ describe("an inbox", () => {
     }).pipe(Effect.provide(Layer.provideMerge(good.layer, Setup.layer({ database: ":memory:" })))))
 
   it.each([new Date("2030-01-01"), DateTime.makeUnsafe("2030-01-01"), "2030-01-01", { year: 2030 }])(
-    "accepts %j as the option at",
+    "accepts %j as the option `at`",
     (at) => assert.strictEqual(dueMsOf({ id: "1", at }), Date.UTC(2030, 0))
   )
 

@@ -31,9 +31,13 @@ const costOf = async (count: number, receiverOf: (id: string) => string, delayMs
   return cost
 }
 
-it.each([3, 30])("each of %i lone messages costs 12 commits, and uses no collection", async (count) => {
-  assert.deepStrictEqual(await costOf(count, (id) => id), { commits: LONE_COMMITS * count, items: count })
-}, TIMEOUT_MS)
+it.each([3, 30])(
+  "each of %i messages for different receivers costs 12 commits, and uses no collection",
+  async (count) => {
+    assert.deepStrictEqual(await costOf(count, (id) => id), { commits: LONE_COMMITS * count, items: count })
+  },
+  TIMEOUT_MS
+)
 
 it.each([40, 400])("each of %i messages for a busy receiver costs two commits", async (count) => {
   const { commits, items } = await costOf(count, () => "acme")

@@ -45,7 +45,7 @@ describe.each(["strict", "gossip"] as const)("an inbox on the %s backend", { tim
   })
 
   it.each(["broken handler", "broken init", "broken schema"] as const)(
-    "survives a deploy with a %s",
+    "retries its messages during a deploy with a %s, and delivers them after the fix",
     async (version) => {
       const { deploy, get, log, pass, until } = await openCluster(programOf(version), { backend })
       await get(sendAll("acme", idsUpTo(3)))
@@ -71,7 +71,7 @@ describe.each(["strict", "gossip"] as const)("an inbox on the %s backend", { tim
     await until(Effect.all([handledBy("acme"), deadLetters]), [["1", "2", "poison1", "refuse"], []])
   })
 
-  it("remembers ids for rememberIds, and then deletes itself unless it has a dead letter", async () => {
+  it("remembers ids until `rememberIds` has passed, and then deletes itself unless it has a dead letter", async () => {
     const { get, pass, setClocksAhead, until } = await openCluster(good, { backend })
     await get(Effect.all([sendAll("acme", idsUpTo(40)), sendAll("other", [...idsUpTo(20), "refuse"])]))
     await until(inbox.cancel("acme", "39"), "Done")
@@ -87,7 +87,7 @@ describe.each(["strict", "gossip"] as const)("an inbox on the %s backend", { tim
 })
 
 describe("an inbox", { timeout: TIMEOUT_MS }, () => {
-  it("leaves a message Sending while its receiver can't decode it, and delivers the backlog in order afterwards", async () => {
+  it("reports a message as `Sending` while its receiver can't decode it, and delivers the backlog in order afterwards", async () => {
     const { deploy, get, pass, until } = await openCluster({ layer: inbox.layer })
     await deploy({ layer: programOf("broken schema").accounts }, ["b"])
     await get(sendAll("acme", idsUpTo(250)))
@@ -117,7 +117,7 @@ describe("an inbox", { timeout: TIMEOUT_MS }, () => {
     await until(handledBy("acme"), ["1", "2"], 200_000)
   })
 
-  it("delivers more due bytes than an outbox holds", async () => {
+  it("delivers messages that are due together, even if their total size exceeds the limit for pending sends", async () => {
     const { get, until } = await openCluster(programOf("older schema"))
     const at = await get(Effect.clockWith((clock) => clock.currentTimeMillis)) + 10_000
     const suffix = "x".repeat(24_000)

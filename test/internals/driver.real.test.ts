@@ -50,7 +50,7 @@ needing(withPostgres).describe("a failed transaction is reported", () => {
     }))
 
   logging(
-    "if the driver hides its sessions, and the server's role is checked each time",
+    "if the driver hides its sessions, in which case the server's role is checked each time",
     (logged) =>
       Effect.gen(function* () {
         expect(yield* runTransactions(() => ({ connection: undefined }))).toEqual({ roleChecks: 4, selects: 1 })

@@ -52,7 +52,7 @@ it("the page on Effect's internals lists exactly the probes in the source", () =
   expect(listedProbes.toSorted()).toEqual(probes.toSorted())
 })
 
-it("a node reports each instance of Probe", () => {
+it("the source creates as many instances of `Probe` as `NODE_RELIANCES` lists", () => {
   expect(allCode.match(/new Probe\(/g)).toHaveLength(Object.keys(NODE_RELIANCES).length)
 })
 

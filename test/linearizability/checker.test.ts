@@ -83,7 +83,7 @@ const wrong: Histories = [
 ]
 
 const right: Histories = [
-  ["nothing", []],
+  ["an empty history", []],
   ["one registration from start to end", [
     none(1, 2),
     ok(3, 4, "n1@1"),
@@ -246,7 +246,7 @@ describe("an invalid history", () => {
     ["an epoch must be a whole number from 1", [seen(1, 2, "n1@1.5")]],
     ["an operation that never returned has an unknown result", [{ ...none(1, 2), returnedAt: undefined }]]
   ]
-  it.each(malformed)("has no verdict: %s", (message, history) => {
+  it.each(malformed)("makes the checker throw: %s", (message, history) => {
     assert.throws(() => check(history), message)
   })
 })

@@ -16,7 +16,7 @@ const killed = (at: number, node: string): CopyEvent => ({ op: "killed", node, a
 type Events = ReadonlyArray<readonly [what: string, events: ReadonlyArray<CopyEvent>]>
 
 const right: Events = [
-  ["nothing", []],
+  ["an empty history", []],
   ["one instance after the other", [started(1, "n1@1"), stopped(2, "n1@1"), started(3, "n2@2"), stopped(4, "n2@2")]],
   ["an instance that serves to the end", [started(1, "n1@1"), stopped(2, "n1@1"), started(3, "n2@5")]],
   ["events that were reported in another order", [started(3, "n2@2"), stopped(2, "n1@1"), started(1, "n1@1")]],
@@ -33,16 +33,29 @@ const right: Events = [
 ]
 
 const wrong: ReadonlyArray<readonly [string, ReadonlyArray<CopyEvent>, ReadonlyArray<string>]> = [
-  ["two copies at once", [started(1, "n1@1"), started(2, "n2@2"), stopped(3, "n1@1")], [
+  ["two instances at once", [started(1, "n1@1"), started(2, "n2@2"), stopped(3, "n1@1")], [
     `"ant" served twice at once: n1@1 [1, 3] and n2@2 [2, ...]`
   ]],
-  ["the other node was killed", [started(1, "n1@1"), killed(2, "n2"), started(3, "n2@2")], [
+  ["two instances at once if only the newer one's node was killed", [
+    started(1, "n1@1"),
+    killed(2, "n2"),
+    started(3, "n2@2")
+  ], [
     `"ant" served twice at once: n1@1 [1, ...] and n2@2 [3, ...]`
   ]],
-  ["the node was killed too late", [started(1, "n1@1"), started(2, "n2@2"), killed(3, "n1")], [
+  ["two instances at once if the older one's node was killed too late", [
+    started(1, "n1@1"),
+    started(2, "n2@2"),
+    killed(3, "n1")
+  ], [
     `"ant" served twice at once: n1@1 [1, 3] and n2@2 [2, ...]`
   ]],
-  ["another copy stopped", [started(1, "n1@1"), stopped(2, "n1@3"), stopped(3, "n1@1", "bee"), started(4, "n2@2")], [
+  ["two instances at once if only unrelated instances have stopped", [
+    started(1, "n1@1"),
+    stopped(2, "n1@3"),
+    stopped(3, "n1@1", "bee"),
+    started(4, "n2@2")
+  ], [
     `"ant" served twice at once: n1@1 [1, ...] and n2@2 [4, ...]`
   ]],
   ["all pairs of three instances", [started(1, "n1@1"), started(2, "n2@2"), started(3, "n3@3")], [
@@ -71,7 +84,7 @@ describe("the fencing checker", () => {
     assert.deepStrictEqual(fencing(events), expected)
     assert.deepStrictEqual(fencing([...events].reverse()), expected)
   })
-  it("doesn't compare events with the same time", () => {
+  it("throws if two events have the same time", () => {
     assert.throws(() => fencing([started(1, "n1@1"), started(1, "n2@2")]), "two events at time 1")
   })
 })

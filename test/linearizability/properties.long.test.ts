@@ -97,20 +97,25 @@ describe("shrinking a history", () => {
     }
   }, runs(1000))
 
-  it.prop("returns a wrong history from which no read can be removed", [aSeed], ([seed]) => {
-    const dice = diceOf(seed)
-    const history = corrupted(dice, small(dice))
-    const least = shrink(history)
-    if (isLinearizable(history)) return assert.strictEqual(least, history)
-    assert.isFalse(isLinearizable(least), listed(least))
-    const names = new Set(history.map(({ client, invokedAt }) => `${client} ${invokedAt}`))
-    for (const operation of least) assert.isTrue(names.has(`${operation.client} ${operation.invokedAt}`))
-    for (const reading of least.filter((one) => isReading(one))) {
-      assert.isTrue(isLinearizable(least.filter((one) => one !== reading)) || least.some(isUnknown), listed(least))
-    }
-  }, runs(500))
+  it.prop(
+    "keeps an invalid history invalid, and leaves no needless read unless a result is unknown",
+    [aSeed],
+    ([seed]) => {
+      const dice = diceOf(seed)
+      const history = corrupted(dice, small(dice))
+      const least = shrink(history)
+      if (isLinearizable(history)) return assert.strictEqual(least, history)
+      assert.isFalse(isLinearizable(least), listed(least))
+      const names = new Set(history.map(({ client, invokedAt }) => `${client} ${invokedAt}`))
+      for (const operation of least) assert.isTrue(names.has(`${operation.client} ${operation.invokedAt}`))
+      for (const reading of least.filter((one) => isReading(one))) {
+        assert.isTrue(isLinearizable(least.filter((one) => one !== reading)) || least.some(isUnknown), listed(least))
+      }
+    },
+    runs(500)
+  )
 
-  it("leaves few of 200 operations", () => {
+  it("leaves a median of at most 20 of 200 operations", () => {
     const sizes = Array.from({ length: 40 }, (_, seed) => {
       const dice = diceOf(seed)
       const history = corrupted(dice, generate(dice, { ...big, unknown: 3 }))

@@ -58,12 +58,12 @@ describe("the model without one rule", () => {
     })
   }
 
-  it("breaks no guarantee if other rules cover the missing one", () => {
+  it("has a known violation for each rule, except those that are listed as superfluous", () => {
     const missed = Object.keys(switches).filter((name) => !(name in catches))
     assert.deepStrictEqual(missed, [...superfluous])
   })
 
-  it.each(strainNames)("without the rules of a simple design, breaks a guarantee immediately: %s", (name) => {
+  it.each(strainNames)("without the rules of a simple design, breaks a guarantee within 100 walks: %s", (name) => {
     const { violation, walks } = walk(worldOf(name, naive), 1, (walks) => walks >= 100)
     assert.notStrictEqual(violation, undefined)
     assert.isBelow(walks, 100)

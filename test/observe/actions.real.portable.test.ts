@@ -22,7 +22,7 @@ const TillLayer = Tills.toLayer(Till, {
 })
 
 describe("the HTTP API", () => {
-  it.live("shows a reply with a bigint, and an error without a message", () =>
+  it.live("encodes a bigint in a response, and shows the fields of an error that has no message, with secrets redacted", () =>
     Effect.gen(function* () {
       const { act, services } = yield* start({ also: Layer.provide(Tills.layer, TillLayer) })
       const tills = yield* Effect.provideContext(Tills, services as unknown as Context.Context<Tills>)

@@ -118,19 +118,23 @@ describe("the sworm command", () => {
       assert.match(lately, /Started .*"name":"new-0"/)
     }), 60_000)
 
-  it.live("shows errors with their reason, and a different exit code for each kind", () =>
-    Effect.gen(function* () {
-      const node = yield* start({ token: "another" })
-      const cases: ReadonlyArray<readonly [string, ReadonlyArray<string>, number, RegExp]> = [
-        ["127.0.0.1:1", ["members"], 3, /Nobody answers at http:\/\/127\.0\.0\.1:1.*--url/],
-        [node.address, ["members"], 1, /show the token.*SWORM_TOKEN/],
-        [node.address, ["sing"], 2, /sing/],
-        [node.address, ["explain"], 2, /name/]
-      ]
-      for (const [address, args, code, why] of cases) {
-        const ran = yield* sworm(address, args)
-        assert.strictEqual(ran.code, code, ran.err)
-        assert.match(ran.err, why)
-      }
-    }), 60_000)
+  it.live(
+    "shows each error's reason, with different exit codes for a refusal, wrong usage and an unreachable node",
+    () =>
+      Effect.gen(function* () {
+        const node = yield* start({ token: "another" })
+        const cases: ReadonlyArray<readonly [string, ReadonlyArray<string>, number, RegExp]> = [
+          ["127.0.0.1:1", ["members"], 3, /Nobody answers at http:\/\/127\.0\.0\.1:1.*--url/],
+          [node.address, ["members"], 1, /show the token.*SWORM_TOKEN/],
+          [node.address, ["sing"], 2, /sing/],
+          [node.address, ["explain"], 2, /name/]
+        ]
+        for (const [address, args, code, why] of cases) {
+          const ran = yield* sworm(address, args)
+          assert.strictEqual(ran.code, code, ran.err)
+          assert.match(ran.err, why)
+        }
+      }),
+    60_000
+  )
 })

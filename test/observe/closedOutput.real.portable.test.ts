@@ -35,7 +35,7 @@ describe("the sworm command, when its output is closed", { timeout: timeout_ms }
       assert.strictEqual((yield* piped(a.address, ["status"], "| true")).err, "exit 1\n")
     }))
 
-  it.live("stops the nodes of `run`", () =>
+  it.live("stops the nodes that `sworm run` has started", () =>
     Effect.gen(function* () {
       const port = yield* freePort
       const options = ["--nodes", "1", "--port", `${port}`, "--shown-at", `${port + 10}`]

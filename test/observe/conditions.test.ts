@@ -60,7 +60,7 @@ it("repeated warnings share one line, and displace no other warning", () => {
 })
 
 it.effect.each([500_000, 5_000_000])(
-  "polling the conditions of %i sleeping processes costs less than one request a second",
+  "repeatedly counting %i sleeping processes costs less than one request a second",
   (size) =>
     Effect.gen(function* () {
       let requests = 0

@@ -65,7 +65,7 @@ describe("the dashboard's data", () => {
     assert.deepStrictEqual(messages[0]!.nodes.map(({ node }) => node), ["b"])
   }, TIMEOUT_MS)
 
-  it("continues from the previous request, and shows dead nodes as silent", async () => {
+  it("keeps its earlier points from one request to the next, and shows dead nodes as silent", async () => {
     const { ask, charts, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
     await simulated.pass(2 * SAMPLE_INTERVAL_MS)

@@ -48,7 +48,7 @@ const history = async (seed: number) => {
 // all nodes rejoin in about one history in thirty
 const seeds = [206, ...Array.from({ length: 200 }, (_, index) => 1 + index)]
 
-it("no name is lost if all three nodes rejoin after an eviction with onReturn: stop", async () => {
+it("no name is lost if all three nodes rejoin after an eviction and their `onReturn` is `stop`", async () => {
   for (const seed of seeds) {
     const { returned, running } = await history(seed)
     assert.deepStrictEqual(running, names, `seed ${seed}`)

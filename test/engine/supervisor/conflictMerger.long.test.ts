@@ -65,7 +65,7 @@ describe("two clusters that meet with a process of the same name", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P54] [P55] keep one instance of a child process that both had started, and it survives when its node leaves",
+    "[P54] [P55] keep one instance of a process that both had started, and it survives when its node leaves",
     async () => {
       const cluster = await apart(new Stage())
       const want = (id: string) => cluster.get(id, (things) => things.whereisOrRegister("one", Thing, { start: 3 }))
@@ -148,7 +148,7 @@ describe("a partition", () => {
     TIMEOUT_MS
   )
 
-  it("[P69] keeps each adopted name on its own side, and after it heals all nodes know all adopted names", async () => {
+  it("[P69] keeps each adopted name on its own side, and all nodes agree on the names after it heals", async () => {
     const cluster = clusterOf(new Stage())
     await cluster.form("a", "b", "c")
     for (const id of ["a", "b", "c"]) {
@@ -168,8 +168,8 @@ describe("a partition", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[H28] groups and metadata after a partition", () => {
-  it("[H28] are kept by the next instance if another node had changed them", async () => {
+describe("[H28] the groups and metadata of a process", () => {
+  it("[H28] survive a failover, with the changes that other nodes have made", async () => {
     const cluster = clusterOf(new Stage())
     await cluster.form("a", "b", "c")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
@@ -196,24 +196,28 @@ describe("[H28] groups and metadata after a partition", () => {
     }
   }, TIMEOUT_MS)
 
-  it("[H28] are the groups of both instances, and the metadata of the surviving one", async () => {
-    const cluster = clusterOf(new Stage())
-    await cluster.form("a", "b")
-    await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-    await cluster.part(["a"], ["b"])
-    await cluster.until("b runs it too", () => cluster.running("b").length === 1)
-    for (const id of ["a", "b"]) {
-      await cluster.get(id, (things) => things.join(`of ${id}`, "one@a"))
-      await cluster.get(id, (things) => things.setMetadata("one@a", id))
-    }
-    await cluster.heal()
-    await cluster.until("one is left", once(cluster, ["one@a"]))
-    for (const id of ["a", "b"]) {
-      const { groups, metadata, ref } = Option.getOrThrow(await cluster.get(id, (things) => things.entry("one@a")))
-      assert.deepStrictEqual([[...groups].sort(), metadata], [["of a", "of b"], ref.node])
-      sameNames((await cluster.get(id, (things) => things.members("of a"))).map(({ name }) => name), ["one@a"])
-    }
-  }, TIMEOUT_MS)
+  it(
+    "[H28] are merged after a partition: the groups of both instances, and the metadata of the surviving one",
+    async () => {
+      const cluster = clusterOf(new Stage())
+      await cluster.form("a", "b")
+      await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+      await cluster.part(["a"], ["b"])
+      await cluster.until("b runs it too", () => cluster.running("b").length === 1)
+      for (const id of ["a", "b"]) {
+        await cluster.get(id, (things) => things.join(`of ${id}`, "one@a"))
+        await cluster.get(id, (things) => things.setMetadata("one@a", id))
+      }
+      await cluster.heal()
+      await cluster.until("one is left", once(cluster, ["one@a"]))
+      for (const id of ["a", "b"]) {
+        const { groups, metadata, ref } = Option.getOrThrow(await cluster.get(id, (things) => things.entry("one@a")))
+        assert.deepStrictEqual([[...groups].sort(), metadata], [["of a", "of b"], ref.node])
+        sameNames((await cluster.get(id, (things) => things.members("of a"))).map(({ name }) => name), ["one@a"])
+      }
+    },
+    TIMEOUT_MS
+  )
 })
 
 // ---- how states are merged
@@ -280,7 +284,7 @@ describe("[P59] [D7] with resolveConflict, when two instances meet after a parti
 
 describe("[H18] a failure while a partition heals", () => {
   it.each([0, 1, 2, 3, 5, 8, 13, 21, 200])(
-    "[H18] leaves one instance if the surviving one dies %i ms later, and calls are answered",
+    "[H18] leaves one instance if the node of the newer instance dies %i ms into the healing, and calls are answered",
     async (afterMs) => {
       const cluster = clusterOf(new Stage(), 11 + afterMs)
       await cluster.form("a", "b", "c")

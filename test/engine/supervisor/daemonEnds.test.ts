@@ -24,7 +24,7 @@ const runForTenSeconds = async (options: Parameters<typeof Sworm.daemons>[1], ru
 }
 
 describe.each([1, "each node"] as const)("a daemon (size: %s)", (size) => {
-  it.each(failures)("restarts when it ends (%s), and stops with its node", async (_, fail) => {
+  it.each(failures)("restarts when it fails (%s), and stops with its node", async (_, fail) => {
     let runs = 0
     const { logged, world } = await runForTenSeconds({ size }, () => ++runs === 1 ? fail() : Effect.never)
     const lines = logged()

@@ -39,7 +39,7 @@ const afterFailureOnC = async (...options: Parameters<typeof startFeeds>): Promi
   return feeds
 }
 
-describe("an instance whose counterpart across a partition has failed", () => {
+describe("an instance whose counterpart across a partition has failed permanently", () => {
   it.for(
     [
       ["after a restart limit", {}, {}],

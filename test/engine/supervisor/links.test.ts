@@ -25,17 +25,21 @@ const states = async (cluster: TestCluster<Things>): Promise<ReadonlyArray<numbe
 ]
 
 describe("linked processes", () => {
-  it("stay linked if their link is declared again, or if one is released and linked again", async () => {
-    const cluster = await formed()
-    for (const strategy of ["one_for_all", "one_for_all", "rest_for_one"] as const) await link(cluster, "c", strategy)
-    await cluster.get("c", (things) => things.unlink("one@a"))
-    await link(cluster, "c")
-    await cluster.pass(2000)
-    assert.deepStrictEqual(await states(cluster), [5, 5])
-    await cluster.ask("c", (things) => things.client(Thing, "two@b").Crash({ bytes: 1 }))
-    await cluster.pass(2000)
-    assert.deepStrictEqual(await states(cluster), [0, 0], "and are linked")
-  }, TIMEOUT_MS)
+  it(
+    "don't restart, and stay linked, if their link is declared again, or if one is unlinked and linked again",
+    async () => {
+      const cluster = await formed()
+      for (const strategy of ["one_for_all", "one_for_all", "rest_for_one"] as const) await link(cluster, "c", strategy)
+      await cluster.get("c", (things) => things.unlink("one@a"))
+      await link(cluster, "c")
+      await cluster.pass(2000)
+      assert.deepStrictEqual(await states(cluster), [5, 5])
+      await cluster.ask("c", (things) => things.client(Thing, "two@b").Crash({ bytes: 1 }))
+      await cluster.pass(2000)
+      assert.deepStrictEqual(await states(cluster), [0, 0], "and are linked")
+    },
+    TIMEOUT_MS
+  )
 
   it("[H6] keep their state if their node was wrongly declared dead, though others have restarted", async () => {
     const cluster = await formed()

@@ -61,7 +61,7 @@ const twice = async (seed: number) => {
 
 describe("[H18] the instance that loses a conflict", () => {
   it.each([1, 2, 3])(
-    "hands its state over through a third node if it can't connect (seed %i)",
+    "hands its state over through a third node if it can't reach the winner's node (seed %i)",
     async (seed) => {
       const { lost, cluster } = await twice(seed)
       // restores the links of c to a and b, but not the one between the two copies

@@ -29,7 +29,7 @@ describe("an event and the log report the lost state of a process", () => {
     assert.include(reports.log(), "has dropped a state: its name has ended on another node")
   })
 
-  it("whose sworm loses its quorum", async () => {
+  it("whose node loses its quorum while the other side takes over", async () => {
     const feeds = await startFeeds({ placement: Placement.quorum(2), durable: undefined })
     const [held, reports] = [feeds.heldBy("c"), reportsOn(feeds, "c")]
     await feeds.cluster.part(["a", "b"], ["c"])

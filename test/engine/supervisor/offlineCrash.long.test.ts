@@ -45,7 +45,7 @@ const crashOffline = async (...nodes: ReadonlyArray<string>) => {
 }
 
 it.each(["runs", "sleeps", "has left", "was killed"])(
-  "a crash on a disconnected node doesn't delete a newer instance that %s",
+  "the crash of a temporary process on a disconnected node doesn't delete a newer instance that %s",
   async (how) => {
     const { cluster, increment, node, reconnect } = await crashOffline("a", "b")
     const other = node === "a" ? "b" : "a"

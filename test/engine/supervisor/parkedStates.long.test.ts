@@ -138,7 +138,7 @@ it.each([false, true])(
   }
 )
 
-it("restoring ten times as many states after an outage takes at most ten times as many frames", async () => {
+it("restoring ten times as many states after the loss of a quorum takes at most ten times as many frames", async () => {
   const framesFor = async (count: number): Promise<number> => {
     const { cluster, names, states, suspend } = await open(["a", "b"], count)
     const before = cluster.world.network.delivered()

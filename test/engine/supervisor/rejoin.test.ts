@@ -41,19 +41,23 @@ const away = async (onReturn: "register" | "stop", seed: number) => {
 }
 
 describe("[H24] a node that returns after all others have evicted it", () => {
-  it.each([1, 2, 3])("keeps the processes that no other node has, and stops the rest (seed %i)", async (seed) => {
-    const { returned, cluster } = await away("register", seed)
-    // the name that was unregistered meanwhile runs again, because no node remembers its end
-    assert.sameMembers([...cluster.names("a")], ["ended@c", "kept@c", "made@c"])
-    assert.strictEqual(cluster.running().filter((line) => line.startsWith("kept@c")).length, 1)
-    assert.deepStrictEqual(
-      await cluster.get("b", (things) => Effect.exit(things.client(Thing, "made@c").Get())),
-      Exit.succeed(7)
-    )
-    assert.deepStrictEqual(returned, [{ kept: 2, stopped: 1 }])
-  }, TIMEOUT_MS)
+  it.each([1, 2, 3])(
+    "keeps the processes that no other node has, and stops the rest, if `onReturn` is `register` (seed %i)",
+    async (seed) => {
+      const { returned, cluster } = await away("register", seed)
+      // the name that was unregistered meanwhile runs again, because no node remembers its end
+      assert.sameMembers([...cluster.names("a")], ["ended@c", "kept@c", "made@c"])
+      assert.strictEqual(cluster.running().filter((line) => line.startsWith("kept@c")).length, 1)
+      assert.deepStrictEqual(
+        await cluster.get("b", (things) => Effect.exit(things.client(Thing, "made@c").Get())),
+        Exit.succeed(7)
+      )
+      assert.deepStrictEqual(returned, [{ kept: 2, stopped: 1 }])
+    },
+    TIMEOUT_MS
+  )
 
-  it.each([1, 2])("stops all its processes if configured so (seed %i)", async (seed) => {
+  it.each([1, 2])("stops all its processes if `onReturn` is `stop` (seed %i)", async (seed) => {
     const { returned, cluster } = await away("stop", seed)
     assert.sameMembers([...cluster.names("a")], ["kept@c"])
     assert.deepStrictEqual(cluster.running("c"), [])

@@ -6,7 +6,7 @@ import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 it(
-  "[R11] [H24] an evicted node drops its old data about others, so that deleted processes don't restart",
+  "[R11] [H24] an evicted node drops its old data about others, so that deleted processes don't restart (`onReturn` is `stop`)",
   async () => {
     // never places a process on a: there the name waits for other hosts
     const placement = Placement.make(

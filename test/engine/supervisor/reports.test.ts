@@ -57,8 +57,8 @@ const formed = async (names?: "durable") => {
   }
 }
 
-describe("an event, a metric and a log line report", () => {
-  it("a dropped cast to a paused process", async () => {
+describe("a log line reports", () => {
+  it("a dropped cast to a paused process, as do an event and a metric", async () => {
     const { lines, namesIn, cluster } = await formed("durable")
     await cluster.get(
       "a",
@@ -74,7 +74,7 @@ describe("an event, a metric and a log line report", () => {
     assert.lengthOf(lines(/cast was dropped, "Add" to "one@a"/), 1)
   })
 
-  it("a state that reset drops", async () => {
+  it("a state that reset drops, as do an event and a metric", async () => {
     const { lines, namesIn, cluster } = await formed("durable")
     await cluster.get("a", (lots) => lots.register("one@a", Kept, {}))
     await cluster.get("a", (lots) => lots.client(Kept, "one@a").Add())
@@ -85,7 +85,7 @@ describe("an event, a metric and a log line report", () => {
     assert.lengthOf(lines(/"one@a" of "Lots" has dropped a state: it was reset/), 1)
   })
 
-  it("a state that a conflict drops", async () => {
+  it("a state that a conflict drops, as does an event", async () => {
     const { lines, namesIn, cluster } = await formed()
     await cluster.get("a", (lots) => lots.register("one@a", Plain, {}))
     await cluster.part(["a"], ["b"])
@@ -96,7 +96,7 @@ describe("an event, a metric and a log line report", () => {
     assert.lengthOf(lines(/"one@a" .* the state from "a" is kept, and replaces the state from "b"/), 1)
   })
 
-  it("the state of a process that refuses to move when its node leaves", async () => {
+  it("the dropped state of a process that refuses to move when its node leaves", async () => {
     const { lines, cluster } = await formed()
     await cluster.get("a", (lots) => lots.register("one@a", Stayer, {}))
     await cluster.leave("a")

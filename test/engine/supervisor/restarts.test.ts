@@ -24,7 +24,7 @@ describe("linked processes", () => {
 })
 
 describe("a daemon on each node", () => {
-  itVirtual("registers its name again, and restarts, if that was unregistered", () => {
+  itVirtual("registers its name again, and restarts, if the name was unregistered", () => {
     const stage = new Stage()
     const run = ({ node }: Sworm.Daemon) =>
       Effect.acquireUseRelease(stage.note(`begins on ${node}`), () => Effect.never, () => stage.note(`ends on ${node}`))

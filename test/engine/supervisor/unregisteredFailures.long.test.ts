@@ -28,7 +28,7 @@ const layer = Layer.provide(
 const NAME = "feed@c"
 
 describe.each(["strict", "gossip"] as const)(
-  "unregister of a permanently failed process (%s)",
+  "unregistering a permanently failed process (%s)",
   { timeout: TIMEOUT_MS },
   (backend) => {
     /** The process has failed on node c. */
@@ -81,7 +81,7 @@ describe.each(["strict", "gossip"] as const)(
       }
     )
 
-    it.each([0, 4])("doesn't delete a process that a reset has restarted %i ms earlier", async (leadMs) => {
+    it.each([0, 4])("doesn't delete a process whose concurrent `reset` began %i ms earlier", async (leadMs) => {
       const { cluster } = await withFailure()
       cluster.world.stores.change({ delay: { minMs: 4, maxMs: 4 } })
       const reset = cluster.begin("b", (feeds) => feeds.reset(NAME))
@@ -107,7 +107,7 @@ describe.each(["strict", "gossip"] as const)(
       same(await failed("b"), [])
     })
 
-    it("is optional: without it, the failure stays recorded, and reset works after the node has returned", async () => {
+    it("is optional: without it, the failure stays recorded, and `reset` works after the node has returned", async () => {
       const { cluster } = await withFailure()
       cluster.world.hold("c", true)
       await cluster.pass(30_000)

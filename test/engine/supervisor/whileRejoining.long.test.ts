@@ -79,7 +79,7 @@ describe("[R11] while a node rejoins after it was evicted", () => {
     assert.deepStrictEqual(members.map(({ name }) => name).sort(), names)
   }, TIMEOUT_MS)
 
-  it("a timer that is set fires, wherever its process is then", async () => {
+  it("a process can set a timer, which fires even after a later failover", async () => {
     const stage = new Stage()
     const [name] = ["made@x"] as const
     const cluster = await beginning([name], stage, (cluster) => {
@@ -153,7 +153,7 @@ describe("[R11] on the smaller side of a partition that rejoins", () => {
     await cluster.until("it runs", () => cluster.running().length === 1)
   }, TIMEOUT_MS)
 
-  it("an expired lease continues if it was renewed on the other side", async () => {
+  it("the expiry of a name's lease doesn't delete the process if the other side has renewed the lease", async () => {
     const cluster = clusterOf(1)
     await cluster.form("a", "b", "c", "x")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: 2000 }))
@@ -174,7 +174,7 @@ describe("[R11] on the smaller side of a partition that rejoins", () => {
   }, TIMEOUT_MS)
 })
 
-it("only dead nodes are reported as evicted", async () => {
+it("no living node is reported as evicted when a long partition heals", async () => {
   const cluster = clusterOf(1, { maxTombs: Infinity, forgetAfter: "10 seconds", tombAge: "1 second" })
   await cluster.form("a", "b", "c", "x")
   cluster.world.network.partition(["a", "b", "c"], ["x", "y"])

@@ -28,7 +28,7 @@ describe("the engine's internal timers (alarms)", () => {
     assert.deepStrictEqual(rung, ["a", "b", "c"])
   })
 
-  it("don't fire once cancelled, keep nothing in memory, and can't be cancelled after they have fired", () => {
+  it("neither fire nor stay in memory once cancelled, and ignore a cancellation after they have fired", () => {
     const { add, alarms, rung, runTo } = make()
     const first = add(10, "first")
     const second = add(10, "second")
@@ -53,7 +53,7 @@ describe("the engine's internal timers (alarms)", () => {
     }
   })
 
-  it("continue if the fiber that runs their timers ends", () => {
+  it("still fire if their system timer is lost and then replaced", () => {
     const { add, after, alarms, rung, runTo, timers } = make()
     add(10, "first")
     timers.length = 0
@@ -62,7 +62,7 @@ describe("the engine's internal timers (alarms)", () => {
     assert.deepStrictEqual(rung, ["first"])
   })
 
-  it("fire within a minute if their clock was set forward past them, and otherwise at their time", () => {
+  it("fire within a minute if their clock was set forward past them, while later ones keep waiting", () => {
     const { add, alarms, clock, rung, timers } = make()
     add(3_600_000, "hour")
     add(86_400_000, "day")
@@ -121,7 +121,7 @@ describe("the engine's internal timers (alarms)", () => {
     assert.deepStrictEqual(rung.toSorted(), expected.toSorted())
   })
 
-  it.effect("keep fibers running only while an alarm is set", () =>
+  it.effect("fire to the millisecond on Effect's clock, whether they are due in seconds or in days", () =>
     Effect.gen(function* () {
       const clock = yield* Clock.Clock
       const alarms = new Alarms(() => clock.currentTimeMillisUnsafe(), yield* afterInScope)

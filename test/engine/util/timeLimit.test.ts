@@ -20,7 +20,7 @@ const start = Effect.gen(function* () {
 })
 
 describe("a time limit", () => {
-  it.effect("counts from the start of each operation, and interrupts those that are late or not awaited", () =>
+  it.effect("counts from the start of each operation, and interrupts those that are late or whose caller is interrupted", () =>
     Effect.gen(function* () {
       const { begin, interrupted } = yield* start
       const slow = yield* begin(1001)

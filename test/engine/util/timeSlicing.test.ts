@@ -19,7 +19,7 @@ describe("an iteration that is divided into time slices", () => {
       assert.isAtLeast(turns.size, 2)
     }))
 
-  it.effect("doesn't yield if all items fit into one slice", () =>
+  it.effect("completes synchronously if all items fit into one slice", () =>
     Effect.sync(() => {
       const seen: Array<number> = []
       Effect.runSync(inSlices(numbers(SLICE_SIZE - 1), (item) => seen.push(item)))

@@ -29,7 +29,7 @@ const begun = async (
 }
 
 describe("[H23] a response that waits until its state is stored", { timeout: TIMEOUT_MS }, () => {
-  it("isn't sent if its process has crashed meanwhile", async () => {
+  it("never acknowledges a change that a crash of its process has lost", async () => {
     let isToFail = false
     const failing = Effect.gen(function* () {
       while (!isToFail) yield* Effect.sleep(10)
@@ -89,26 +89,29 @@ describe("[H23] a response that waits until its state is stored", { timeout: TIM
 })
 
 describe("[H23] a stream of a process with snapshots", { timeout: TIMEOUT_MS }, () => {
-  it.each([1, 2, 3, 4])("is delivered even if its node is lost before it responds (seed %i)", async (seed) => {
-    const { holder, replica, cluster } = await begun(seed)
-    const [asked] = others(holder, replica)
-    const read = (ledgers: LedgersClient) => Stream.runCollect(ledgers.client(Once, "one").Follow({ op: "second" }))
-    const reading = cluster.begin(asked!, read)
-    await cluster.until("it is on its way", () => keptBy(cluster, holder, "one").length === 1)
-    // the call arrives and its state is kept; the answer does not arrive
-    await cluster.pass(1 + seed)
-    cluster.world.network.cut(holder, asked!)
-    await cluster.pass(20)
-    cluster.world.crash(holder)
-    cluster.world.network.heal()
-    const exit = await cluster.ended(reading)
-    if (Exit.isSuccess(exit)) assert.deepStrictEqual([...exit.value], ["first", "second"])
-    else assert.include(String(exit.cause), "OutcomeUnknown")
-    assert.deepStrictEqual(await cluster.get(asked!, get(Once, "one")), ["first", "second"])
-  })
+  it.each([1, 2, 3, 4])(
+    "is handled once if its node is lost before it responds, and is complete or fails with OutcomeUnknown (seed %i)",
+    async (seed) => {
+      const { holder, replica, cluster } = await begun(seed)
+      const [asked] = others(holder, replica)
+      const read = (ledgers: LedgersClient) => Stream.runCollect(ledgers.client(Once, "one").Follow({ op: "second" }))
+      const reading = cluster.begin(asked!, read)
+      await cluster.until("it is on its way", () => keptBy(cluster, holder, "one").length === 1)
+      // the call arrives and its state is kept; the answer does not arrive
+      await cluster.pass(1 + seed)
+      cluster.world.network.cut(holder, asked!)
+      await cluster.pass(20)
+      cluster.world.crash(holder)
+      cluster.world.network.heal()
+      const exit = await cluster.ended(reading)
+      if (Exit.isSuccess(exit)) assert.deepStrictEqual([...exit.value], ["first", "second"])
+      else assert.include(String(exit.cause), "OutcomeUnknown")
+      assert.deepStrictEqual(await cluster.get(asked!, get(Once, "one")), ["first", "second"])
+    }
+  )
 })
 
-describe("[H23] a process that has ended normally and starts again", { timeout: TIMEOUT_MS }, () => {
+describe("[H23] a permanent process that has stopped itself and starts again", { timeout: TIMEOUT_MS }, () => {
   const ended = async (seed: number) => {
     const cluster = await clusterOf(IDS, { seed }, { restart: "permanent" })
     await cluster.get("a", register(Once, "one"))
@@ -266,7 +269,7 @@ describe("[H23] a node that holds a replica of a state", { timeout: TIMEOUT_MS }
     }
   )
 
-  it("frees the replica's space when the process is deleted", async () => {
+  it("doesn't supply the state of a deleted process to a new process of the same name", async () => {
     const { holder, replica, cluster } = await begun(8)
     await cluster.ended(cluster.moving("one", others(holder, replica)[0]!, holder))
     await cluster.get(replica, add(Once, "one", "second"))

@@ -53,7 +53,7 @@ const writing = async (cluster: Shop, at: number, line: string): Promise<number>
 const sum = (cluster: Shop, id: string) => cluster.get(id, (books) => books.client(Book, NAME).Sum())
 
 describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT_MS }, () => {
-  it("sends little data for a small change anywhere in it, and is complete on the next node", async () => {
+  it("causes little traffic for a small change anywhere in it, and is complete after a failover", async () => {
     const cluster = await filled(20_000)
     for (const at of [0, 10_000, 19_999, 20_000]) {
       assert.isBelow(await writing(cluster, at, `changed ${at}`), 10_000, `at ${at}, of some 4 MB`)

@@ -183,17 +183,21 @@ const checkHistory = async (seed: number, isShared = true): Promise<void> => {
   }
 }
 
-describe("[H23] with a store, no acknowledged change is lost", { timeout: TIMEOUT_MS }, () => {
-  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))(
-    "in a random history (seed %i)",
-    (seed) => checkHistory(seed)
-  )
-  it.each([422, 648])(
-    "if a failover finds an outdated snapshot that ranks higher than the stored one (seed %i)",
-    (seed) => checkHistory(seed, false)
-  )
-  it.each([8, 13])(
-    "if a failover drops a snapshot with the response to a retried call (seed %i)",
-    (seed) => checkHistory(seed)
-  )
-})
+describe(
+  "[H23] with a store, a process that stores each call loses no acknowledged change",
+  { timeout: TIMEOUT_MS },
+  () => {
+    it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))(
+      "in a random history (seed %i)",
+      (seed) => checkHistory(seed)
+    )
+    it.each([422, 648])(
+      "if a failover finds an outdated snapshot that ranks higher than the stored one (seed %i)",
+      (seed) => checkHistory(seed, false)
+    )
+    it.each([8, 13])(
+      "if a failover drops a snapshot with the response to a retried call (seed %i)",
+      (seed) => checkHistory(seed)
+    )
+  }
+)

@@ -41,7 +41,7 @@ const open = async (nested: (state: Ref.Ref<number>) => Effect.Effect<void>, nod
 }
 
 describe("a periodic snapshot that is due during a reentrant call", { timeout: TIMEOUT_MS }, () => {
-  it("is taken if the caller leaves, and the nested handler is the last to end", async () => {
+  it("is taken if the caller stops waiting, and the nested handler is the last to end", async () => {
     const { add, callOuter, cluster } = await open(() => Effect.ensuring(Effect.never, Effect.sleep(EVERY_MS)))
     await add()
     await callOuter(2 * EVERY_MS)

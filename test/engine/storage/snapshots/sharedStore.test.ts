@@ -103,7 +103,7 @@ describe.each([
     }).pipe(Effect.scoped))
 })
 
-it.effect("if two clusters with the same name share a store, the first one logs the likely cause", () =>
+it.effect("if two clusters with the same name share a store, a call in the first one times out, and a warning names the likely cause", () =>
   Effect.gen(function* () {
     yield* TestClock.setTime(Date.UTC(2026, 0, 1))
     const store = yield* build(SnapshotStore.layerMemory)

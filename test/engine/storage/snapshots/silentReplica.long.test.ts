@@ -95,7 +95,7 @@ describe("idle processes on an isolated node", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("a process that stays on an isolated node until the moves have timed out", { timeout: TIMEOUT_MS }, () => {
-  it.each([0, 500, 1000, 1500])("stores its last change (leave after %i ms)", async (delayMs) => {
+  it.each([0, 500, 1000, 1500])("stores its last change when that node leaves (after %i ms)", async (delayMs) => {
     const ids = [..."abcdefghi"]
     const settings = { shutdownTimeout: 5000 }
     const cluster = await clusterOf(ids, { transactions: true, strict: () => ({}), settings }, {

@@ -355,7 +355,7 @@ describe("a snapshot store", { timeout: TIMEOUT_MS }, () => {
     return cluster
   }
 
-  it("restores states after the whole cluster was down, above all earlier epochs", async () => {
+  it("restores the state of a name that is registered again after the whole cluster was down, at a higher epoch", async () => {
     const cluster = await stored(14)
     await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
     await cluster.get("a", add(Ledger, "one", "x"))

@@ -7,7 +7,7 @@ import { itVirtual } from "../../../support/virtualTime.ts"
 import { until } from "../../support.ts"
 
 describe("remembered responses in a snapshot store", () => {
-  itVirtual("are written once, and deleted with their process", () => {
+  itVirtual("aren't all rewritten with each call, survive a restart, and are deleted with their process", () => {
     const Account = Process.make("Account", {
       state: Schema.Int,
       protocol: [
