@@ -132,7 +132,7 @@ describe("sworm doctor", () => {
 })
 
 describe("the reports of the nodes", () => {
-  it.live("list their members", () =>
+  it.live("show each node's members, load, clock offset and memory", () =>
     Effect.gen(function* () {
       const stage = new Stage()
       const { a, b } = yield* startCluster(thingsOf(stage), ["a", "b"], { b: { behindMs: 120_000 } })

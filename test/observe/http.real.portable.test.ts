@@ -226,7 +226,7 @@ describe("access to the HTTP endpoints is refused", () => {
     for (const near of ["127.0.0.1", "::1", "::ffff:127.0.0.1"]) assert.isUndefined(ask(near, "/members"))
   })
 
-  it.live("without the right token, ignoring a token file's final line break", () =>
+  it.live("without the right token, which is compared without its final line break", () =>
     Effect.gen(function* () {
       const { ask } = yield* start({ token: "right\n" })
       assert.strictEqual(yield* status(ask("/members", { headers: { authorization: "Bearer right" } })), 200)
@@ -238,7 +238,7 @@ describe("access to the HTTP endpoints is refused", () => {
       }
     }))
 
-  it.live("if the token is empty", () =>
+  it.live("if the token is empty, because the node fails to start", () =>
     Effect.gen(function* () {
       assert.match((yield* Effect.flip(Effect.scoped(start({ token: "" })))).message, /it is empty/)
     }))

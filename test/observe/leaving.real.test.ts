@@ -26,7 +26,7 @@ const cases: ReadonlyArray<readonly [on: RuntimeName, ...args: ReadonlyArray<str
 
 for (const [on, ...args] of cases) {
   it.live(
-    `finishes the stop hooks, and doesn't wait for the timeout (${[on, ...args].join(", ")})`,
+    `on SIGINT, sworm run lets the stop hooks finish, and kills no node (${[on, ...args].join(", ")})`,
     () =>
       Effect.gen(function* () {
         const { ended, pid, said } = yield* start(on, args)
@@ -40,14 +40,14 @@ for (const [on, ...args] of cases) {
 }
 
 for (const on of runtimeNames) {
-  it.live(`doesn't keep a program alive that has closed its node (${on})`, () =>
+  it.live(`sworm run lets a program end that has closed its node (${on})`, () =>
     Effect.gen(function* () {
       const { said } = yield* start(on, ["ends"])
       yield* waitUntil("the program has ended", () => said().includes("has ended (exit code 0)"))
     }), timeout_ms)
 }
 
-it.live("sends nothing through a channel of the program's own", () =>
+it.live("under sworm run, a program's forked child sends it no IPC message", () =>
   Effect.gen(function* () {
     const { said } = yield* start("node", ["forks"])
     assert.include(said(), "the child has exited with 0")

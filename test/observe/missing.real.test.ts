@@ -30,7 +30,7 @@ describe("a node counts as missing", () => {
     expect(looks("a", [1, "a b"], [2, "a b c"], [8, "a b- c"], [9, "a b- c-"])).toEqual(["", "", "b", "bc"])
   })
 
-  it("unless another has its address, however close their starts were", () => {
+  it("unless another node has its address, however close their starts were", () => {
     expect(looks("a", [1, "a b"], [3, "a b d=b"], [5, "a b- d=b"])).toEqual(["", "", ""])
   })
 

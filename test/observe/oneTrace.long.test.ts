@@ -124,7 +124,7 @@ describe.each(backends)("a trace on %s", (backend) => {
     assert.deepStrictEqual(collector.failed, [])
   })
 
-  it("has no span for a local call, and follows one that moves with its process", async () => {
+  it("has no extra span for a local call, and follows a call that moves with its process", async () => {
     const { collector, request } = await open(backend)
     const credit = Effect.flatMap(account("ada@a"), (one) => one.Credit())
     await request(credit)

@@ -40,7 +40,7 @@ describe("compareNames", () => {
 })
 
 describe("/find", () => {
-  it.live("finds the best matches first, in any case, and aliases", () =>
+  it.live("lists the best matches first, ignores case, and also searches aliases", () =>
     Effect.gen(function* () {
       const { counters, read } = yield* start()
       for (const name of ["DTW-10", "DTW-2", "adtw", "dtw", "ORD", "a.c", "Detroit"]) {

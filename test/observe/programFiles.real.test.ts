@@ -11,7 +11,7 @@ vi.mock("node:fs", async (importOriginal) => {
   return { ...original, statSync: vi.fn(original.statSync) }
 })
 
-it("the file watcher reports a file that is saved just after a poll", async () => {
+it("the file watcher reports a file that is saved in the middle of a poll", async () => {
   const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "sworm-files-")))
   onTestFinished(() => fs.rmSync(folder, { recursive: true }))
   const paths = [join(folder, "a.ts"), join(folder, "b.ts")]

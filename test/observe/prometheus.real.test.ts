@@ -20,14 +20,14 @@ interface Dashboard {
 }
 const dashboard = JSON.parse(readFileSync(join(root, "examples/observe/dashboard.json"), "utf8")) as Dashboard
 
-it("the dashboard computes rates over an interval that fits Prometheus's scrape interval", () => {
+it("the Grafana dashboard computes rates over an interval that fits Prometheus's scrape interval", () => {
   const ranges = dashboard.panels.flatMap(({ targets }) => targets.flatMap(({ expr }) => expr.match(/\[.*?\]/g) ?? []))
   assert.isAbove(ranges.length, 5)
   assert.deepStrictEqual(new Set(ranges), new Set(["[$__rate_interval]"]))
 })
 
 needing(withPrometheus).describe("Prometheus", () => {
-  it("accepts the alert rules and the metrics of a node", () => {
+  it("accepts the alert rules", () => {
     const { status, stdout } = spawnSync("promtool", ["check", "rules", rules], { encoding: "utf8" })
     assert.strictEqual(status, 0, stdout)
   })

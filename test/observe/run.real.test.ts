@@ -16,7 +16,7 @@ import { pidsIn, swormRun } from "./running.ts"
 
 describe("sworm run with three nodes", () => {
   it.live(
-    "restarts a killed node, restarts all one by one, and ends with its command",
+    "restarts a killed node, restarts all one by one, and stops all on SIGTERM",
     () =>
       Effect.gen(function* () {
         const port = yield* freePort
@@ -93,7 +93,7 @@ describe("sworm run", () => {
 
   for (const on of runtimeNames) {
     it.live(
-      `adds a node, replaces the next node when the last is ready, and all end if the command is killed (${on})`,
+      `on SIGHUP adds a node and replaces the others one by one, and leaves no node if it is killed (${on})`,
       () =>
         Effect.gen(function* () {
           const port = yield* freePort

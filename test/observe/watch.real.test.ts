@@ -62,7 +62,7 @@ describe("sworm run --watch", () => {
   const cases: ReadonlyArray<readonly [RuntimeName, number]> = [["node", 1], ["deno", 1], ["bun", 2]]
   for (const [on, count] of cases) {
     it.live(
-      `restarts ${count} when a file is saved, and keeps the states (${on})`,
+      `restarts its nodes when a file is saved, and keeps the states (${count} on ${on})`,
       () =>
         Effect.gen(function* () {
           const { adds, ended, pid, read, said, save, total } = yield* runCopy(on, count)
@@ -121,7 +121,7 @@ describe("sworm run --watch", () => {
   )
 
   it.live(
-    "starts a program that was broken when its file is saved, and explains a port in use",
+    "starts a broken program once its file is fixed, and explains a port in use",
     () =>
       Effect.gen(function* () {
         const cwd = yield* copyProgram

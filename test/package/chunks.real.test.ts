@@ -106,7 +106,7 @@ needing(onNode).describe("the built package", () => {
       expect(runFile(name, "counter.ts")).toMatch(/^42$/m)
     })
 
-    it("runs the command", () => {
+    it("runs the sworm command", () => {
       const { bin } = JSON.parse(read(`${PACKAGE}/package.json`))
       expect(read(join(PACKAGE, bin.sworm))).toMatch(/^#!/)
       expect(runFile(name, join(PACKAGE, bin.sworm), "--version")).toMatch(/^sworm v\S+$/)

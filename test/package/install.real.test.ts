@@ -186,7 +186,7 @@ needing(onNode).describe("[U6] the installed package", () => {
     assert.match(sh("bun-url", "bun run sworm --version"), /^sworm v/m)
   }, timeout_ms)
 
-  it("isn't packed if it would not run", () => {
+  it("can't be packed from the sources, and the error names `npm pack ./dist`", () => {
     const { status, stderr } = spawnSync("npm", ["pack"], { cwd: join(place, "sworm"), encoding: "utf8" })
     assert.notStrictEqual(status, 0)
     assert.include(stderr, "npm pack ./dist")

@@ -85,7 +85,7 @@ it.each(["ci", "nightly", "release", "site"])("the workflow %s calls scripts tha
   for (const [call, task, file] of calls) expect(task === undefined ? read(file!) : scripts[task], call).toBeTruthy()
 })
 
-it("each pattern of generated files matches a file", () => {
+it("each pattern for generated files in .gitattributes matches a file", () => {
   const patterns = read(".gitattributes").match(/[^/\s]\S*(?= linguist-generated)/g)!
   expect(patterns).toContain("adapters/observe/page/js.ts")
   execFileSync("git", ["ls-files", "--error-unmatch", ...patterns], { cwd: root })

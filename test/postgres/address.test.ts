@@ -56,7 +56,7 @@ const unreadable: ReadonlyArray<readonly [address: string, problem: string]> = [
 ]
 
 describe("an address of PostgreSQL", () => {
-  it("has hosts, ports and parameters", () => {
+  it("is parsed into hosts, ports and parameters", () => {
     for (const [text, hosts, rest] of readable) {
       const address = parseAddress(text)
       if ("problem" in address) return assert.fail(`${text}: ${address.problem}`)

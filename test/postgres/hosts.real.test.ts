@@ -22,7 +22,7 @@ const failureAt = (url: string) =>
 const sqlAt = (url: string) =>
   Effect.map(Layer.build(ownClient({ url })), (context) => Context.get(context, SqlClient.SqlClient))
 
-needing(withPostgres).describe("several hosts", () => {
+needing(withPostgres).describe("with an address of one or more hosts", () => {
   const aDatabase = onOneServer()
 
   logging("all stores find the primary, and the next one after a failover", () =>

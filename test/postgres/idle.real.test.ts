@@ -37,7 +37,7 @@ const counters = Bank.toLayer(Counter, {
   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
 })
 
-needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
+needing(withPostgres).describe("when PostgreSQL may end sessions", () => {
   const aDatabase = onOneServer()
 
   /** Opens the backend's store. `sent` lists its writes of the key, and each `select 1`. */
@@ -54,7 +54,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
     return { administer, put, sent, store, wire }
   })
 
-  logging("or has kept it open, a write after an idle time takes one round trip", () =>
+  logging("a write on an idle, open session takes one round trip", () =>
     Effect.gen(function* () {
       const { administer, put, sent } = yield* storeOnWire
       yield* put("1")
@@ -64,7 +64,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
       assert.deepStrictEqual(sent, ["write"])
     }))
 
-  logging("a node starts a process without a warning", (logged) =>
+  logging("after losing one, a node starts a process without a warning", (logged) =>
     Effect.gen(function* () {
       const { administer, url } = yield* aDatabase()
       const node = Bank.layer.pipe(
@@ -79,7 +79,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
       assert.deepStrictEqual(logged, [])
     }))
 
-  logging("leases are granted and revoked", () =>
+  logging("leases are granted and revoked after a session has ended", () =>
     Effect.gen(function* () {
       const { administer, put, store, wire } = yield* storeOnWire
       yield* put("1")
@@ -94,7 +94,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
     }))
 
   logging(
-    "whose transaction has committed, the write is neither retried nor reported as rejected",
+    "if one ends whose transaction has committed, the write is neither retried nor reported as rejected",
     () =>
       Effect.gen(function* () {
         const { put, store, wire } = yield* storeOnWire
@@ -106,7 +106,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
       })
   )
 
-  logging("a copy of a store reads and writes", () =>
+  logging("the copy command reads and writes after its session has ended", () =>
     Effect.gen(function* () {
       const { administer, url } = yield* aDatabase()
       const database = yield* openDatabaseSession(url)
@@ -117,7 +117,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
       assert.deepStrictEqual(yield* database.read({ sql: "select n from copied", params: [] }), [{ n: 1 }])
     }))
 
-  logging("for idle_session_timeout, all stores write at the first attempt", () =>
+  logging("all stores write at the first attempt after idle_session_timeout", () =>
     Effect.gen(function* () {
       const { administer, name, url } = yield* aDatabase()
       yield* administer(`alter database ${name} set idle_session_timeout = '1s'`)
@@ -135,7 +135,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
       yield* writeAll(2)
     }))
 
-  logging("a moment ago, fenced values can still be read and written", () =>
+  logging("fenced values can be read and written just after their session has ended", () =>
     Effect.gen(function* () {
       const { administer, url } = yield* aDatabase()
       const fenced = yield* fencedOn(clientAt(url))

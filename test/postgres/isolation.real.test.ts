@@ -32,7 +32,7 @@ needing(withPostgres).describe("with default_transaction_isolation = serializabl
       })
   )
 
-  logging("the layers fail at their start with another driver", () =>
+  logging("the layers fail at their start with a driver other than @effect/sql-pg", () =>
     Effect.gen(function* () {
       const client = layerPostgres((yield* aDatabase()).server.port)
       assert.include((yield* Effect.flip(nodeOn(client))).message, REFUSAL)
@@ -40,7 +40,7 @@ needing(withPostgres).describe("with default_transaction_isolation = serializabl
     }))
 
   needing(withPgbouncer).describe("behind pgbouncer", () => {
-    logging("the layer fails at its start, and works with the setting for its role", () =>
+    logging("the layer fails at its start, unless its role has read committed", () =>
       Effect.gen(function* () {
         const { administer, name, server } = yield* aDatabase()
         const pooled = Effect.map(startPooler(server), (url) => clientAt(url.replace(/postgres$/, name)))

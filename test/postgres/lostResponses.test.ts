@@ -19,13 +19,13 @@ const writeFinding = (stored: PgRow) => {
   return makeFencedStore(connection, tablesOf("public", "sworm_"), Effect.void, 1000).write("a", written)
 }
 
-it.effect("a fenced write succeeds if its first attempt is stored", () =>
+it.effect("a fenced write whose response is lost succeeds if its first attempt was stored", () =>
   Effect.map(
     writeFinding({ epoch: 1, copy: '["a",1]', value: "5" }),
     (stored) => assert.deepStrictEqual(stored, written)
   ))
 
-it.effect("a fenced write has an unknown outcome if a later instance has written since", () =>
+it.effect("a fenced write whose response is lost has an unknown outcome if a later instance has written since", () =>
   Effect.map(
     Effect.flip(writeFinding({ epoch: 2, copy: '["b",1]', value: "5" })),
     ({ message }) => assert.include(message, "the connection broke")

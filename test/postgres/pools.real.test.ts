@@ -38,7 +38,7 @@ const occupy = Effect.fnUntraced(function* ({ administer }: TestDatabase, sql: S
 const urlOf = (first: number, second: number): string =>
   `postgres://postgres@127.0.0.1:${first},127.0.0.1:${second}/postgres`
 
-needing(withPostgres).describe("pools", () => {
+needing(withPostgres).describe("the connection pools of a PostgreSQL client", () => {
   const aDatabase = onOneServer()
 
   logging("the program's slow statements don't starve the stores", (logged) =>

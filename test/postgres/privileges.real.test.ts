@@ -86,7 +86,7 @@ needing(withPostgres).describe("a role in PostgreSQL", () => {
       assert.deepStrictEqual(logged, [])
     }))
 
-  logging("is told each of those rights that it lacks", (logged) =>
+  logging("is told each right on a table or function that it lacks", (logged) =>
     Effect.gen(function* () {
       const { administer, client, grantAll, role, url } = yield* hardened
       yield* useAll(clientAt(url))

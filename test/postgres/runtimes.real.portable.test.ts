@@ -11,7 +11,7 @@ import { startServer, withPostgres } from "./servers.ts"
 
 needing(withPostgres).describe("the backend on PostgreSQL", () => {
   it.live(
-    "registers, finds, calls and moves processes, with an address, and with two clients of the program's own",
+    "registers, finds, calls and moves processes, with one node on a URL and one on the program's own client",
     () =>
       Effect.scoped(Effect.gen(function* () {
         const { port, url } = yield* startServer()

@@ -84,7 +84,7 @@ needing(withPostgres).describe("the store in PostgreSQL", () => {
     }))
 
   test(
-    "the stores of states, names and fenced values share its database, whichever is first",
+    "the stores of states, names and fenced values share its database, whichever is opened first",
     () =>
       Effect.gen(function* () {
         const server = yield* startServer()

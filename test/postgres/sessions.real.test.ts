@@ -77,7 +77,7 @@ const cases = (): void => {
   for (const [way, need, urlOf] of ways) {
     needing(need).describe(way, () => {
       logging(
-        "stay limited while a standby is unavailable, and none stops waiting for it",
+        "stay limited while a synchronous standby is unavailable, and none stops waiting for it",
         () =>
           Effect.gen(function* () {
             const server = yield* startServer()

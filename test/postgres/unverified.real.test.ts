@@ -15,7 +15,7 @@ it.live.each(
     ["db.invalid/d?sslmode=verify-full", 0],
     ["localhost,127.0.0.1,[::1]/d", 0]
   ] as const
-)("sworm doctor reports unverified TLS while the client exists: %s", ([address, count]) =>
+)("sworm doctor reports only remote hosts with unverified TLS: %s", ([address, count]) =>
   Effect.gen(function* () {
     const notices = Effect.map(
       makeDiagnosis(yield* Membership, yield* Metrics.MetricsRefresh),

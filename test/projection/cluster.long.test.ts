@@ -198,7 +198,7 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     await until(() => !table.rows.has("stray"))
   })
 
-  it("deletes nothing if its store is empty, and reports the rows", async () => {
+  it("deletes no row if the store has no process, and reports the unknown rows", async () => {
     const table = new MemoryTable(namesOf(50))
     const { pass, run, skip } = await open(backend, writingTo(table))
     assert.match(await run(whyNotCaughtUp), /has not deleted 50 rows/)

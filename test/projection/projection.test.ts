@@ -116,7 +116,7 @@ it("sqlTable rejects a schema or options that don't describe a table", () => {
   assert.throws(() => Projection.sqlTable(Report, { table: "t", tombstones: "t" }), /of their own/)
 })
 
-it.effect("a layer that can't work fails at the start, and says why", () =>
+it.effect("Projection.layer fails at the start on a layerClient or without `write`, and says why", () =>
   Effect.gen(function* () {
     const reasonOf = (layer: Layer.Layer<never, unknown>) =>
       Effect.map(Effect.flip(Effect.sandbox(Layer.build(layer))), Cause.pretty)

@@ -25,7 +25,7 @@ it("code and mayHaveRun don't change how an error is compared or encoded", () =>
   assert.include(Schema.decodeSync(CallError)(encoded), { code: "MailboxFull", mayHaveRun: true })
 })
 
-it("a subclass inherits the code, or keeps its own", () => {
+it("a subclass of CallError inherits the code, or keeps its own", () => {
   class Busy extends Overloaded {}
   class Coded extends CallError.extend<Coded>("Coded")({ code: Schema.String }) {}
   assert.strictEqual(new Busy(full).code, "Overloaded")
@@ -85,7 +85,7 @@ it("a program's own errors are passed on unchanged", () => {
   }
 })
 
-it("a rejection that a handler passes on keeps its class and fields, but has mayHaveRun", () => {
+it("a rejection that a handler passes on keeps its class and fields, but gets mayHaveRun: true", () => {
   const { Forbidden, KeyReused, StoreUnavailable } = SwormError
   for (const Class of [CallError, Overloaded, Forbidden, KeyReused, StoreUnavailable, Remote.Unreachable]) {
     const error = errorForCaller(new Class({ ...full, detail: "why", mayHaveRun: false })) as object

@@ -47,7 +47,7 @@ describe("CallTable", () => {
     assert.isUndefined(table.receive(caller, 1, "p", 100))
   })
 
-  it("executes a call again only if that call was explicitly forgotten", () => {
+  it("treats a call as new after `forget`, and still knows the other calls", () => {
     const table = new CallTable()
     table.receive(caller, 1, "p", 100)
     table.receive(caller, 2, "p", 100)

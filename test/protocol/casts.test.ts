@@ -104,7 +104,7 @@ describe("CastNumbers", () => {
     assert.strictEqual(numbers.next("s", "one", 0, 100).first, 1)
   })
 
-  it("is bounded: the oldest name starts a new series", () => {
+  it("forgets the oldest name when it has more than 100,000", () => {
     const numbers = new CastNumbers()
     for (let i = 0; i <= 100_000; i++) numbers.next("s", String(i), 0)
     assert.strictEqual(numbers.size, 100_000)
@@ -222,7 +222,7 @@ describe("CastLog", () => {
     assert.strictEqual(log.size, 1)
   })
 
-  it("waits longer while the missing cast may arrive with a move", () => {
+  it("waits the full time again for a missing cast after `restartWaits`", () => {
     const log = logAt(1)
     arrives(log, numbered(3), 3, 0)
     log.restartWaits(400)

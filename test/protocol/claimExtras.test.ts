@@ -74,7 +74,7 @@ describe("applyChange", () => {
 
   const cases: ReadonlyArray<readonly [string, Change, Claim, Partial<Claim>]> = [
     ["adds a group at the end", { _tag: "Join", group: "i" }, joined, { groups: ["g", "h", "i"] }],
-    ["leaves", { _tag: "Leave", group: "g" }, joined, { groups: ["h"] }],
+    ["removes a group", { _tag: "Leave", group: "g" }, joined, { groups: ["h"] }],
     ["sets metadata", { _tag: "Metadata", metadata: { a: 1 } }, joined, { metadata: { a: 1 } }],
     ["removes metadata", { _tag: "Metadata", metadata: undefined }, { ...joined, metadata: 1 }, {
       metadata: undefined
@@ -148,7 +148,7 @@ describe("applyChange", () => {
   })
 
   it.prop(
-    "keeps each name once, one timer for each id, and no empty extras",
+    "keeps each group and alias once, one timer for each id, and no empty extras",
     [list(anyChange, 0, 25)],
     ([changes]) => {
       const { extras, groups } = apply(changes)
@@ -396,14 +396,14 @@ describe("mustRestartForLink", () => {
 
 describe("nextFiringMs", () => {
   const cases: ReadonlyArray<readonly [string, number, number, number, number]> = [
-    ["before the first time", 1000, 100, 0, 1000],
-    ["at the first time: one period later", 1000, 100, 1000, 1100],
-    ["just before the next time", 1000, 100, 999, 1000],
-    ["within a period", 1000, 100, 1001, 1100],
-    ["at the end of a period", 1000, 100, 1099, 1100],
-    ["on a multiple of the period", 1000, 100, 1100, 1200],
-    ["long after: missed times are skipped", 1000, 100, 9_999_950, 10_000_000],
-    ["with an infinite period", 1000, Infinity, 2000, Infinity]
+    ["is the first time if that is still ahead", 1000, 100, 0, 1000],
+    ["is one period later at the first time", 1000, 100, 1000, 1100],
+    ["is the first time until just before that time", 1000, 100, 999, 1000],
+    ["is the end of a period that has just begun", 1000, 100, 1001, 1100],
+    ["is the end of a period that is nearly over", 1000, 100, 1099, 1100],
+    ["is one period later on a multiple of the period", 1000, 100, 1100, 1200],
+    ["skips the times that were missed", 1000, 100, 9_999_950, 10_000_000],
+    ["is Infinity after the first time if the period is infinite", 1000, Infinity, 2000, Infinity]
   ]
   it.each(cases)(
     "%s",
@@ -412,7 +412,7 @@ describe("nextFiringMs", () => {
 
   const millis = int(0, 2 ** 41)
   it.prop(
-    "is later than now, by one period at most, and a multiple of the period after the start",
+    "is the first time after now that is a whole number of periods after the start",
     [millis, int(1, 1e9), millis],
     ([atMs, everyMs, nowMs]) => {
       const next = nextFiringMs(atMs, everyMs, nowMs)

@@ -116,7 +116,7 @@ describe("the state machine of a registry entry", () => {
 })
 
 describe("a random history of a name", () => {
-  it("never lowers an epoch, reverts no deletion, changes nothing else, and lets only the instance with the name serve", () => {
+  it("never lowers an unreleased claim's epoch, reverts no deletion, and lets only a live or adopted claim serve", () => {
     for (let seed = 1; seed <= 300; seed++) {
       const random = seededRandom(seed)
       const below = (limit: number): number => Math.floor(random() * limit)

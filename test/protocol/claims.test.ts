@@ -99,7 +99,7 @@ describe("supersedes", () => {
     ["holds for a claim before the other with all its registrations", held("1/a", claim(3, [r2, r1, r3])), true],
     ["[H16] doesn't hold without one of the other's registrations", held("1/a", claim(3, [r1, r3])), false],
     ["doesn't hold for a claim after the other", held("1/a", claim(1, [r1, r2])), false],
-    ["itself", mine, false]
+    ["doesn't hold for the claim itself", mine, false]
   ]
   it.each(cases)("%s", (_, other, expected) => assert.strictEqual(supersedes(other, mine), expected))
 })
@@ -624,7 +624,7 @@ describe("decide R5: this node's claim ranks first", () => {
       decision: { _tag: "Renew", epoch: 5, registrations: [r1, r2, r3] }
     },
     {
-      name: "[H16] [H8] both: raises the epoch and adds the registrations",
+      name: "[H16] [H8] a lost claim has the same epoch and other registrations: raises mine and adds them",
       entries: { [self]: entry(claim(5, [r1], { start: 1 })), "1/a": entry(claim(5, [r2])) },
       running: "live",
       gone: ["1/a"],
@@ -785,7 +785,7 @@ describe("decide R6: moves", () => {
       decision: { _tag: "Resume", epoch: 10 }
     },
     {
-      name: "[H7] it serves beside a living copy that is not its source",
+      name: "[H7] my live copy does nothing below a prepared copy and another live copy",
       entries: { [self]: entry(claim(3, [r1])), "1/b": target, "1/c": entry(claim(4, [r1])) },
       running: "live",
       decision: undefined
@@ -846,7 +846,7 @@ describe("decide R6: moves", () => {
       decision: { _tag: "TakeOver", epoch: 5, registrations: [r1], from: released(4, [r1]) }
     },
     {
-      name: "[H10] a node that isn't the home doesn't",
+      name: "[H10] a node that isn't the home doesn't start the process above its released claim",
       entries: { [self]: entry(released(4, [r1])) },
       home: false,
       decision: undefined
@@ -1034,7 +1034,7 @@ describe("decide R8: an orphaned claim that a live node has released", () => {
       decision: { _tag: "TakeOver", epoch: 5, registrations: [r1], from: handed }
     },
     ...[orphan, handed].map((claim): Case => ({
-      name: `[H14] [R8] nobody but the home: successor ${claim.successor ?? "none"}`,
+      name: `[H14] [R8] a node that isn't the home doesn't start it: successor ${claim.successor ?? "none"}`,
       entries: { "1/a": entry(claim) },
       gone: ["1/b"],
       home: false,
@@ -1047,26 +1047,27 @@ describe("decide R8: an orphaned claim that a live node has released", () => {
       decision: { _tag: "TakeOver", epoch: 5, registrations: [r1], from: released(4, [r1], self) }
     },
     {
-      name: "[R8] released to me, but I have no copy: otherwise I say so, since all others wait for me",
+      name: "[R8] released to me, but I have no copy: otherwise I say so, since all others wait for me (Decline)",
       entries: { "1/a": entry(released(4, [r1], self)), "1/c": entry(claim(3, [r2])) },
       gone: ["1/a", "1/c"],
       home: false,
       decision: { _tag: "Decline", epoch: 5, registrations: [r1, r2], from: released(4, [r1], self) }
     },
     {
-      name: "[R8] once the successor has said so, the home starts it",
+      name: "[R8] once the successor has declined it, the home starts it",
       entries: { "1/a": entry(released(4, [r1], "1/b")), "1/b": entry(released(5, [r1])) },
       home: true,
       decision: { _tag: "TakeOver", epoch: 6, registrations: [r1], from: released(5, [r1]) }
     },
     {
-      name: "[R8] released to me, but I have no copy, and a living one waits for me: I say so",
+      name: "[R8] released to me, but I have no copy, and a living one waits for me: I decline it",
       entries: { "1/a": entry(released(4, [r1], self)), "1/c": entry(claim(3, [r1])) },
       home: false,
       decision: { _tag: "Decline", epoch: 5, registrations: [r1], from: released(4, [r1], self) }
     },
     {
-      name: "[R11] released to me, whose copy has continued below it: others had kept the claim for me",
+      name:
+        "[R11] released to me, whose copy has continued below it: others had kept the claim for me, so my copy renews itself",
       entries: { "1/a": entry(released(4, [r1], self)), [self]: entry(claim(3, [r2])) },
       running: "live",
       decision: { _tag: "Renew", epoch: 5, registrations: [r1, r2] }
@@ -1166,7 +1167,7 @@ describe("decide R8: released claims", () => {
       decision: { _tag: "Erase", by }
     },
     {
-      name: "[H10] stay while the process is still on this node",
+      name: "[H10] don't include a superseded live claim, which is merged instead of erased",
       entries: { [self]: entry(claim(4, [r1])), "1/a": entry(claim(5, [r1])) },
       running: "live",
       decision: { _tag: "Settle", survivor: held("1/a", claim(5, [r1])) }

@@ -126,7 +126,7 @@ describe("the binary codec", () => {
     for (const value of values) assert.deepStrictEqual(copy(msgpack.encode([value])), copy(older.pack([value])))
   })
 
-  it("encodes numbers of a fixed size as their bytes, and nothing else", () => {
+  it("encodes a typed array or a DataView as exactly the bytes that it covers", () => {
     class Holder {
       readonly held: unknown
       constructor(held: unknown) {
@@ -150,7 +150,7 @@ describe("the binary codec", () => {
     assert.deepStrictEqual(sent({ a: 1 }), { a: 1 })
   })
 
-  it("can be used by a value's own encoding function", () => {
+  it("can be called by a getter of the value that it is encoding", () => {
     const inner = { a: "inner".repeat(1000) }
     let bytes = new Uint8Array()
     const outer = {

@@ -63,13 +63,13 @@ describe("a process with pending sends (hasSends)", () => {
     assert.strictEqual(hasEndedByForce(after(...writes), deletedIds, -1), isForced)
   })
 
-  it.each([true, false])("keeps the flag until the next holder has stored a snapshot: %s", (preservesMark) => {
+  it.each([true, false])("keeps the flag until the next write without preservesMark: %s", (preservesMark) => {
     const { claim } = after(marked, { ...running(B, 6, "1"), preservesMark })
     assert.strictEqual(claim?.extras?.hasSends === true, preservesMark)
   })
 })
 
-describe("a write of a durable name", () => {
+describe("writing to a durable name's record", () => {
   it.each([
     ["the first claim", [], running(A, 5, "1"), "written", 5],
     ["a change by the same instance", [running(A, 5, "1")], running(A, 5, "1"), "written", 5],
@@ -97,7 +97,7 @@ describe("a write of a durable name", () => {
     ["its expiry and its deletion", [running(B, 6, "1")], ending(A, 5, toLapseMarker("1"), "1"), "written", undefined],
     ["a failover after its expiry", [ending(A, 5, toLapseMarker("1"))], running(B, 6, "1"), "ended", undefined],
     ["its deletion by a node with an older view", [running(A, 5, "1")], ending(B, 3, "1"), "written", undefined]
-  ])("%s", (_, before, write, outcome, epoch) => {
+  ])("gives the expected outcome and epoch for %s", (_, before, write, outcome, epoch) => {
     const [record, became] = applyWrite(before.length === 0 ? undefined : after(...before), write)
     assert.strictEqual(became, outcome)
     assert.strictEqual(record.claim?.epoch, epoch)

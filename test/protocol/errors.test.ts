@@ -30,7 +30,7 @@ const logged = (logger: Logger.Logger<unknown, string>, ...message: ReadonlyArra
 }
 
 describe("an error that is printed", () => {
-  it.each(errors.map((error) => [error._tag, error] as const))("%s", (tag, error) => {
+  it.each(errors.map((error) => [error._tag, error] as const))("shows its tag and message: %s", (tag, error) => {
     const text = `${tag}: ${error.message}`
     assert.strictEqual(String(error), text)
     for (const shown of [error.stack ?? "", inspect(error), Cause.pretty(Cause.fail(error))]) {
@@ -43,7 +43,7 @@ describe("an error that is printed", () => {
   })
 })
 
-describe("the field name", () => {
+describe("the error field `name`", () => {
   it.each(named.map((error) => [error._tag, error] as const))("of %s is the name of the process", (tag, error) => {
     assert.strictEqual(error.name, "visits")
     assert.strictEqual({ ...error }.name, "visits")

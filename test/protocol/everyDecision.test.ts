@@ -87,7 +87,7 @@ describe("[H29] a network partition with more restarts on one side", () => {
     }
   })
 
-  it("[H29] doesn't let the restarts decide whose state survives, and preserves the continuity", () => {
+  it("[H29] puts the instance with more restarts first, whichever state is older", () => {
     const turned = [quiet, busy].map(({ claim, section }) =>
       held(section, { ...claim, continuity: 9000 - claim.epoch })
     )
@@ -95,7 +95,7 @@ describe("[H29] a network partition with more restarts on one side", () => {
     assert.isBelow(quiet.claim.continuity, busy.claim.continuity)
   })
 
-  it("[H29] is documented", () => {
+  it("[H29] is described in docs/splits.md", () => {
     const page = readFileSync(fileURLToPath(new URL("../../docs/splits.md", import.meta.url)), "utf8")
     assert.match(page, /epoch order favours the side with more/i)
   })

@@ -56,7 +56,7 @@ const cases: ReadonlyArray<readonly [what: string, failure: unknown, text: strin
       throw new Error()
     }
   }, "something that has no text"],
-  ["controls", "a\u001b[2Jb\u202ec\nd", "a\\u001b[2Jb\\u202ec\nd"]
+  ["control characters as escapes", "a\u001b[2Jb\u202ec\nd", "a\\u001b[2Jb\\u202ec\nd"]
 ]
 
 describe("the text of a failure", () => {

@@ -40,7 +40,7 @@ const graveyard = (discharged = false): DeadSections => ({
 
 type Told = ReadonlyArray<readonly [SectionId, NameEntry]>
 
-describe("the remaining registry entries of a dead node", () => {
+describe("the cleanup of a dead node's registry entries", () => {
   const cases: ReadonlyArray<readonly [what: string, dead: NameEntry, others: Told, expected: string]> = [
     ["[R9] keeps a claim that nobody has taken over", entry(claim(5, ["r"])), [], "Claim"],
     [
@@ -124,7 +124,10 @@ describe("deleted registrations among a dead node's entries", () => {
     ["cover nothing if nothing else is known", entry(undefined, ends), [], false],
     ["don't cover that section's own claim", entry(claim(5, ["r"]), ends), [], false],
     ["cover a claim in another section", entry(undefined, ends), [[other, entry(claim(9, ["r"]))]], true],
-    ["cover a claim with a lower epoch", entry(undefined, ends), [[other, entry(claim(5, ["s"]))]], true],
+    ["cover a claim of another registration at the same epoch", entry(undefined, ends), [[
+      other,
+      entry(claim(5, ["s"]))
+    ]], true],
     ["don't cover a later registration", entry(undefined, ends), [[other, entry(claim(6, ["s"]))]], false]
   ]
   it.each(cases)("%s", (_, mine, others, expected) => {

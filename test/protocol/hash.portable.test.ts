@@ -97,7 +97,7 @@ describe("hash32", () => {
   )
 
   it.prop(
-    "equals it for any UTF-16 code units, paired or not",
+    "equals the reference for any UTF-16 code units, paired or not",
     [list(int(0xd700, 0xe0ff), 0, 12)],
     ([units]) => {
       const text = String.fromCharCode(...units)
@@ -289,7 +289,7 @@ describe("weightedScore", () => {
   })
 
   it.prop(
-    "grows with the weight, and is above 0 for any weight except 0",
+    "grows with the weight, and is above 0 only for a positive weight",
     [hash, hash, int(1, 1000)],
     ([name, node, w]) => {
       assert.isTrue(weightedScore(name, node, w) > 0 && weightedScore(name, node, w) < Infinity)

@@ -55,7 +55,7 @@ describe("the history of a name", () => {
     expect(historyOf([], undefined)).toEqual([])
   })
 
-  it("is bounded, and can be sent", () => {
+  it("is limited to 100 events, also in a report to another node", () => {
     const many = Array.from({ length: 300 }, (_, i) => change(i, held(A, i + 1, 0), held(A, i + 2, 0)))
     const accounts = seenOn(A, ...many)
     expect(historyOf(accounts, undefined)).toHaveLength(100)

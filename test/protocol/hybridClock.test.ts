@@ -23,7 +23,7 @@ describe("HybridClock", () => {
     assert.isTrue(stampMillis(last) - wall < 5, "5,000 stamps lead by less than 5 ms")
   })
 
-  it("returns the last timestamp that it has issued or seen", () => {
+  it("has the last timestamp that it has issued or seen in `last`", () => {
     const clock = new HybridClock()
     assert.strictEqual(clock.last, 0)
     const issued = clock.next(wall)

@@ -14,7 +14,7 @@ const entriesOf = (bytes: Uint8Array): ReadonlyArray<Uint8Array> => {
 }
 
 describe("the caller and payload fingerprint of a stored response", () => {
-  it("are stored only if the message asks for them", () => {
+  it("are left out of the encoding if none are given", () => {
     const answers = new ResponseCache()
     answers.add("Pay\n1", [0, "paid"], now)
     assert.deepStrictEqual(msgpack.decode(answers.encode()), ["Pay\n1", 5, 0, "paid"])

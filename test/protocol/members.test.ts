@@ -78,7 +78,7 @@ const pass = (
 const statusOf = (a: Swim, id: string): Status | undefined => a.members.get(id)?.status
 
 describe("[P73] a member that is not ready", () => {
-  it("[P73] is pinged, answers pings and probes others like any member, and its updates are passed on", () => {
+  it("[P73] is pinged, takes part in indirect probes like any member, and is reported to others", () => {
     const a = knowing(update("b"), update("new", { synced: false }))
     const pinged = new Set<string>()
     pass(a, { ms: 5000 }, (_, outputs) => {
@@ -304,7 +304,7 @@ describe("[P77] the list of members", () => {
     assert.strictEqual(overrides(update("x", after), update("x", before)), takes)
   })
 
-  it("[P77] [P78] is passed on a limited number of times after a departure", () => {
+  it("[P77] [P78] passes a member's departure on a limited number of times", () => {
     const a = knowing(update("b"), update("c"))
     a.receive("b", { _tag: "Gossip", updates: [update("x", { status: "left" })] }, 0)
     let last = 0
@@ -334,7 +334,7 @@ describe("[P77] the list of members", () => {
 })
 
 describe("[P78] membership updates", () => {
-  it("[P78] go to a new member in full, and its own state is not sent back as a change", () => {
+  it("[P78] go to a new member in full, whose reply adds only that member and is not answered", () => {
     const a = knowing(update("b"), update("c", { status: "suspect" }), update("d", { status: "dead" }))
     const fresh = new Swim(update("n"), config, seededRandom(2))
     const state = only(a.linkUp("n"), "State")
@@ -375,7 +375,7 @@ describe("[P83] a membership update of each kind", () => {
   const present = { boot: 3, incarnation: 5 }
 
   it.each(kinds)(
-    "[P83] %s: is applied and passed on if it is new, and ignored if it is repeated, older or about an earlier boot",
+    "[P83] %s: is applied if it is new, and ignored if it is repeated, older or about an earlier boot",
     (status) => {
       const a = knowing(update("b"), update("x", { ...present, incarnation: 4 }))
       const tell = (change: Partial<Update>) =>

@@ -37,7 +37,7 @@ describe("a map of names", () => {
     }
   })
 
-  it("hashes names that collide apart with another seed", () => {
+  it("gives colliding names different hashes with another seed", () => {
     assert.strictEqual(new Set(names.map((name) => nameHash(SEED, name))).size, names.length - 3)
     assert.strictEqual(new Set(names.map((name) => nameHash(SEED + 1, name))).size, names.length)
   })

@@ -54,7 +54,7 @@ describe("[P48] claims, as version vectors", () => {
     assert.notStrictEqual(compareClaims(event(seed), event(other)), 0, "and yet all agree which stands first")
   })
 
-  it("[P48] that are merged supersede both originals, and later changes made without the merge", () => {
+  it("[P48] that are merged supersede both originals, also after a further event", () => {
     const [x, y] = [event(event(seed)), event(other)]
     const joined = join(x, y)
     assert.isTrue(supersedes(joined, x) && supersedes(joined, y) && supersedes(joined, seed))
@@ -164,8 +164,8 @@ describe("[P49] one update of a name", () => {
   })
 
   const metadata: ReadonlyArray<readonly [string, ReadonlyArray<number>, number]> = [
-    ["a later one replaces it", [1, 2, 3], 3],
-    ["an earlier one that arrives late doesn't", [3], 3]
+    ["a later value replaces an earlier one", [1, 2, 3], 3],
+    ["an earlier value that arrives late is ignored", [3], 3]
   ]
   it.each(metadata)("[P49] with metadata from its holder: %s", (_, versions, expected) => {
     const node = hearing(undefined)
@@ -181,7 +181,7 @@ describe("[P49] one update of a name", () => {
     assert.strictEqual(node.view().claims[0]!.claim.metadata, expected)
   })
 
-  it("[P49] with metadata of an unregistered name changes nothing and adds nobody", () => {
+  it("[P49] with new metadata keeps the epoch and the registrations, and an unknown name needs no action", () => {
     const node = hearing(undefined)
     assert.deepStrictEqual(node.view().claims, [])
     assert.isUndefined(node.decision())
@@ -193,7 +193,7 @@ describe("[P49] one update of a name", () => {
     )
   })
 
-  it("[P49] [H28] with metadata set on both sides leaves the surviving instance's own metadata, and the groups of both", () => {
+  it("[P49] [H28] with metadata set on both sides merges my instance, and closes it when the merged claim arrives", () => {
     const mine = described(2, [r1], "mine", ["red"])
     const theirs = described(3, [r1], "theirs", ["blue"])
     const node = hearing(mine)
@@ -287,7 +287,7 @@ describe("[P50] a full exchange of state", () => {
     assert.deepStrictEqual([m.changes, JSON.stringify(contentOf(m))], [[], before])
   })
 
-  it("[P50] with a second instance of a process: the later claim is merged, the first continues", () => {
+  it("[P50] with a second instance of a process: merges the one with the lower epoch, and the other continues", () => {
     for (const [mine, theirs, expected] of [[1, 2, "Settle"], [2, 1, undefined]] as const) {
       const node = hearing(claim(mine, [r1]))
       node.hear("1/a", entry(claim(theirs, [r2])))

@@ -32,7 +32,7 @@ describe("a patch between two states", () => {
       rows: before.rows.with(10, { id: 99, text: "row 1x" }).with(9000, { id: 1 })
     }]
   ]
-  it.each(cases)("is small: %s", (_, after) => {
+  it.each(cases)("is small if the change is %s", (_, after) => {
     const [a, b] = [bytesOf(before), bytesOf(after)]
     assert.deepStrictEqual(through(a, b), b)
     assert.isBelow(sizeOf(diff(a, b, Infinity)!.parts), 2000)

@@ -87,7 +87,7 @@ describe("[P90] every placement", () => {
     )
   }
 
-  it("has an id that names its parts: two that place differently have different ids", () => {
+  it("has a name that differs from the names of other placements", () => {
     const different = [
       ...pure.map(([, { name }]) => name),
       ...[Placement.weighted(() => 1, "one"), Placement.boundedLoads({ epsilon: 1 }), Placement.label("a", "b")]
@@ -410,9 +410,9 @@ describe("[P85] [P90] [D18] the nodes that may have a name", () => {
     ["deny by RegExp", Placement.deny([/\d$/]), ["none"]],
     ["deny by labels", Placement.deny([{ zone: ["eu", "us"] }]), ["none"]],
     ["deny nobody", Placement.deny([]), ids(zoned).sort()],
-    ["both", Placement.allow(["*-1"], Placement.deny(["us-*"])), ["eu-1"]],
+    ["allow combined with deny", Placement.allow(["*-1"], Placement.deny(["us-*"])), ["eu-1"]],
     ["a chain of conditions", Placement.label("zone", "eu", Placement.labels({ role: "web" })), ["eu-2"]],
-    ["conditions around a placement by load", Placement.label("role", "worker", Placement.random), ["eu-1", "us-1"]]
+    ["a condition around the random placement", Placement.label("role", "worker", Placement.random), ["eu-1", "us-1"]]
   ]
   it.each(cases)("%s", (_, placement, expected) => {
     const picked = accepted(placement, zoned)
@@ -474,7 +474,7 @@ describe("[P85] [P90] [D18] the nodes that may have a name", () => {
 })
 
 describe("[P87] a quorum", () => {
-  it("picks nothing while fewer nodes are present, and everything from then on", () => {
+  it("picks nothing while fewer nodes are present, and otherwise picks like rendezvous", () => {
     for (const size of [1, 2, 5]) {
       const placement = Placement.quorum(size)
       assert.strictEqual(placement.quorum, size)
@@ -622,7 +622,7 @@ describe("a composed placement", () => {
     assert.isTrue(placement.name.endsWith("/own"))
   })
 
-  it.each(around)("%s around a pure placement is as sticky as it declares", (name, wrap) => {
+  it.each(around)("%s around a pure placement is sticky only if it is preferLocal", (name, wrap) => {
     const placement = wrap(Placement.rendezvous)
     assert.strictEqual(placement.isSticky ?? false, name === "preferLocal")
     assert.isUndefined(placement.limit)

@@ -206,7 +206,7 @@ describe("a relay", () => {
     assert.isFalse(cluster.at("a").relays.isRelayed("d"))
   })
 
-  it("carries frames of any size and many at once, protocol frames first", () => {
+  it("carries many frames up to the size limit in order, protocol frames first", () => {
     const cluster = new TestCluster(["a", "b", "c"])
     cluster.cut("a", "b")
     cluster.pass(1000)

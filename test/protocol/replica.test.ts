@@ -398,7 +398,7 @@ describe("a registry replica", () => {
     assert.isTrue(c!.changes.length - before <= 26, "c is told only what has changed since")
   })
 
-  it("[D14] doesn't grow beyond its content when it receives every write", () => {
+  it("[D14] passes on only the latest entries after it has received every write", () => {
     const [a, b] = copies("1/a", "1/b")
     for (let i = 0; i < 3000; i++) {
       a!.replica.write(`key ${i % 3}`, i)
@@ -615,7 +615,7 @@ it("[R11] a replica that has missed dropped markers is replaced, since it can't 
 })
 
 describe("the estimated size of a value", () => {
-  it("is close to the encoded size, and never below the size of the bytes and characters inside", () => {
+  it("is at least the size of the bytes and characters inside, and at most 9 for a number, boolean or null", () => {
     assert.isTrue(estimateBytes("x".repeat(100)) >= 100)
     assert.isTrue(estimateBytes(new Uint8Array(100)) >= 100)
     assert.isTrue(estimateBytes(["x".repeat(50), { y: "x".repeat(50) }]) >= 100)

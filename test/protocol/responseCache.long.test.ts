@@ -76,7 +76,7 @@ describe("stored responses for idempotency keys", () => {
     }
   )
 
-  it("have a limit, and expired ones make room", () => {
+  it("are limited in number, and expired ones make room", () => {
     const answers = new ResponseCache()
     for (let nth = 0; nth < MAX_ANSWERS; nth++) {
       assert.isFalse(answers.isFull(nth, Infinity))

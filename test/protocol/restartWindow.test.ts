@@ -71,14 +71,14 @@ describe("RestartWindow", () => {
       assert.isTrue(after(0, 1000).isFresh(6000, limit))
     })
 
-    it("gives the right result before the crash is counted, as when a crash is handled", () => {
+    it("is true after a quiet window until `allow` has counted the new crash", () => {
       const window = after(0)
       assert.isTrue(window.isFresh(7000, limit))
       assert.isTrue(window.allow(7000, limit))
       assert.isFalse(window.isFresh(7001, limit))
     })
 
-    it("changes nothing, and is always true without a window", () => {
+    it("changes nothing, and is true if withinMs is 0", () => {
       const window = after(0, 0, 0)
       for (let i = 0; i < 5; i++) assert.isTrue(window.isFresh(9000, limit))
       assert.isFalse(window.allow(0, limit))

@@ -32,7 +32,7 @@ describe("the precondition of a commit", () => {
     ["a row that has reached the fence", live, over("w.1", 8, "due"), over("w.2", 9)],
     ["a rejection by an unknown fence", live, over("w.2", 9), over("w.2", 25, "due", 1)],
     ["a second such rejection", live, over("w.2", 25, "set", 1), over("w.2", 5000, "due", 2)],
-    ["many such refusals", live, over("w.2", 1, "set", 20), over("w.2", 1 + 2 ** 32, "due", 21)]
+    ["many such rejections", live, over("w.2", 1, "set", 20), over("w.2", 1 + 2 ** 32, "due", 21)]
   ])(
     "is correct after %s",
     (_, row, before, expected) => assert.deepStrictEqual(Rows.preconditionOf(row, before, 5000.5), expected)

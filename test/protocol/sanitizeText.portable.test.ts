@@ -19,7 +19,7 @@ describe("a string that is truncated to a number of bytes", () => {
     ["a\ud83d", 4, "a\ud83d"]
   ]
   for (const [whole, bytes, first] of cases) {
-    it(`${JSON.stringify(whole)} in ${bytes}: ${JSON.stringify(first)}`, () =>
+    it(`${JSON.stringify(whole)} in ${bytes} bytes is ${JSON.stringify(first)}`, () =>
       assert.strictEqual(firstBytes(whole, bytes), first))
   }
 

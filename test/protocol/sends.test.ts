@@ -47,7 +47,7 @@ describe("the sender of a send", () => {
   const args = { start: { args: new Uint8Array(1), restart: "transient" } } as const
   it.each([
     ["the 1,000th send", sends(MAX_PENDING_SENDS - 1), send(0), false, true],
-    ["one more", sends(MAX_PENDING_SENDS), send(0), false, false],
+    ["the 1,001st send", sends(MAX_PENDING_SENDS), send(0), false, false],
     ["the last byte", [send(1, sized(MAX_PENDING_BYTES - 1))], send(0, sized(1)), false, true],
     ["one byte more", [send(1, sized(MAX_PENDING_BYTES))], send(0, sized(1)), false, false],
     ["one byte more, of args", [send(1, sized(MAX_PENDING_BYTES))], send(0, args), false, false],
@@ -132,7 +132,7 @@ describe("the receiver of a send", () => {
     ["sends that wait for something else", [0], 1],
     ["one such send among others", [MAX_WAITING_OUTBOXES, 0], 1],
     ["a chain of full outboxes", [MAX_WAITING_OUTBOXES - 1], MAX_WAITING_OUTBOXES],
-    ["a circle", [MAX_WAITING_OUTBOXES], "Refused"]
+    ["a cycle of full outboxes", [MAX_WAITING_OUTBOXES], "Refused"]
   ])("with a full outbox fails, delays or returns a send, given %s", (_, depths, expected) => {
     const obstacle = Rules.fullOutboxObstacle(depths)
     assert.strictEqual(obstacle?._tag === "Full" ? obstacle.depth : obstacle?._tag, expected)
