@@ -62,7 +62,7 @@ const untold: Readonly<Record<string, ReadonlyArray<string>>> = {
   "a, b": ["a, b or a default"]
 }
 
-describe("[U9] two schemas", () => {
+describe("[U9] the summaries of schemas", () => {
   const shapes = Object.entries(schemas).map(([name, [schema, values]]) => ({
     name,
     codec: plainCodec(schema),
@@ -70,7 +70,7 @@ describe("[U9] two schemas", () => {
     values
   }))
 
-  it.each(shapes)("$name: are compatible exactly as their summaries predict", (reader) => {
+  it.each(shapes)("predict which values the schema $name reads, apart from the listed exceptions", (reader) => {
     const wrong = shapes.flatMap((writer) => {
       const isRead = writer.values.every((value) => {
         const encoded = writer.codec.encode(value)
@@ -88,7 +88,7 @@ describe("[U9] two schemas", () => {
     }
   })
 
-  it("are shown with the part that differs", () => {
+  it("name the part that keeps one schema from reading another", () => {
     const why = (reader: string, writer: string): string | undefined =>
       whyUnreadable(shapeOf(schemas[reader]![0]), shapeOf(schemas[writer]![0]))
     assert.strictEqual(why("a, b", "a"), `"b" is missing`)
@@ -185,7 +185,7 @@ describe("[U9] the differences between the settings of two nodes", () => {
     assert.notStrictEqual(print(state(old)), print(state(more)))
   })
 
-  it("take little data for a program of any size, and the same data for the same schema", () => {
+  it("are found from less than 64 KiB of data, with less detail for a large program", () => {
     const many = (count: number, schema: Schema.Top): ReadonlyArray<Setting> => {
       const value: Shape = shapeOf(schema)
       return Array.from({ length: count }, (_, at) => ({ option: "payload", of: ["Shops", "Shop", `m${at}`], value }))
@@ -201,7 +201,7 @@ describe("[U9] the differences between the settings of two nodes", () => {
     assert.match(unclear!.follows, /too large/)
   })
 
-  it("are unknown for settings of a later release, and for invalid ones", () => {
+  it("omit the unknown settings of a later release, and invalid settings are rejected", () => {
     assert.deepStrictEqual(decodeSettings([["colour", ["Shops"], { red: 1 }], ["placement", ["Shops"], "x", 5]]), [
       text("placement", "x")
     ])
@@ -214,7 +214,7 @@ describe("[U9] the differences between the settings of two nodes", () => {
   })
 })
 
-it("[U9] the page on troubleshooting has the same table of differences", () => {
+it("[U9] the page on troubleshooting lists each compared option with its log level and consequence", () => {
   const page = readFileSync(new URL("../../docs/troubleshooting.md", import.meta.url), "utf8")
   const rows = new Map<DifferenceRule, Array<string>>()
   for (const [option, rule] of Object.entries<DifferenceRule>(optionRules)) {

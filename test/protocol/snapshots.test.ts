@@ -77,14 +77,14 @@ describe("the list of earlier instances that a state includes", () => {
     assert.isTrue(includesState(after, gone("99/c", 199)))
   })
 
-  it("ignores entries of another kind", () => {
+  it("ignores malformed entries", () => {
     for (const id of ["", "/", "x/1/a", "1:x/1/a", ":/1/a", "1", "NaN/1/a"]) {
       assert.isFalse(includesState([id], gone(A, 1, 1)), id)
     }
   })
 
   it.prop(
-    "covers more with each entry, in any order",
+    "covers exactly what its single entries cover, in any order",
     [Schema.Array(Goner).check(Schema.isMaxLength(8)), Goner],
     ([noted, asked]) => {
       const forth = withMergedStates([], noted)
@@ -179,7 +179,7 @@ describe("a table of snapshots", () => {
     assert.isTrue(table.isEmpty)
   })
 
-  it("keeps names apart, whatever characters they have", () => {
+  it("separates the sworm from a name that contains a line break", () => {
     const table = new SnapshotTable(1000)
     table.put("s\na\nb", snapshot())
     assert.deepStrictEqual([...table.names()], [["s", "a\nb"]])
@@ -226,7 +226,7 @@ describe("a snapshot in a frame", () => {
     assert.deepStrictEqual(decodeSnapshot(encodeSnapshot(one)), one)
   })
 
-  it("is rejected if a part of it is invalid", () => {
+  it("is rejected if it is truncated, and is never decoded with a field of the wrong type", () => {
     const fields = encodeSnapshot(snapshot())
     for (let at = 0; at < fields.length; at++) {
       for (const bad of [null, undefined, {}, -1, 0.5, NaN, "x", [{}], [-1], ["1", 256], true, 2 ** 60]) {
@@ -248,7 +248,7 @@ describe("a snapshot in a frame", () => {
     for (const bad of [null, undefined, 1, "x", {}, new Uint8Array(3)]) assert.throws(() => decodeSnapshot(bad))
   })
 
-  it("has a copy of its bytes, and rejects values that are no bytes", () => {
+  it("has a copy of its bytes, and rejects a state that doesn't consist of bytes", () => {
     const bytes = new Uint8Array([1, 2, 3])
     const decoded = decodeSnapshot(encodeSnapshot(snapshot({ state: bytes })))
     bytes[0] = 9

@@ -25,7 +25,7 @@ describe("a tally", () => {
     assert.strictEqual(Tally.total(Tally.merge(other, one)), 9)
   })
 
-  it("is right for any history of moves, partitions and merges", () => {
+  it("has the right total after random histories of moves, partitions and merges", () => {
     for (let seed = 1; seed <= 200; seed++) {
       const random = seededRandom(seed)
       const pick = (below: number): number => Math.floor(random() * below)

@@ -10,9 +10,9 @@ const times = (timers: List.TimerList | undefined) => timers?.map(({ atMs }) => 
 
 describe("a timer that has fired", () => {
   it.each([
-    ["single: it goes", [at(10)], at(10), []],
+    ["is removed if it is not periodic", [at(10)], at(10), []],
     ["skips missed times if it is periodic", [at(10, 100)], at(10, 100), [310]],
-    ["replaced: nothing changes", [at(20)], at(10), undefined],
+    ["leaves the list unchanged if it was replaced", [at(20)], at(10), undefined],
     ["is removed once if set again for that time", List.withTimer([at(10)], at(10), () => true), at(10), [10]]
   ])("%s", (_, timers, firing, left) => assert.deepStrictEqual(times(List.consumeTimer(timers, firing, 250)), left))
 
@@ -21,7 +21,7 @@ describe("a timer that has fired", () => {
   })
 })
 
-describe("a timer of init, at 100 ms,", () => {
+describe("a timer that `init` sets at 100 ms", () => {
   it.each([
     ["replaces one that is not due", at(200), at(500), [500]],
     ["keeps an overdue one beside it", at(50), at(500), [50, 500]],
@@ -39,11 +39,11 @@ describe("the timers of two instances", () => {
     ended: List.withEndedTimers([], before, timers)
   })
   it.each([
-    ["one has consumed it", [at(10)], [], []],
-    ["one has replaced it", [at(10)], [at(90)], [90]],
-    ["one has had a tick", [at(10, 100)], [at(110, 100)], [110]],
+    ["a timer has fired on one", [at(10)], [], []],
+    ["one has replaced a timer", [at(10)], [at(90)], [90]],
+    ["a periodic timer has fired on one", [at(10, 100)], [at(110, 100)], [110]],
     ["one has cancelled a periodic timer", [at(10, 100)], [], []],
-    ["one has set another", [at(10)], [at(10), at(20, undefined, "u")], [10, 20]]
+    ["one has set another timer", [at(10)], [at(10), at(20, undefined, "u")], [10, 20]]
   ])("are merged the same in either order if %s", (_, before, changed, merged) => {
     const [same, other] = [after(before, before), after(before, changed)]
     assert.deepStrictEqual(times(List.mergedTimers(same, other).timers), merged)

@@ -43,7 +43,7 @@ it.each<[string, number, History]>([
   ["three processes have returned", 32_000, times(3, returned())],
   ["many processes have returned", 5 * MINUTE, times(600, returned())],
   ["a process has returned from a start of 10 seconds", 20_000, returned(10_000)],
-  ["two processes have returned from such starts", 80_000, times(2, returned(10_000))],
+  ["two processes have returned from starts of 10 seconds", 80_000, times(2, returned(10_000))],
   ["a success lies between two failures", 2000, [...returned(), ...success, ...returned()]],
   ["one process stays down", 3 * MINUTE, down()],
   ["the second process stays down", 6 * MINUTE, [...returned(), ...down()]],

@@ -264,7 +264,7 @@ describe("the wire format round-trips", () => {
     assert.deepStrictEqual(changeFormat.decode(throughBytes(changeFormat.encode(change))), change)
   })
 
-  it("a wait without a limit", () => {
+  it("an infinite shutdown timeout", () => {
     const patient = { type: "t", args: null, restart: "permanent", options: { shutdownTimeoutMs: Infinity } } as const
     assert.strictEqual(decodeSpec(throughBytes(encodeSpec(patient))).options?.shutdownTimeoutMs, Infinity)
   })
@@ -315,7 +315,7 @@ describe("the wire format round-trips", () => {
     assert.isUndefined(sent(without).successor)
   })
 
-  it("strings of every length", () => {
+  it("strings of 0 to 70,000 characters", () => {
     for (const unit of ["a", "é", "日", "😀"]) {
       for (const length of [0, 1, 15, 16, 31, 32, 139, 255, 256, 5000, 70_000]) {
         assert.strictEqual(throughBytes(unit.repeat(length)), unit.repeat(length))
@@ -539,7 +539,7 @@ describe("invalid bytes", () => {
     })
   ].map((value) => msgpack.encode(value))
 
-  it("a frame that was cut is rejected, wherever that was", () => {
+  it("a truncated frame is rejected, whatever its length", () => {
     for (const frame of frames) {
       assert.isDefined(unpack(frame))
       for (let length = 0; length < frame.length; length++) {
@@ -612,7 +612,7 @@ describe("invalid bytes", () => {
     ]
   ]
   it.each(announced)(
-    "no memory is allocated for an announced length: %s",
+    "a frame that announces more data than it has is rejected: %s",
     (_, frame) => assert.isUndefined(unpack(frame))
   )
 

@@ -40,7 +40,7 @@ describe("an instance that a move has prepared, and that has the only state", ()
     })
     assert.notStrictEqual(decision?._tag, "Close")
   })
-  it("1c. doesn't close for a new process on a third node, whose source has erased its claim", () => {
+  it("1c. doesn't close for a new process on a third node after the source has erased its claim", () => {
     const anew = claim(3, [r1], { continuity: 5000 })
     const decision = decideAt(t, { [u]: entry(anew), [t]: entry(prepared(2, [r1])) }, {
       running: "prepared",

@@ -131,7 +131,7 @@ describe(`[U3] nodes of ${latest} and of this version run each idempotency key o
 })
 
 needing(withPostgres).live(
-  "[U2] names that 7753f74 has stored without sleepingNames are opened with that option",
+  "[U2] names that 7753f74 has stored without `sleepingNames` keep their states and deletions when the option is switched on",
   () => sleepBeside("7753f74"),
   timeout_ms
 )

@@ -157,7 +157,11 @@ describe.for(releases.slice(0, -1))("[U3] a node of %s", (release) => {
     const bridges = backend === "gossip" ? bridgesFrom(release) : []
     it.live("gets no process if it is admitted", () => isDrained(release, backend, bridges), timeout_ms)
     if (release !== releases.at(-2)) return
-    it.live(`keeps this version out of a cluster of ${latest}`, () => halfUpgraded(backend), timeout_ms)
+    it.live(
+      `keeps this version out of a cluster that it shares with ${latest}`,
+      () => halfUpgraded(backend),
+      timeout_ms
+    )
     if (backend === "gossip") return
     it.live(
       `gets no process beside ${latest} and this version`,

@@ -45,7 +45,7 @@ for (const release of releasesSince("7753f74")) {
   )
 
   tests.live(
-    `a strict cluster of ${release} with a search_path keeps gossip out, and stays one in rolling upgrades`,
+    `a strict cluster of ${release} with a search_path keeps gossip out, and doesn't split in rolling upgrades`,
     () =>
       Effect.gen(function* () {
         const { place, schemaOfBackend } = yield* newSchema
@@ -72,7 +72,7 @@ for (const release of releasesSince("7753f74")) {
 }
 
 tests.live(
-  "[U2] the backend of 7753f74 is found in public after all nodes were stopped",
+  "[U2] the backend of 7753f74 is found in the schema `public` after all nodes were stopped",
   () =>
     Effect.gen(function* () {
       const { place, schemaOfBackend } = yield* newSchema

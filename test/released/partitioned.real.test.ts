@@ -62,11 +62,14 @@ const lostNames = async (isStrict: boolean, isolated: ReadonlyArray<string>, nex
 }
 
 describe.each([false, true])(`a rolling upgrade from ${latest} (strict: %s)`, (isStrict) => {
-  it.each([[["a"]], [["c"]], [IDS]])("loses no more than that release alone if %j are isolated", async (isolated) => {
-    const alone = await lostNames(isStrict, isolated, await importLatest())
-    const upgraded = await lostNames(isStrict, isolated, current)
-    expect(alone).toEqual(expect.arrayContaining(upgraded))
-    // A state is lost only if a majority takes its process over. On a strict backend, an isolated node keeps its lease.
-    expect(alone.length > 0).toBe(!isStrict && isolated.length < IDS.length)
-  })
+  it.each([[["a"]], [["c"]], [IDS]])(
+    "loses no more states than a mere restart if %j are isolated",
+    async (isolated) => {
+      const alone = await lostNames(isStrict, isolated, await importLatest())
+      const upgraded = await lostNames(isStrict, isolated, current)
+      expect(alone).toEqual(expect.arrayContaining(upgraded))
+      // A state is lost only if a majority takes its process over. On a strict backend, an isolated node keeps its lease.
+      expect(alone.length > 0).toBe(!isStrict && isolated.length < IDS.length)
+    }
+  )
 })

@@ -20,7 +20,7 @@ const replaces = Effect.fnUntraced(function* (backend: Backend) {
   }
 })
 
-describe.concurrent(`adopt with replace ends a process that ${latest} has adopted`, () => {
+describe.concurrent(`adopt() with replace: true takes over a name that ${latest} has adopted`, () => {
   it.live("on gossip", () => replaces("gossip"), timeout_ms)
   needing(withPostgres).live("on PostgreSQL", () => replaces("postgres"), timeout_ms)
 })

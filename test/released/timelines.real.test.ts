@@ -59,7 +59,7 @@ it(`${latest} continues a journal of this version, and both show all values`, as
   assert.deepStrictEqual(await shownValues(), values)
 })
 
-it("[U2] this version continues a journal of 7753f74, and hides the values of that release", async () => {
+it("[U2] this version continues a journal of 7753f74, and the timeline hides that release's values", async () => {
   const { cluster, finishOn, outcomes, shownValues } = await begin("7753f74", "7753f74")
   await cluster.restart("new", "client")
   assert.deepStrictEqual(await outcomes(), ["succeeded", "waiting"])

@@ -72,7 +72,7 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   ["protocol doesn't use globalThis", "src/protocol/a.ts", `globalThis.setTimeout(() => {})`, "use globalThis"],
   ["protocol doesn't use a global in shorthand", "src/protocol/a.ts", `export const a = { fetch }`, "use fetch"],
   [
-    "a room doesn't import one above it",
+    "a module doesn't import one above it",
     "src/util/log.ts",
     `import type { A } from "../messaging/calls/caller.ts"`,
     "src/messaging/calls/caller.ts"
@@ -117,24 +117,29 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     "Caller is also declared in src/messaging/calls/"
   ],
   [
-    "neighbouring rooms don't import each other",
+    "neighbouring modules don't import each other",
     "src/messaging/requests/requests.ts",
     `import "../calls/caller.ts"`,
     "src/messaging/requests may not import"
   ],
   [
-    "the rooms of a wing have an order",
+    "the modules of a layer have an order",
     "src/process/image/a.ts",
     `import "../a.ts"`,
     "src/process/image may not import"
   ],
   [
-    "a wing of rooms has no other folder",
+    "a layer has no folder besides its modules",
     "src/storage/x/a.ts",
     `import "../../util/log.ts"`,
     "src/storage may not import"
   ],
-  ["every folder of src is a known room", "src/helpers/x.ts", `import "../util/log.ts"`, "src/helpers may not import"],
+  [
+    "every folder of src is a known module",
+    "src/helpers/x.ts",
+    `import "../util/log.ts"`,
+    "src/helpers may not import"
+  ],
   [
     "a contract doesn't import the engine",
     "src/Sworm.ts",
@@ -234,9 +239,14 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     `it.effect.skipIf(1)("x", () => {})`,
     "it.effect.skipIf leaves"
   ],
-  ["images are merged in one room", "src/handoff/a.ts", "ResponseCache.merge(a, b)", "only src/process/image encodes"],
   [
-    "handled calls travel by one room",
+    "images are merged in one module",
+    "src/handoff/a.ts",
+    "ResponseCache.merge(a, b)",
+    "only src/process/image encodes"
+  ],
+  [
+    "one module captures handled calls",
     "src/handoff/a.ts",
     "dispatch.calls.extract(a)",
     "only src/process/image captures"
@@ -256,7 +266,12 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   ["one file reads a fiber's cache", "src/handoff/a.ts", "Fiber.getCurrent()?.cache.span", "the cache of a fiber"],
   ["services are read by their keys", "src/handoff/a.ts", "context.mapUnsafe.get(key)", "by string keys"],
   ["Effect's keys are imported", "src/handoff/a.ts", `Context.Service("effect/Clock")`, "a key or an internal module"],
-  ["Effect's internals are not", "src/handoff/a.ts", `import "effect/internal/core"`, "a key or an internal module"],
+  [
+    "Effect's internals are not imported",
+    "src/handoff/a.ts",
+    `import "effect/internal/core"`,
+    "a key or an internal module"
+  ],
   ["schemas are not copied", "src/handoff/a.ts", "Object.create(Object.getPrototypeOf(ast))", "may use a prototype"],
   ["no test is skipped", "test/a.test.ts", `describe.skip("x", () => {})`, "describe.skip leaves"],
   ["lines have 140 characters at most", "src/Sworm.ts", `export const a = "${"x".repeat(140)}"`, "at most"],

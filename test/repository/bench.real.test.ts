@@ -207,7 +207,7 @@ describe("the comparison with a stored benchmark run", () => {
   /** A line of a figure that has no goal. */
   const unrated = (change: Partial<Line> = {}): Line => line({ id: "start.local.many", ...change })
 
-  it("finds no change within the spread of either run", () => {
+  it("finds no regression within the spread of either run", () => {
     expect(worse(unrated(), unrated({ value: 905 }))).toBeUndefined()
     expect(worse(unrated(), unrated({ value: 750, spread: 0.3 }))).toBeUndefined()
     expect(worse(unrated({ spread: 0.3 }), unrated({ value: 750 }))).toBeUndefined()
@@ -255,7 +255,7 @@ describe("the comparison with a stored benchmark run", () => {
     })
   })
 
-  it("uses the same figure on the same runtime once, and ignores quick runs", () => {
+  it("compares each figure once and on the same runtime, and ignores quick runs", () => {
     const run = [
       unrated({ value: 500 }),
       unrated({ id: "start.local.many.nact", value: 500 }),
@@ -330,9 +330,12 @@ describe("the benchmark figures in the docs", () => {
     expect(timesAsFast(line({ ratio: 0 }))).toBeUndefined()
   })
 
-  it.each([{ rounds: 4 }, { params: { roundMs: 1999 } }, { params: {} }])("quote no ratio of %j", (change) => {
-    expect(() => timesAsFast(line(change))).toThrow("needs at least 5 rounds of 2000 ms")
-  })
+  it.each([{ rounds: 4 }, { params: { roundMs: 1999 } }, { params: {} }])(
+    "quote no ratio from too few or too short rounds: %j",
+    (change) => {
+      expect(() => timesAsFast(line(change))).toThrow("needs at least 5 rounds of 2000 ms")
+    }
+  )
 })
 
 describe("the goals of the benchmarks", () => {
@@ -355,7 +358,7 @@ describe("the goals of the benchmarks", () => {
     expect(verdictOf(line({ id: "boot", unit: "ms", value: 9000 }))).toBeUndefined()
   })
 
-  it("allow no lost name in any figure, and say nothing about other figures", () => {
+  it("allow no lost name, and give no verdict on a figure without a goal", () => {
     expect(verdictOf(line({ id: "handoff.join10k.lost", unit: "names", value: 1 }))).toBe("missed")
     expect(verdictOf(line({ id: "handoff.join10k.lost", unit: "names", value: 0 }))).toBe("met")
     expect(verdictOf(line({ id: "blip", unit: "names", value: 0, params: { max: 1 } }))).toBe("missed")
@@ -363,7 +366,7 @@ describe("the goals of the benchmarks", () => {
     expect(verdictOf(line({ id: "call.local.nact" }))).toBeUndefined()
   })
 
-  it("apply to the fastest runtime, and the others reach at least half of it", () => {
+  it("apply to the fastest runtime, and a runtime below half of its result is reported", () => {
     const all = [line({ ratio: 30 }), line({ runtime: "deno", ratio: 14 }), line({ runtime: "node", ratio: 16 })]
     const [summary] = summaries(all)
     expect(summary).toMatchObject({ verdict: "met", best: { runtime: "bun" }, behind: [{ runtime: "deno" }] })
@@ -372,7 +375,7 @@ describe("the goals of the benchmarks", () => {
   })
 })
 
-it("every figure belongs to one family, and every family has its figures", async () => {
+it("every benchmark family loads, no figure is in two families, and each headline figure is in one", async () => {
   for (const family of families) expect(await family.load(), family.name).toBeTypeOf("function")
   const ids = families.flatMap((family) => family.ids)
   expect(new Set(ids).size).toBe(ids.length)

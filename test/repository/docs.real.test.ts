@@ -27,7 +27,7 @@ needing(onNode).describe("the examples that can't run", () => {
     expect(await problemsOf(findSnippets(), "no-run")).toEqual([])
   }, compilerTime_ms)
 
-  it("fail for a rejected option, also behind a database that isn't there, and without a reason", async () => {
+  it("fail for a rejected option, even behind a missing database, and for a missing or untrue reason", async () => {
     const imports = [
       'import { Effect, Layer } from "effect"',
       'import * as Postgres from "@sworm/sworm/postgres"',
@@ -104,7 +104,7 @@ describe("the checker of a page's examples", () => {
     ])
   })
 
-  it("rejects a wrong type, and a name that is taken", async () => {
+  it("rejects a wrong type, and a duplicate file name", async () => {
     const wrong = page.replace(": number", ": string")
     expect((await checkSnippets(snippetsOf("docs/x.md", wrong), `wrong-${currentRuntimeName}`)).output).toContain(
       "TS2322"
@@ -120,7 +120,7 @@ describe("the checker of a page's examples", () => {
     expect(found).toHaveLength(2)
   }, runTime_ms)
 
-  it("runs many examples in one process, and reports the result and output of each", async () => {
+  it("runs many examples in one process, and attributes their output until one of them hangs", async () => {
     const programs = [
       "console.log(1)",
       "throw new Error('no')",

@@ -53,7 +53,7 @@ describe("the examples", () => {
     expect(ofApi.flatMap(({ code, where }) => linesWith(TOO_WIDE, where, code))).toEqual([])
   })
 
-  it("use nothing that is deprecated", () => {
+  it("use neither the deprecated `call` nor `Placement.label`", () => {
     expect(snippets.flatMap(({ code, where }) => linesWith(/\.call\(|Placement\.label\(/, where, code))).toEqual([])
   })
 })

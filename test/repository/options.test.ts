@@ -62,7 +62,7 @@ describe("docs/options.md", () => {
     assert.deepStrictEqual(missing.map(({ name, of }) => `${of}.${name}`), ["NodeOptions.host"])
   })
 
-  it("takes limits from constants, and rejects one that has gone", () => {
+  it("takes limits from constants, and fails for a constant that doesn't exist", () => {
     assert.strictEqual(valueIn("src/process/timers/api.ts", "MAX_TIMER_BYTES"), 32_768)
     assert.throws(() => valueIn("src/process/timers/api.ts", "MAX_NOTHING"), "MAX_NOTHING")
   })

@@ -19,7 +19,7 @@ describe("the links of the pages", () => {
     assert.deepStrictEqual(badLinks(pages, (path) => existsSync(join(root, path))), [])
   })
 
-  it("are reported if they don't", () => {
+  it("are reported if their page or heading is missing", () => {
     const a =
       "# A\n## What `is` it?\n## It\n## It\n[a](#it-1) [b](./b.md#b) [c](#no) [d](b.md#no) [e](no.md) [f](x.ts) [g](https://a.b)"
     const bad = badLinks(
@@ -29,7 +29,7 @@ describe("the links of the pages", () => {
     assert.deepStrictEqual(bad, ["docs/a.md: (#no)", "docs/a.md: (b.md#no)", "docs/a.md: (no.md)"])
   })
 
-  it("of the repository's pages lead to those of the site", () => {
+  it("are rewritten to the site's addresses in a page from outside docs", () => {
     const text =
       "[a](../docs/start.md#x) [b](workers) [c](../examples) [d](https://a.b) [e](#f) [g](../docs/b/index.md)"
     const made = asSitePage("examples/README.md", text, new Map([["examples/workers", "/project/examples/workers"]]))

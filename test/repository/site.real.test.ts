@@ -82,7 +82,7 @@ needing(onNode).describe("the site", () => {
     server?.close()
   })
 
-  it("has a page for each topic, in the right section", () => {
+  it("has its main pages, and a separate section for the internals", () => {
     for (const page of ["index", "start", "api/index", "project/changelog", "project/examples/workers"]) {
       assert.isTrue(existsSync(join(SITE, `${page}.html`)), page)
     }
@@ -340,7 +340,7 @@ needing(onNode).describe("the site", () => {
     ["web server", "/frameworks#call-processes-from-a-web-server"]
   ] as const
   for (const [words, path] of searches) {
-    needing(withChromium).it(`finds the right page for "${words}"`, async () => {
+    needing(withChromium).it(`has the right page among the first five results for "${words}"`, async () => {
       const results = await resultsFor(words)
       assert.isTrue(results.some((one) => one.startsWith(path)), results.join(" "))
     }, LOOK_MS)

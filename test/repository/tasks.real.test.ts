@@ -62,7 +62,7 @@ needing(onNode, onLinux).describe("the installation before a task", () => {
     expect([status, stdout]).toEqual([1, ""])
   })
 
-  it("says that npm is missing", () => {
+  it("says so if npm is missing", () => {
     expect(node(projectWith({}), "scripts/task.mjs", "demo").stderr).toContain("npm is missing")
   })
 })

@@ -25,14 +25,17 @@ const serveAliasedChat = Effect.gen(function* () {
   return { Chat, chats, join, joinLink, moveAlias, sayInBothRooms }
 })
 
-itVirtual("A client that has joined by an alias stays in its room", () =>
-  Effect.gen(function* () {
-    const { joinLink, sayInBothRooms } = yield* serveAliasedChat
-    const ada = yield* joinLink("ada")
-    yield* Effect.sleep("1 minute")
-    yield* Effect.andThen(sayInBothRooms, Effect.sleep(100))
-    assert.deepStrictEqual(ada.seen, ["snapshot 0", "r"])
-  }))
+itVirtual(
+  "A client that has joined by an alias still gets events after a minute, without a new snapshot",
+  () =>
+    Effect.gen(function* () {
+      const { joinLink, sayInBothRooms } = yield* serveAliasedChat
+      const ada = yield* joinLink("ada")
+      yield* Effect.sleep("1 minute")
+      yield* Effect.andThen(sayInBothRooms, Effect.sleep(100))
+      assert.deepStrictEqual(ada.seen, ["snapshot 0", "r"])
+    })
+)
 
 itVirtual("A client that joins by an alias sees nothing of the alias's previous room", () =>
   Effect.gen(function* () {

@@ -28,7 +28,7 @@ for (const protocol of protocols) {
   )
 }
 
-itVirtual("A kicked client doesn't join again when it calls create", () =>
+itVirtual("A kicked client doesn't join again when it calls `create`", () =>
   Effect.gen(function* () {
     const { connect, room } = yield* serveChat()
     const { client } = yield* connect("ada")
@@ -41,7 +41,7 @@ itVirtual("A kicked client doesn't join again when it calls create", () =>
     assert.deepStrictEqual((yield* room.Audit()).hooks, ["connect ada", "close ada Kicked"])
   }))
 
-itVirtual("An event reaches the connections that its unsorted lists select", () =>
+itVirtual("An event reaches the connections that an unsorted `to` or `except` selects", () =>
   Effect.gen(function* () {
     const { join, room } = yield* serveChat()
     const all = [yield* join("ada"), yield* join("bob"), yield* join("eve")] as const

@@ -177,7 +177,7 @@ it.each(["before", "after"])(
   }
 )
 
-it("a room keeps a program's own timer whose tag begins with ~, while a deploy lacks its message", async () => {
+it("a process keeps a program's own timer whose tag begins with ~, while a deploy lacks its message", async () => {
   const { audit, cluster, replace, say } = await start(deployment(0, [], true), ["a"])
   await say("a", "sets the timer")
   await replace(deployment(0))

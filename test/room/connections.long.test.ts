@@ -103,7 +103,7 @@ itVirtual(
     })
 )
 
-itVirtual("A client that the room rejects gets the reason, and no close", () =>
+itVirtual("A client that the room rejects gets the reason, and no close hook runs", () =>
   Effect.gen(function* () {
     const { connect, join, room } = yield* serveChat({ maxConnections: 1, grace: "1 second" })
     const errorOf = (user: string, name = "r") =>
@@ -131,7 +131,7 @@ itVirtual("A client retries while its server has no rooms yet", () =>
   }))
 
 itVirtual(
-  "Presence has the server's fields, even absent ones, survives a crash, and ends with its connection",
+  "Presence can't override the server's fields or exceed its size limit, survives a crash, and ends with its connection",
   () =>
     Effect.gen(function* () {
       const { join, raw, room } = yield* serveChat({ maxPresenceBytes: 20 })

@@ -26,17 +26,17 @@ it.each([
   (options, text) => assert.throws(() => Room.from(plain(), { ...required, ...options as object }), text)
 )
 
-it("Room.from requires an owner if join has middleware", () => {
+it("Room.from requires an owner if `join` has middleware", () => {
   // @ts-expect-error The owner is missing.
   assert.throws(() => Room.from(plain(), { ...required, join: Rpc.make("Join").middleware(Auth) }), "option owner")
 })
 
-it("Room.handlers requires connect if a connection has data", () => {
+it("the type of Room.handlers requires `connect` if a connection has data", () => {
   // @ts-expect-error The hook connect is missing.
   assert.property(Room.handlers(makeChat().Chat, { snapshot: () => Effect.succeed(0) }), "~Join")
 })
 
-it("hidden tags, the tags of rooms, and a type that is not a room can't be exposed", () => {
+it("exposing fails for a room's internal or reserved tag, and for `room: true` on a type that is not a room", () => {
   const { Chat, Chats } = makeChat()
   assert.throws(() => Remote.expose(Chat, ["~Join"]), '"~Join" is internal to rooms')
   assert.throws(

@@ -27,7 +27,7 @@ for (const operation of ["emit", "signal"] as const) {
   )
 }
 
-itVirtual("A signal fails its call if the room lacks the option signal, and says so", () =>
+itVirtual("A signal fails its call if the room lacks the option `signal`, and says so", () =>
   Effect.gen(function* () {
     const { inTurn, signal } = yield* serveStage({ signal: undefined })
     assert.include((yield* Effect.flip(inTurn(signal("")))).message, "give Room.from the option signal")

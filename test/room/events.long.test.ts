@@ -63,7 +63,7 @@ for (const limits of [{ maxReplayEvents: 3 }, { maxReplayBytes: 10 }]) {
     }))
 }
 
-itVirtual("A resume never replays events from before its connect", () =>
+itVirtual("A resume never replays events from before its connection was opened", () =>
   Effect.gen(function* () {
     const { join, raw, room } = yield* serveChat()
     const ada = yield* join("ada")

@@ -72,7 +72,7 @@ const serveShow = Effect.gen(function* () {
 })
 
 itVirtual(
-  "After a kick, Member rejects each kind of message, and Connected rejects none",
+  "After a kick, Room.Member rejects each kind of message, while Room.Connected still admits a call",
   () =>
     Effect.gen(function* () {
       const { client, expectRejections, handled } = yield* serveShow
@@ -86,7 +86,7 @@ itVirtual(
 )
 
 itVirtual(
-  "Member rejects a client that connect has rejected, even with the connection of another user",
+  "Room.Member rejects a client that `connect` has rejected, even with the connection of another user",
   () =>
     Effect.gen(function* () {
       const { client, expectRejections, handled, login } = yield* serveShow
@@ -111,7 +111,7 @@ itVirtual(
     })
 )
 
-itVirtual("Member admits nobody to a process that is not a room", () =>
+itVirtual("Room.Member admits nobody to a process that is not a room", () =>
   Effect.gen(function* () {
     const { handled, shows } = yield* serveShow
     yield* shows.register("p", Plain, {})
@@ -119,6 +119,6 @@ itVirtual("Member admits nobody to a process that is not a room", () =>
     assert.deepStrictEqual(handled, [])
   }))
 
-it("Room.from rejects a message with Member that lacks the middleware of join", () => {
+it("Room.from rejects a message with Room.Member that lacks the middleware of `join`", () => {
   assert.throws(() => Room.from(Process.make("Bad", { state: Schema.Int, protocol: [Unowned] }), options), 'Add "Auth"')
 })

@@ -136,7 +136,7 @@ itVirtual(
 )
 
 itVirtual(
-  "Stop cancels a hanging model and keeps its text, and a failing model is not called again",
+  "The `Stop` message cancels a hanging AI model and keeps its text, and a failing model is not called again",
   () =>
     Effect.gen(function* () {
       const { model, openTab } = yield* serveAssistant
@@ -155,7 +155,7 @@ itVirtual(
     })
 )
 
-itVirtual("After a deploy, the answer starts over in all tabs, and is stored once", () =>
+itVirtual("After a deploy, an AI answer starts over in all tabs, and is stored once", () =>
   Effect.gen(function* () {
     const { deploy, model, openTab } = yield* serveAssistant
     const tabs = [yield* openTab, yield* openTab] as const
@@ -192,7 +192,7 @@ for (const [seconds, calls] of [[20, 1], [70, 2]] as const) {
 }
 
 itVirtual(
-  "After a deploy interrupts a stop, an open tab shows the same answer as a new tab",
+  "After a deploy interrupts the cancellation of an AI answer, an open tab shows the same answer as a new tab",
   () =>
     Effect.gen(function* () {
       const { deploy, openTab } = yield* serveAssistant

@@ -11,7 +11,7 @@ import * as Web from "@sworm/sworm/web"
 import { freePort } from "../examples/server.ts"
 import { allowAll, makeChat } from "./chat.ts"
 
-it("a client that has seen lost events gets a snapshot, even if the restored log has grown past them", async () => {
+it("a client that has seen events which a restored backup lacks gets a snapshot, even if the log has grown past them", async () => {
   const { Chat, ChatApi, Chats, layer } = makeChat()
   const [listen, folder] = [`127.0.0.1:${await freePort()}`, mkdtempSync(`${tmpdir()}/sworm-room-`)]
   const [file, copy] = [`${folder}/live.db`, `${folder}/backup.db`]

@@ -42,7 +42,7 @@ const startLaggingServer = Effect.fnUntraced(
 
 for (const protocol of protocols) {
   itVirtual(
-    `Signals from a handler and from run reach their audience, and change no value (${protocol})`,
+    `Signals from a handler and from the run hook reach their audience, and change no value (${protocol})`,
     () =>
       Effect.gen(function* () {
         const { inTurn, join, signal, wire } = yield* serveStage()
@@ -93,7 +93,7 @@ itVirtual(
 )
 
 itVirtual(
-  "A client gets the signals from its snapshot on, and none if its connect kicks it",
+  "A client gets the signals from its snapshot on, and none if `connect` kicks it",
   () =>
     Effect.gen(function* () {
       const stage = yield* serveStage()

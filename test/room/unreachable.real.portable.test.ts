@@ -7,7 +7,7 @@ import { serveFromRemoteHost } from "./remoteHost.ts"
 
 const soon = (holds: () => unknown): Promise<unknown> => vi.waitUntil(holds, { timeout: 30_000, interval: 10 })
 
-it('a store is "reconnecting" while only the room is unreachable, and keeps its socket and its connection', () =>
+it('a room store is "reconnecting" while only the room is unreachable, and keeps its socket and its connection', () =>
   Effect.runPromise(Effect.scoped(Effect.gen(function* () {
     const { ChatApi, host, room, startHost, url } = yield* serveFromRemoteHost()
     const webSocket = vi.fn((url: string) => new WebSocket(url) as never)

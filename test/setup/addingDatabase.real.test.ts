@@ -64,7 +64,7 @@ for (const snapshot of [undefined, "eachCall"] as const) {
 }
 
 tests.live(
-  "without peers, both clusters warn, and the last old node names its lost states",
+  "if a database is added without `peers`, both clusters warn, and the last old node names its lost states",
   () =>
     Effect.gen(function* () {
       const { url: database } = yield* startServer()

@@ -12,7 +12,7 @@ import { newFile } from "./support.ts"
 const tests = needing(onNode)
 const url = "postgres://shop:hunter2@127.0.0.1:1/shop"
 
-tests.live("no command prints a database URL that it gets in place of a file", () =>
+tests.live("`backup` and `copy` don't print a password if given a URL as a file", () =>
   Effect.gen(function* () {
     const file = yield* newFile
     writeFileSync(file, "")

@@ -29,7 +29,7 @@ const logsOnce = Effect.fnUntraced(function* (above: Layer.Layer<never, never, O
 })
 
 it.live(
-  "a setup logs its conditions without observe, and only once with an Observe layer",
+  "a setup logs its conditions once, with or without an Observe layer",
   () => Effect.forEach([Layer.empty, Observe.metrics], logsOnce, { concurrency: "unbounded" }),
   timeout_ms
 )

@@ -7,7 +7,7 @@ import { Account, Bank, bankNoting, Live } from "./bank.ts"
 
 const database = ":memory:"
 
-itVirtual("a process sleeps after a minute, and wakes with its state by an alias", () => {
+itVirtual("a durable process sleeps after an idle minute, and a call to its alias wakes it with its state", () => {
   const events: Array<string> = []
   return Effect.gen(function* () {
     const bank = yield* Bank

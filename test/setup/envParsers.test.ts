@@ -93,7 +93,7 @@ it.each([
   expect(error).toContain(advice)
 })
 
-it("the config warns of SWORM_STATES alone, which opens no port and shows no state", async () => {
+it("the config warns of SWORM_STATES without SWORM_SHOWN_AT or SWORM_TOKEN, and shows no state", async () => {
   const lines: Array<string> = []
   expect(await read({ SWORM_STATES: "True" }, lines)).toMatchObject({ observe: false })
   expect(await read({ SWORM_STATES: "1", SWORM_SHOWN_AT: "a" }, lines)).toMatchObject({ observe: { states: false } })

@@ -73,7 +73,7 @@ tests.live(
   timeout_ms
 )
 
-tests.live("the backend gives a connection to stores that have none", () =>
+tests.live("a call succeeds after the stores lose their connection at the limit", () =>
   Effect.gen(function* () {
     const { connections, deposit, url } = yield* startWithLimit(4)
     yield* deposit(1)

@@ -84,7 +84,7 @@ describe("SIGTERM during a call", () => {
   }
 
   const cases = [
-    ["ends the program beside signal-exit", "signal-exit", 0],
+    ["ends a program that uses the package `signal-exit`", "signal-exit", 0],
     ["ends a program whose listener only raises the signal again", "raises again", 0],
     ["ends a program that listens for another signal", "SIGINT", 0],
     ["leaves the exit to the program's own listener", "SIGTERM", 7]
@@ -119,7 +119,7 @@ describe("SIGTERM during a call", () => {
     expect((await ended).by).toBe(7)
   })
 
-  needing(onLinux).it("ends the program immediately on a second signal", async () => {
+  needing(onLinux).it("ends the program if a second signal comes over a second later", async () => {
     const { ended, seen, signal } = await signalled("none", 1e6)
     await seen("closed")
     // within a second, it would count as a duplicate

@@ -51,7 +51,7 @@ const expectQuietHour = Clock.clockWith((clock) =>
 for (const setting of ["durable", "in memory", "above maxResident"] as const) {
   const { App, Rooms } = appOf(setting)
 
-  it.effect(`streams and a follower of processes ${setting} stay idle until the state changes`, () =>
+  it.effect(`streams and a follower of processes ${setting} need few clock wake-ups while idle`, () =>
     Effect.gen(function* () {
       const rooms = yield* Rooms
       const seen: Array<number> = []
@@ -69,7 +69,7 @@ for (const setting of ["durable", "in memory", "above maxResident"] as const) {
 for (const reader of ["stream", "follower"] as const) {
   const { App, Rooms } = appOf("durable")
 
-  it.effect(`a process leaves memory soon after its last ${reader} has left`, () =>
+  it.effect(`an idle durable process leaves memory soon after its last ${reader} has left`, () =>
     Effect.gen(function* () {
       const rooms = yield* Rooms
       yield* rooms.register("a", Room, {})
@@ -84,7 +84,7 @@ for (const reader of ["stream", "follower"] as const) {
     }).pipe(Effect.provide(App)))
 }
 
-it.effect("linked processes stay idle, and leave memory soon after they are unlinked", () => {
+it.effect("idle linked processes need few clock wake-ups, and one that is unlinked soon leaves memory", () => {
   const { App, Rooms } = appOf("durable")
   return Effect.gen(function* () {
     const rooms = yield* Rooms

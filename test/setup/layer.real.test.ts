@@ -26,10 +26,11 @@ const expectChoice = Effect.fnUntraced(
   }
 )
 
-it.live(":memory: keeps nothing", () => expectChoice(Setup.layer({ database: ":memory:" }), "nothing survives", 1))
+it.live(":memory: keeps no state through a restart", () =>
+  expectChoice(Setup.layer({ database: ":memory:" }), "nothing survives", 1))
 
 for (const [choice, options] of [["as one node", {}], ["on gossip", gossip]] as const) {
-  it.live(`a database file selects ${choice}`, () =>
+  it.live(`Setup runs ${choice} with a database file, and keeps its states`, () =>
     Effect.flatMap(
       newFile,
       (database) => expectChoice(Setup.layer({ database, ...options }), `${choice} with SQLite in ${database}`)
@@ -73,7 +74,7 @@ it.live("layerConfig configures the node from environment variables", () =>
     (file) => expectChoice(Layer.provide(Setup.layerConfig, environment({ DATABASE_URL: file })), file)
   ))
 
-it.live("config reads each option, and names a variable that is missing or wrong", () =>
+it.live("Setup.config reads options, hides secrets, and names a variable that is missing or wrong", () =>
   Effect.gen(function* () {
     const read = (env: Record<string, string>) => Effect.provide(Setup.config, environment(env))
     const base = { DATABASE_URL: `postgres://${account}`, SWORM_SECRET: PASSWORD, SWORM_TOKEN: PASSWORD }

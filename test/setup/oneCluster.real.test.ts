@@ -115,7 +115,7 @@ tests.live("sworm copy uses the same schema as the nodes", () =>
     expect(yield* depositWith({ database: url, schema: "sworm" }, 1)).toBe(43)
   }), timeout_ms)
 
-tests.live("a node with another store joins the strict backend once, and hosts nothing", () =>
+tests.live("a node with another store warns, hosts nothing, and can still make calls", () =>
   Effect.gen(function* () {
     const { url } = yield* startServer()
     const first = yield* byHand(url, "one")

@@ -59,7 +59,7 @@ const survives = async (first: SetupOptions, second: SetupOptions) => {
 
 /** Three programs start and one failover passes, on a machine that may be busy. */
 const TIMEOUT_MS = 300_000
-const TITLE = "a stall of 4 seconds costs nothing, calls outlast a failover, and signals close the node"
+const TITLE = "a stall of 4 seconds restarts no process, calls outlast a failover, and signals close the node"
 
 needing(onNode, onLinux).live(`SQLite: ${TITLE}`, () =>
   Effect.gen(function* () {

@@ -42,7 +42,7 @@ it.each(classes)("%s is an instance of the same classes in another copy of Sworm
   expect(classes.filter((one) => error instanceof OtherError[one])).toEqual([...new Set(["CallError", name])])
 })
 
-it("a program's subclass matches only its own instances", () => {
+it("`instanceof` with a program's subclass of a Sworm error matches only instances of that subclass", () => {
   class Own extends SwormError.Overloaded {}
   const values: ReadonlyArray<unknown> = [
     new Own(fields),

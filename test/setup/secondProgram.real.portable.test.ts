@@ -52,7 +52,7 @@ const startNode = Effect.fnUntraced(function* (database: string, options: Setup.
   return { deposit: Effect.provide(deposit, services), log: () => lines.join("\n") }
 })
 
-live("a second program on a file warns and works, and the server's next write names it", () =>
+live("a second program on a file warns and works, and the first one's next write fails", () =>
   Effect.gen(function* () {
     const file = yield* newFile
     const server = yield* startNode(file)
@@ -67,7 +67,7 @@ live("a second program on a file warns and works, and the server's next write na
     expect(server.log()).not.toMatch(WARNING)
   }))
 
-live("a node doesn't warn after a kill, after a close, or beside a reader of the store", () =>
+live("no second program is reported after a kill or close, or beside a store's reader", () =>
   Effect.gen(function* () {
     const database = yield* newFile
     yield* (yield* startProgram(database)).kill("SIGKILL")
@@ -77,7 +77,7 @@ live("a node doesn't warn after a kill, after a close, or beside a reader of the
     expect((yield* startNode(database)).log()).not.toContain("nother program")
   }))
 
-live("a restart by --watch doesn't warn", () =>
+live("a restart by --watch doesn't warn of a second program", () =>
   Effect.gen(function* () {
     const file = yield* newFile
     const script = `${yield* newFile}.mjs`
@@ -101,7 +101,7 @@ for (
   const [title, first, second, isWarned] of [
     ["a node with peers warns beside a standalone node", {}, IN_CLUSTER, true],
     ["a standalone node warns beside a node with peers", IN_CLUSTER, {}, true],
-    ["two nodes with peers don't warn", IN_CLUSTER, IN_CLUSTER, false]
+    ["two nodes with peers on one file don't warn of a second program", IN_CLUSTER, IN_CLUSTER, false]
   ] as const
 ) {
   it.live(title, () =>

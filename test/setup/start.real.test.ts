@@ -67,7 +67,7 @@ it("an AbortSignal aborts calls, streams, views and effects", async () => {
   await seen("waited")
 })
 
-it("close lets a call finish, rejects later ones, and removes its listeners", async () => {
+it("`close` lets a call finish, rejects later ones, and removes the node's signal listeners", async () => {
   const listeners = process.listenerCount("SIGTERM")
   const { ada, node, seen } = await started(true)
   expect(process.listenerCount("SIGTERM")).toBe(listeners + 1)
@@ -77,7 +77,7 @@ it("close lets a call finish, rejects later ones, and removes its listeners", as
   expect(process.listenerCount("SIGTERM")).toBe(listeners)
 })
 
-it("reading a stream after close fails with mayHaveRun", async () => {
+it("reading a stream after its node has closed fails with `mayHaveRun: true`", async () => {
   const { ada, node } = await started()
   const values = ada.Watch()[Symbol.asyncIterator]()
   await values.next()
@@ -88,7 +88,7 @@ it("reading a stream after close fails with mayHaveRun", async () => {
   await expect(rest()).rejects.toMatchObject({ reason: "Stopped", mayHaveRun: true })
 })
 
-it("Setup.start rejects with the error of the layer, and names a sworm that it lacks", async () => {
+it("Setup.start rejects with the error of the layer, and `node.sworm` names a sworm that the layer lacks", async () => {
   await expect(Setup.start(Layer.effectDiscard(Effect.fail(new TooLow())), { database })).rejects.toBeInstanceOf(TooLow)
   const node = await Setup.start(Layer.empty, { database })
   onTestFinished(node.close)

@@ -99,7 +99,7 @@ it("the nodes of startWithoutDatabase hand their states over when they close", a
   await expect(second.run(Effect.service(SnapshotStore.SnapshotStore))).rejects.toThrow("SnapshotStore")
 })
 
-it("start requires a database, and startWithoutDatabase rejects one", async () => {
+it("Setup.start requires a database, and Setup.startWithoutDatabase rejects one", async () => {
   // @ts-expect-error: the option belongs to `Setup.start`
   await expect(Setup.startWithoutDatabase(VisitsLive, { database: "app.db" })).rejects.toThrow("Setup.start")
   // @ts-expect-error: `database` is missing

@@ -270,7 +270,7 @@ describe("the checker of epochs", () => {
   }
 
   // seed 8243 with `--nodes 2`
-  it("exempts a name that was deleted here and runs elsewhere, if one of the two nodes was evicted in between", () => {
+  it("allows a lower epoch for a name that was deleted here and runs elsewhere, if one of the two nodes was evicted in between", () => {
     assert.strictEqual(fallen({ back: ["n1", 99_000] }), epochExcuses.evicted)
     assert.strictEqual(fallen({ back: ["n2", 99_000] }), epochExcuses.evicted)
     assert.strictEqual(fallen({}), FAULT)
@@ -281,14 +281,14 @@ describe("the checker of epochs", () => {
     assert.strictEqual(fallen({ back: ["n1", 99_000], holder: "n1" }), FAULT)
   })
 
-  it("exempts a name that was deleted here, if its holder is first met after `tombAge`", () => {
+  it("allows a lower epoch for a name that was deleted here, if its holder is first met after `tombAge`", () => {
     assert.strictEqual(fallen({ metMs: 99_000 }), epochExcuses.apart)
     assert.strictEqual(fallen({ metMs: 50_000 }), FAULT)
     assert.strictEqual(fallen({ metMs: 99_000, hasEnded: false }), FAULT)
   })
 
   // seed 45009343 with `--nodes 2`
-  it("exempts a name that was not deleted only while the node itself is rejoining", () => {
+  it("allows a lower epoch for a name that was not deleted only while the node itself is rejoining", () => {
     const moment = { hasEnded: false, lowMs: 100_000 }
     assert.strictEqual(fallen({ ...moment, back: ["n1", 99_990] }), epochExcuses.rejoining)
     assert.strictEqual(fallen({ ...moment, back: ["n1", 100_010] }), epochExcuses.rejoining)
@@ -351,7 +351,7 @@ describe("the checker of leases", () => {
     assert.strictEqual(lostAfter(800), 1)
   })
 
-  it("accepts a later deletion if the caller is cut off", () => assert.strictEqual(lostAfter(800, true), 0))
+  it("accepts an early deletion if the caller is cut off", () => assert.strictEqual(lostAfter(800, true), 0))
 })
 
 describe("the checker of links", () => {
@@ -367,7 +367,7 @@ describe("the checker of links", () => {
     return foundBy(links, oracle)
   }
 
-  it("requires linked processes to restart once for each failure", () => {
+  it("rejects a second restart of a linked process for one failure", () => {
     assert.strictEqual(followed(1), 0)
     assert.isAbove(followed(2), 0)
   })
@@ -383,7 +383,7 @@ describe("the checker of closed instances", () => {
     return foundBy(open, oracle)
   }
 
-  it("requires that the next instance starts when the last one has closed", () => {
+  it("requires that the next instance doesn't start before the last one has closed", () => {
     assert.strictEqual(next(100), 0)
     assert.strictEqual(next(99), 1)
   })

@@ -172,14 +172,14 @@ const argumentsOf = (calls: RegExp): string =>
   ).join("\n")
 
 describe("the simulations", () => {
-  it.for(apis)("use all of %s", ([api, receivers, exemptions]) => {
+  it.for(apis)("use each member of %s that has no listed exemption", ([api, receivers, exemptions]) => {
     const members = membersOf(api)
     assert.isNotEmpty(members)
     const unused = members.filter((member) => !sources.some((code) => usesOf(receivers, member).test(code)))
     assert.sameMembers([...new Set(unused)], namesIn(exemptions), `unused: ${unused.join(" ")}`)
   })
 
-  it.for(optionSets)("set all options of %s", ([set, calls, exemptions]) => {
+  it.for(optionSets)("set each option of %s that has no listed exemption", ([set, calls, exemptions]) => {
     const given = argumentsOf(calls)
     const unused = Object.keys(knownOptions[set]).filter((option) =>
       !new RegExp(`[{,]\\s*${option}\\s*[:,}]`).test(given)

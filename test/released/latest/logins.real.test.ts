@@ -88,14 +88,14 @@ const throwingFor = (users: ReadonlySet<string>) => (user: string): Effect.Effec
 it("the two versions have different clients", () => assert.notStrictEqual(versions[0]![1].client, today.client))
 
 describe.concurrent.for(pairs)("a client of $clientVersion with a server of $serverVersion", (pair) => {
-  it("gets NotAllowed for new stores and for calls if allow throws", async (context) => {
+  it("gets NotAllowed for new stores and for calls if `allow` throws", async (context) => {
     const { counts, show, stores } = (await start(pair, context, throwingFor(new Set(["forged"])))).open("forged")
     await become("ended (NotAllowed)", ...stores)
     assert.strictEqual(await show.User().catch(nameOf), "NotAllowed")
     assert.deepStrictEqual(counts(), [undefined, undefined])
   })
 
-  it("gets no further change once allow throws, and its live stores end", async (context) => {
+  it("gets no further change once `allow` throws, and its live stores end", async (context) => {
     const expired = new Set<string>()
     const { changeAndWitness, open } = await start(pair, context, throwingFor(expired))
     const { counts, stores } = open("ada", CODES.right, { connectTimeout: "1 second" })
@@ -107,7 +107,7 @@ describe.concurrent.for(pairs)("a client of $clientVersion with a server of $ser
     assert.deepStrictEqual(counts(), [0, 0])
   })
 
-  it("ends its stores and stops asking once allow returns false", async (context) => {
+  it("ends its stores and stops asking once `allow` returns false", async (context) => {
     const banned = new Set<string>()
     const { changeAndWitness, checksOf, open } = await start(pair, context, (user) => Effect.succeed(!banned.has(user)))
     const { counts, stores } = open("ben")

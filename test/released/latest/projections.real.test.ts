@@ -20,7 +20,7 @@ describe.each(["strict", "gossip"] as const)(
   "with nodes of 27d03daf on the %s backend",
   { timeout: 180_000 },
   (backend) => {
-    it("a table is backfilled, and catches up after a full and a partial rollback", async () => {
+    it("a projection's table is backfilled, and catches up after a full and a partial rollback", async () => {
       const [table, old] = [new MemoryTable(), plainProgram(released)]
       const { deploy, matches, pass, run, until } = await open(backend, old.layer, ["a", "b"], OLD)
       await run(add(...namesOf(110)))

@@ -77,7 +77,7 @@ it.effect("[U3] a relayed node of 0.3.0 is drained once it connects directly, an
     assert.strictEqual(yield* verdict, "older")
   }))
 
-it.effect(`this version announces all abilities of ${latest}, and one by which the next release can recognize it`, () =>
+it.effect(`this version announces all abilities of ${latest}, and at least one more`, () =>
   Effect.gen(function* () {
     const [released, current] = [yield* abilitiesOf(latest), yield* abilitiesOf("today")]
     assert.includeMembers([...current], [...released])

@@ -173,7 +173,7 @@ for (const versions of pairs) {
 }
 
 describe("a server of 7371b6d", () => {
-  it.live("serves a view, and executes nothing that is meant for one of several process types", () =>
+  it.live("serves a view, and rejects a call from a client for several process types", () =>
     Effect.gen(function* () {
       const { RoomApi, Texts, url } = yield* open({ server: "7371b6d" }, "websocket")
       const options = { url, headers: { authorization: TOKEN } }

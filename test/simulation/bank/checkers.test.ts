@@ -50,22 +50,25 @@ const cases: ReadonlyArray<readonly [checker: string, what: string, kind: string
   ["answers", "an audit without an answer", "stuck", { found: [WHOLE, { failure: "Timeout" }] }],
   ["answers", "an account that takes no deposit", "stuck", { change: (account) => account.refusal = "Timeout" }],
   ["answers", "an account that is gone", "vanished", { found: ["NotRegistered"] }],
-  ["answers", "one that a client has tried to close", undefined, { found: ["NotRegistered"], change: closing }],
-  ["answers", "one whose deposit was acknowledged, but not its registration", "vanished", {
+  ["answers", "a missing account that a client tried to close", undefined, {
+    found: ["NotRegistered"],
+    change: closing
+  }],
+  ["answers", "a missing account with an acknowledged deposit, but no acknowledged registration", "vanished", {
     found: ["NotRegistered"],
     change: (account) => account.isOpened = false
   }],
   ["deposits", "a deposit that one audit lacks", "lost", { found: [WHOLE, [], WHOLE] }],
-  ["deposits", "the same after a close that had no effect", "lost", { found: [[]], change: closing }],
-  ["deposits", "one that was not acknowledged", undefined, {
+  ["deposits", "a missing deposit after an ineffective close", "lost", { found: [[]], change: closing }],
+  ["deposits", "a missing deposit that was not acknowledged", undefined, {
     found: [[]],
     change: ({ deposits }) => deposits.get(1)!.acknowledgedMs = undefined
   }],
-  ["deposits", "one that was acknowledged after the audit began", undefined, {
+  ["deposits", "a missing deposit that was acknowledged after the audit began", undefined, {
     found: [[]],
     change: ({ deposits }) => deposits.get(1)!.acknowledgedMs = AUDIT_MS + 1
   }],
-  ["deposits", "one that is there twice", "doubled", {
+  ["deposits", "a deposit that is shown twice", "doubled", {
     change: ({ showings }) => showings.push(showing([DEPOSIT, RERUN]))
   }],
   ["timers", "a missing turn", "unfired", { found: [[ARMED, TURNS[0]!]] }],
@@ -74,21 +77,21 @@ const cases: ReadonlyArray<readonly [checker: string, what: string, kind: string
   ["timers", "two turns for one period", "refired", { found: [[ARMED, TURNS[0]!, fired(2, 2500)]] }],
   ["timers", "a late turn just before the next", undefined, { found: [[ARMED, fired(1, 2990), TURNS[1]!]] }],
   ["timers", "an acknowledged timer that was never set", "lost", { found: [[]] }],
-  ["timers", "one that was not acknowledged", undefined, { found: [[]], change: unacknowledged }],
+  ["timers", "a missing timer that was not acknowledged", undefined, { found: [[]], change: unacknowledged }],
   ["timers", "a timer of a turn that did not commit", "stray timer", { found: [TURNS], change: unacknowledged }],
   ["closed", "a closed account that answers", "returned", { change: closedAt(200) }],
-  ["closed", "one that an audit has found closed", "returned", { found: ["NotRegistered", []], change: closing }],
+  ["closed", "an account that is back after an audit", "returned", { found: ["NotRegistered", []], change: closing }],
   ["closed", "a close that had no effect", undefined, { change: closing }],
-  ["closed", "a deposit after the end", "posthumous", { found: ["NotRegistered"], change: closedAt(80) }],
-  ["closed", "one at the same time as the end", undefined, { found: ["NotRegistered"], change: closedAt(100) }],
+  ["closed", "a deposit after the close", "posthumous", { found: ["NotRegistered"], change: closedAt(80) }],
+  ["closed", "a deposit during the close", undefined, { found: ["NotRegistered"], change: closedAt(100) }],
   ["followers", "a view that loses an entry", "went back", { change: following([DEPOSIT], [ARMED]) }],
-  ["followers", "one that skips values", undefined, { change: following([], WHOLE) }],
+  ["followers", "a view that skips values", undefined, { change: following([], WHOLE) }],
   ["shown", "an entry that the store gets later", "unstored", {
     change: (_, { storedMs }) => storedMs.set(DEPOSIT, 5001)
   }],
-  ["shown", "one whose handler died", "undead", { change: (_, { died }) => died.add(DEPOSIT) }],
-  ["shown", "one that is lost, though its deposit is made again", "undone", { found: [[RERUN]] }],
-  ["shown", "the same where a merge may keep either", undefined, { found: [[RERUN]], merges: true }]
+  ["shown", "an entry whose handler died", "undead", { change: (_, { died }) => died.add(DEPOSIT) }],
+  ["shown", "an entry that is lost, though its deposit is made again", "undone", { found: [[RERUN]] }],
+  ["shown", "a replaced entry where a merge may keep either", undefined, { found: [[RERUN]], merges: true }]
 ]
 
 describe("the checkers of the bank", () => {

@@ -239,7 +239,7 @@ describe("with evictOnSuspicion", () => {
   })
 })
 
-it.each(["", "abc"])("an idle cluster only renews its leases (option on: '%s')", async (suspicious) => {
+it.each(["", "abc"])("an idle cluster only renews its leases (evictOnSuspicion on: '%s')", async (suspicious) => {
   const { cluster } = await open({ ...NEIGHBOURS, suspicious })
   await cluster.pass(10_000)
   const methods = new Set<string>()

@@ -46,7 +46,7 @@ describe("the model of generated programs", () => {
     expect(lacking.map(({ cites }) => cites)).toEqual([])
   })
 
-  it("has no margin of time outside timings.ts", () => {
+  it("has no literal of several digits, since its time margins belong in timings.ts", () => {
     const folder = new URL("model/", import.meta.url)
     const codeOf = (file: string): string =>
       readFileSync(new URL(file, folder), "utf8").replace(/\/\*[^]*?\*\/|\/\/ .*|"(\\.|[^"\n])*"/g, "")
@@ -208,7 +208,7 @@ describe("the model of generated programs", () => {
   })
 })
 
-describe("a failure", () => {
+describe("a failing program", () => {
   it("shrinks to the operations that it needs", async () => {
     const hasMark = (program: Program): boolean => operationsOf(program).some(({ kind }) => kind === "mark")
     const shrunk = await shrink({ ...generate(1), hooks: [] }, (program) => Promise.resolve(hasMark(program)))

@@ -17,7 +17,7 @@ const programOf = (node: number, body: Script): Program => ({
 
 const slowSend = (ms: number): Script => [{ kind: "send", target: "z", body: [{ kind: "sleep", ms }] }]
 
-it("the last send of a process starts a receiver that was stopping", async () => {
+it("the guarantees hold if a stopping process sends with `start` to a receiver that is stopping", async () => {
   const program = programOf(0, [
     { kind: "call", target: "y", body: [...slowSend(1000), { kind: "stop" }] },
     { kind: "call", target: "x", body: [{ kind: "send", target: "y", variant: "start" }, { kind: "stop" }] }

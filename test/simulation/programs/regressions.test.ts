@@ -18,7 +18,7 @@ const ONE_NODE: Program = {
 const OUTAGE: Operation = { kind: "fault", fault: { kind: "databaseOutage", forMs: 40_000 } }
 const RESTART_ALL: Operation = { kind: "fault", fault: { kind: "restartAll", forMs: 500 } }
 
-it("a process with `mailboxCapacity: 0` wakes, answers reads, calls itself and fires its timers", async () => {
+it("a reentrant process with `mailboxCapacity: 0` wakes, answers reads, calls itself and fires its timers", async () => {
   const program: Program = {
     ...ONE_NODE,
     options: { mailboxCapacity: 0, idleTimeout: 1000, reentrant: true },
@@ -148,7 +148,7 @@ it("a handler that outlives a restart doesn't bring the earlier state back", asy
   for (const seed of [3, 6, 10, 16, 19, 20]) expect(await violationsOf({ ...program, seed })).toEqual([])
 }, 60_000)
 
-it("alias and unregister reach a process that keeps falling asleep", async () => {
+it("`alias` and `unregister` reach a process that keeps falling asleep", async () => {
   const program: Program = {
     seed: 2042,
     backend: "strict",

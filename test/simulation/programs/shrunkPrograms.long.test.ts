@@ -126,7 +126,7 @@ holds("the rollback of a reentrant call that has timed out spares a later stream
   }]
 })
 
-holds("list and exists agree about a name whose deletion the database has lost", {
+holds("`list` and `exists` agree about a name whose deletion the database has lost", {
   seed: 201010,
   backend: "alone",
   durable: true,
@@ -333,7 +333,7 @@ holds("a full stop of a sworm with a quorum stores a change made outside a turn"
   }]
 })
 
-holds("a call by ensure whose look-up uses up its time fails with Timeout", {
+holds("a call through `ensure` whose look-up uses up its time fails with Timeout", {
   seed: 251326,
   backend: "alone",
   durable: true,
@@ -476,7 +476,7 @@ holds("a middleware that a restart has overtaken can't set a timer by a reentran
   ]
 })
 
-holds("ensure uses a running process although the registering node has left without answering", {
+holds("`ensure` uses a running process although the registering node has left without answering", {
   seed: 261202,
   backend: "gossip",
   durable: true,
@@ -545,7 +545,7 @@ holds("the calls of a new instance acknowledge no change by a handler of the pre
   }]
 })
 
-holds("a shutdown stores a join whose write is under way", {
+holds("a shutdown stores a group `join` whose write is under way", {
   seed: 265444,
   backend: "alone",
   durable: true,
@@ -619,7 +619,7 @@ holds("a change reaches a process that maxResident passivates as soon as it wake
   }, { node: 0, atMs: 0, body: [{ kind: "adopt", target: "connection", ms: 0, variant: "replace" }] }]
 })
 
-holds("a watch reports that a node which was cut off has deleted a sleeping process", {
+holds("a watch reports that a node which was cut off has deleted a sleeping temporary process", {
   seed: 277422,
   backend: "strict",
   durable: true,
@@ -692,7 +692,7 @@ holds("a leaving node lets a prepared instance serve before it closes that insta
   }]
 })
 
-holds("the timeout of ensure doesn't count the start that follows a stop of its process", {
+holds("the timeout of `ensure` doesn't count the start that follows a stop of its process", {
   seed: 341108,
   backend: "strict",
   durable: true,
@@ -990,7 +990,7 @@ holds("a watch may keep a sleeping process whose registration the database has l
   }]
 })
 
-holds("a crash interrupts a read during its finalizer", {
+holds("the guarantees hold if a temporary process crashes during the finalizer of a read", {
   seed: 417566,
   backend: "alone",
   durable: true,
@@ -1131,7 +1131,7 @@ holds("a claim from a newer record doesn't hide the node that still has the last
   ]
 })
 
-holds("two paused instances are merged long after their partition", {
+holds("the guarantees hold if two paused instances are merged long after their partition", {
   seed: 784712,
   backend: "gossip",
   durable: true,
@@ -1521,7 +1521,7 @@ holds("a change of a name waits while the failed wake of its process is retried"
   ]
 })
 
-holds("the late Idle hook of an earlier instance doesn't close the current instance", {
+holds("the late stop hook of an earlier, idle instance doesn't close the current instance", {
   seed: 400655,
   backend: "alone",
   durable: true,
@@ -1539,7 +1539,7 @@ holds("the late Idle hook of an earlier instance doesn't close the current insta
   clients: [{ node: 0, atMs: 15, body: [{ kind: "call", target: "p", body: [{ kind: "stop" }] }] }]
 })
 
-holds("a send is not delivered while its slow returned hook runs", {
+holds("a send is not delivered while its slow `returned` hook runs", {
   seed: 501859,
   backend: "alone",
   durable: true,
@@ -1864,7 +1864,7 @@ holds("the stored state of a move outlasts a target that stalls before it serves
   ]
 })
 
-holds("a join fails if its restarting process closes before the change is stored", {
+holds("a group `join` fails if its restarting process closes before the change is stored", {
   seed: 503869,
   backend: "gossip",
   durable: true,
@@ -1899,7 +1899,7 @@ holds("a join fails if its restarting process closes before the change is stored
   ]
 })
 
-holds("a handler that has outlasted its caller's timeout may call that caller", {
+holds("an uninterruptible handler that has outlasted its caller's timeout may call that caller", {
   seed: 504054,
   backend: "alone",
   durable: true,
@@ -2186,7 +2186,7 @@ holds("the next instance returns the stored response of a stalled node", {
   ]
 })
 
-holds("a process fails with a process that it has linked after the crash", {
+holds("the guarantees hold if a process is linked to one that has already exceeded its restart limit", {
   seed: 507774,
   backend: "gossip",
   durable: false,
@@ -2611,7 +2611,7 @@ holds("a paused process doesn't restart after a stall that has outlasted the lea
   ]
 })
 
-holds("a finalizer's ensure doesn't wait for a start during the last node's shutdown", {
+holds("a finalizer's `ensure` doesn't wait for a start during the last node's shutdown", {
   seed: 512267,
   backend: "alone",
   durable: true,
@@ -2694,7 +2694,7 @@ holds("no periodic snapshot is taken in the middle of a keyed call", {
   ]
 })
 
-holds("the changes that outlive their node are logged", {
+holds("the changes of a finalizer that outlives its node during a database outage are logged", {
   seed: 513702,
   backend: "alone",
   durable: true,
@@ -2741,7 +2741,7 @@ holds("the changes that outlive their node are logged", {
   ]
 })
 
-holds("a crash discards the timer of acquire", {
+holds("a crash discards a timer that `acquire` has set", {
   seed: 514299,
   backend: "gossip",
   durable: false,
@@ -2766,7 +2766,7 @@ holds("a crash discards the timer of acquire", {
   ]
 })
 
-holds("a join that a second join replaces is not acknowledged without a quorum", {
+holds("a group `join` that a second one replaces is not acknowledged without a quorum", {
   seed: 503869,
   backend: "gossip",
   durable: true,
@@ -2801,7 +2801,7 @@ holds("a join that a second join replaces is not acknowledged without a quorum",
   ]
 })
 
-holds("a call through ensure fails after the time limit of a registration", {
+holds("a call through `ensure` fails after the time limit of a registration", {
   seed: 515067,
   backend: "gossip",
   durable: false,
@@ -3020,7 +3020,7 @@ holds("the guarantees hold if a read that a deletion has interrupted waits for t
   ]
 })
 
-holds("a shutdown ends run after an outage that has used up its time", {
+holds("a shutdown ends `run` after an outage that has used up its time", {
   seed: 600615,
   backend: "alone",
   durable: true,
@@ -3213,7 +3213,7 @@ holds("a registration that times out doesn't wait for the cleanup of its start",
   ]
 })
 
-holds("a call through ensure doesn't wait for the cleanup of a later start", {
+holds("a call through `ensure` doesn't wait for the cleanup of a later start", {
   seed: 605035,
   backend: "gossip",
   durable: false,
@@ -3243,7 +3243,7 @@ holds("a call through ensure doesn't wait for the cleanup of a later start", {
   ]
 })
 
-holds("a move that waits for run stores the earlier changes meanwhile", {
+holds("a move that waits for `run` stores the earlier changes meanwhile", {
   seed: 607436,
   backend: "gossip",
   durable: true,
@@ -3478,7 +3478,7 @@ holds("the guarantees hold if a node is killed before a stop hook, and the re-re
   ]
 })
 
-holds("the first call after a failover fits into a mailbox without capacity", {
+holds("the first call after a failover is accepted with `mailboxCapacity: 0`", {
   seed: 700578,
   backend: "strict",
   durable: true,
@@ -3826,7 +3826,7 @@ holds("the guarantees hold if a node leaves a strict backend while a partition h
   }]
 })
 
-holds("the guarantees hold if the target of a move is killed after a slow init, and run has made a last change", {
+holds("the guarantees hold if the target of a move is killed after a slow init, and `run` has made a last change", {
   seed: 711012,
   backend: "strict",
   durable: true,
@@ -3866,7 +3866,7 @@ holds("renewing a later registration doesn't extend the lease of an earlier one"
   clients: [{ node: 1, atMs: 0, body: [{ kind: "call", target: "q", body: [] }] }]
 })
 
-holds("the guarantees hold if a fork outlives a process whose run delays the stop hook", {
+holds("the guarantees hold if a fork outlives a process whose `run` delays the stop hook", {
   seed: 740043,
   backend: "alone",
   durable: true,

@@ -33,7 +33,7 @@ const cases: ReadonlyArray<readonly [what: string, kind: string | undefined, Par
   ["a forgotten key", "put twice", { puts: [1, 2, 1] }, {}],
   ["a missing put, though a deletion was tried", "put lost", { puts: [1] }, ended(300, Infinity)],
   ["a loss after an earlier deletion", "put lost", GONE, ended(10, 20)],
-  ["the same without its acknowledgement", undefined, GONE, ended(10, Infinity)],
+  ["a loss after an unacknowledged deletion", undefined, GONE, ended(10, Infinity)],
   ["a stop of an outdated run", "stale stop", GONE, stopped(1)],
   ["a stop of a current run", undefined, GONE, stopped(2)],
   ["a deletion without effect", "revived", {}, ended(300, 310)],
