@@ -69,7 +69,7 @@ describe("the simulated stores of snapshots and names", () => {
   })
 
   it.each([{ requests: 10 }, { bytes: 100_000 }])(
-    "share a capacity of %j, for which no renewal waits",
+    "share a capacity of %j, for which no lease renewal waits",
     async (capacity) => {
       const { ask, begin, pass, world } = await twoNodes()
       const lease = await ask("a", ({ strict }) => strict.grant(5))
@@ -83,7 +83,7 @@ describe("the simulated stores of snapshots and names", () => {
     }
   )
 
-  it("have the same content without conditional writes", async () => {
+  it("show the same content through `unfencedSnapshots`, which has no conditional writes", async () => {
     const { ask } = await twoNodes()
     await ask("a", put)
     assert.isUndefined(await ask("b", ({ unfencedSnapshots }) => Effect.succeed(unfencedSnapshots.fenced)))

@@ -44,7 +44,7 @@ describe("the tally of a simulation's checks", () => {
 })
 
 describe("the counts of a history", () => {
-  it("are those of its nodes, names and changes, although the checkers poll", async () => {
+  it("include each node, name and change once, although the checkers poll", async () => {
     const ant = { sworm: "Cells", name: "ant" } as const
     const { counts } = await simulate({
       seed: 1,

@@ -160,7 +160,7 @@ describe("a snapshot store in files", () => {
       assert.deepStrictEqual([sworm, name, length], ["shop", "cart/7", 5])
     })))
 
-  it.live("deletes files that were left half written, but not those that another program may be writing", () =>
+  it.live("deletes old temporary files when it opens, but not recent ones that another program may be writing", () =>
     Effect.scoped(Effect.gen(function* () {
       const directory = yield* temporary
       yield* (yield* inFiles(directory)).put("s", "a", bytes(5))
@@ -207,7 +207,7 @@ describe("a snapshot store in files", () => {
       })))
   }
 
-  it.live("fails at the start if its directory can't exist, and later if that disappears", () =>
+  it.live("fails at the start if its directory can't exist, and fails one write if the directory is removed later", () =>
     Effect.scoped(Effect.gen(function* () {
       const root = yield* temporary
       const file = join(root, "file")
@@ -353,7 +353,7 @@ describe("a snapshot store on a disk that fails", () => {
     ))
 })
 
-describe("operations on one name", () => {
+describe("queued writes to one name", () => {
   /** Operations that wait until the test completes them. */
   const works = () => {
     const begun: Array<string> = []

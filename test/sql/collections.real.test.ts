@@ -95,7 +95,7 @@ it.live("Setup.layerStore rejects a file without a store, which would pass any c
   }))
 
 needing(withPostgres).live(
-  "a copy to PostgreSQL has entries and responses, and its collections behave like a Map",
+  "a copy to PostgreSQL has collection entries and stored responses, and its collections behave like a Map",
   () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()

@@ -90,7 +90,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
       assert.isEmpty(yield* administer("select 1 from sworm_snapshots where name = 'a'"))
     }))
 
-  logging("wait for the disk, whatever the default", () =>
+  logging("wait for the disk, even if `synchronous_commit` is off by default", () =>
     Effect.gen(function* () {
       const { administer, name, url } = yield* aDatabase()
       yield* administer(`alter database ${name} set synchronous_commit = off`)

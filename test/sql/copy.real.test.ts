@@ -130,7 +130,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
     return { file, url: server.url.replace(/[^/]*$/, name) }
   })
 
-  tests.live("is complete in any encoding, and a second run only verifies it", () =>
+  tests.live("is complete even in a LATIN1 database, and a second run only verifies it", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth("ENCODING LATIN1 LOCALE 'C' TEMPLATE template0")
       const shop = { prefix: "shop_", schema: "user" }
@@ -188,7 +188,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
 
-  tests.live("detects a differing value, an extra row, and another copy", () =>
+  tests.live("detects a differing value, an extra row, and a concurrent copy", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth()
       const changes = [
@@ -205,22 +205,26 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
 
-  tests.live("rejects a file that is in use, unknown or no store, and creates no table", () =>
-    Effect.gen(function* () {
-      const { file, url } = yield* makeBoth()
-      assert.include(yield* using(inFile(file), () => refusalOf(copy(file, url))), "stop all nodes")
-      assert.include(
-        yield* refusalOf(copy(file, url, { fromPrefix: "shop_" })),
-        'no store whose tables begin with "shop_"'
-      )
-      assert.include(yield* refusalOf(copy(file, url, { prefix: "a b" })), "a prefix can't begin")
-      yield* inSqlite(file, "ALTER TABLE sworm_names ADD COLUMN later TEXT")
-      assert.include(yield* refusalOf(copy(file, url)), "sworm_names.later, which this release of Sworm doesn't know")
-      assert.include(yield* refusalOf(copy(`${file}.text`, url)), "there is no")
-      writeFileSync(`${file}.text`, "no database".repeat(100))
-      assert.include(yield* refusalOf(copy(`${file}.text`, url)), "not a file of SQLite")
-      assert.deepStrictEqual(yield* inPostgres(url, "SELECT 1 FROM pg_tables WHERE tablename LIKE 'sworm%'"), [])
-    }), TIMEOUT_MS)
+  tests.live(
+    "rejects a file that is in use, too new or not a store, and creates no table",
+    () =>
+      Effect.gen(function* () {
+        const { file, url } = yield* makeBoth()
+        assert.include(yield* using(inFile(file), () => refusalOf(copy(file, url))), "stop all nodes")
+        assert.include(
+          yield* refusalOf(copy(file, url, { fromPrefix: "shop_" })),
+          'no store whose tables begin with "shop_"'
+        )
+        assert.include(yield* refusalOf(copy(file, url, { prefix: "a b" })), "a prefix can't begin")
+        yield* inSqlite(file, "ALTER TABLE sworm_names ADD COLUMN later TEXT")
+        assert.include(yield* refusalOf(copy(file, url)), "sworm_names.later, which this release of Sworm doesn't know")
+        assert.include(yield* refusalOf(copy(`${file}.text`, url)), "there is no")
+        writeFileSync(`${file}.text`, "no database".repeat(100))
+        assert.include(yield* refusalOf(copy(`${file}.text`, url)), "not a file of SQLite")
+        assert.deepStrictEqual(yield* inPostgres(url, "SELECT 1 FROM pg_tables WHERE tablename LIKE 'sworm%'"), [])
+      }),
+    TIMEOUT_MS
+  )
 
   tests.live("accepts tables on which a node has run without data, once it has stopped", () =>
     Effect.gen(function* () {

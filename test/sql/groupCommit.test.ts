@@ -52,7 +52,7 @@ const together = <A, E>(writes: ReadonlyArray<Effect.Effect<A, E, Scope.Scope>>)
   Effect.all(writes, { concurrency: "unbounded" })
 
 describe("group commit", () => {
-  it.effect("writes a thousand rows at a time, and each key once in a transaction, in order", () =>
+  it.effect("writes at most a thousand rows at a time, and each key once in a transaction, in order", () =>
     Effect.gen(function* () {
       const { transactions, write } = yield* start()
       const keys = Array.from({ length: 2_500 }, (_, at) => `${at}`)
@@ -137,7 +137,7 @@ describe("group commit", () => {
       }
     }))
 
-  it.effect("skips writes that were interrupted while queued, and fails queued writes on close", () =>
+  it.effect("skips writes that were interrupted while queued, and fails writes after it has closed", () =>
     Effect.gen(function* () {
       const { commits, transactions, write } = yield* Effect.scoped(Effect.gen(function* () {
         const started = yield* start()

@@ -64,7 +64,7 @@ it.live(
   120_000
 )
 
-it("a runtime without SQLite says what to do", (context) => {
+it("on a Node without SQLite, the error names the required version", (context) => {
   const runtime = findRuntime("node")
   if (runtime === undefined) return context.skip("needs Node")
   const args = ["--no-experimental-sqlite", asOneFile(program), join(tmpdir(), "sworm-none.db"), "a"]

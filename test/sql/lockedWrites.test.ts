@@ -49,7 +49,7 @@ itVirtual("Writes of a locked row keep their order, and other rows pass them", (
 
 for (const [count, lockedCount] of [[100, 1], [1000, 1], [1000, 10], [1000, 100]] as const) {
   itVirtual(
-    `${lockedCount} locked rows of ${count} fail alone, and then cost a transaction each`,
+    `${lockedCount} locked rows of ${count} fail without the other rows, and cost one transaction each the next time`,
     () =>
       Effect.gen(function* () {
         const keys = Array.from({ length: count }, (_, at) => `${at}`)

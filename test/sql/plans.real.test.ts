@@ -11,7 +11,7 @@ import { prepareTables, tablesOf } from "../../adapters/sql/tables.ts"
 import { nameOf } from "./suite.ts"
 import { ITEMS, transactionsOf } from "../../src/model/rows/transactions.ts"
 
-it.live("all statements of a store in SQLite search by an index, whatever the number of their rows", () =>
+it.live("all statements of a store in SQLite search by an index, whatever their batch size", () =>
   Effect.scoped(Effect.gen(function* () {
     const sqlite = new DatabaseSync(":memory:")
     const statements = new Map<string, Statement>()

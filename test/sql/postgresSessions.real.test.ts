@@ -49,7 +49,7 @@ needing(withPostgres).describe("the stores in PostgreSQL", () => {
     }))
 
   logging(
-    "retry a write whose session ends before its commit, and later only if it is conditional",
+    "retry a write whose session ends before the commit, but only a conditional one if it ends during the commit",
     () =>
       Effect.gen(function* () {
         const { administer, url } = yield* aDatabase()

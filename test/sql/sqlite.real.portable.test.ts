@@ -22,7 +22,7 @@ describe("a store in a SQLite file", () => {
     run: (file: string) => Effect.Effect<void, unknown, Scope.Scope>
   ) => it.live(text, () => Effect.scoped(Effect.flatMap(temporary, (folder) => run(join(folder, "new", "store.db")))))
 
-  given("creates its folder, and only its owner may read it", (file) =>
+  given("creates its folder, and only the owner may read its files", (file) =>
     Effect.gen(function* () {
       yield* (yield* inFile(file)).snapshots.put("S", "a", data(10))
       for (const path of [file, `${file}-wal`]) assert.strictEqual(statSync(path).mode & 0o777, 0o600, path)
@@ -70,7 +70,7 @@ describe("a store in a SQLite file", () => {
       assert.include(readFileSync(file, "utf8"), "a letter")
     }))
 
-  given("is copied while it is written, and continues from the copy", (file) =>
+  given("can be backed up during writes, and restored from the backup", (file) =>
     Effect.gen(function* () {
       const copy = `${file}.copy`
       const id = yield* Effect.scoped(Effect.gen(function* () {

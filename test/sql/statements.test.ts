@@ -84,7 +84,7 @@ describe("a call to a durable process with a snapshot after each call", () => {
       assert.deepStrictEqual(yield* countsOf(add("a", 0)), { reads: 0, transactions: 0, statements: 0 })
     }))
 
-  it.effect("shares that statement with concurrent calls", () =>
+  it.effect("shares one statement with concurrent calls to other processes", () =>
     Effect.gen(function* () {
       const names = Array.from({ length: 32 }, (_, at) => `${at}`)
       const { add, countsOf } = yield* start(names)
@@ -125,7 +125,7 @@ it.effect("large states that are read concurrently take a statement for every 4 
     assert.strictEqual((yield* countsOf(readsLargeStates(snapshots))).reads, 3)
   }))
 
-it.effect("a look-up finds the record although the row is damaged", () =>
+it.effect("a look-up finds a name's record although its snapshot row is damaged", () =>
   Effect.gen(function* () {
     const { database, tables } = yield* start(["a"])
     const damage = storeError("the database", { code: 11, message: "database disk image is malformed" })

@@ -71,7 +71,7 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.isString(yield* Effect.timeout(made.client(Room, "kitchen").Wait({ ms: 0 }), "20 seconds"))
     }).pipe(Effect.scoped))
 
-  it.live("sends headers for middleware, but not those that only a proxy may set", () =>
+  it.live("sends headers for middleware, and the server drops those that its `headers` option doesn't list", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node, { headers: ["Authorization", "x-lang"] })
       const denied = yield* Remote.connect(RoomApi, { url, protocol, webSocket })
@@ -81,7 +81,7 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.deepStrictEqual(yield* admitted("kitchen").Who(), { user: "ada", address: "" })
     }).pipe(Effect.scoped))
 
-  it.live("follows a view, even when its server leaves", () =>
+  it.live("follows a view, even across a restart of its server", () =>
     Effect.gen(function* () {
       const made = yield* node
       const server = yield* serve(made)
@@ -196,7 +196,7 @@ describe("plain HTTP", () => {
       assert.strictEqual((yield* post(`${url}/${encodeURIComponent("a/b c")}/Say`, { text: "hello" })).body, 1)
     }).pipe(Effect.scoped))
 
-  it.live("sends streams as events", () =>
+  it.live("sends streams as server-sent events", () =>
     Effect.gen(function* () {
       const { leave, url } = yield* serve(yield* node)
       yield* post(`${url}/kitchen/Say`, { text: "hello\n\nyou" })
@@ -264,7 +264,7 @@ describe("plain HTTP", () => {
       assert.strictEqual(preflight.headers.get("access-control-allow-origin"), "https://chat.example")
     }).pipe(Effect.scoped))
 
-  it.live("lets the headers of a proxy win over those of a message", () =>
+  it.live("prefers the request's headers to those inside a message", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node, { headers: ["authorization", "x-address"] })
       const message = {

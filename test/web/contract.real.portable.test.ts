@@ -164,7 +164,7 @@ describe("a WebSocket behaves as on Effect's HTTP server", () => {
     assert.strictEqual(await compared(({ port }) => talk(port, path!)), expected)
   })
 
-  it("but needs no reader before it is written to", async () => {
+  it("except that it needs no reader before it is written to", async () => {
     assert.strictEqual(await talk(ours.port, "/socket/writer"), "a 1000")
   })
 })

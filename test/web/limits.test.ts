@@ -66,7 +66,7 @@ describe("a node that is short of memory", () => {
       // The server of this test can't upgrade a connection.
       ["other", "GET /docs", 426]
     ] as const
-  )("as the %s, rejects %s until it has memory again", async (full, line, usualStatus) => {
+  )("(the %s node) rejects %s until it has memory again", async (full, line, usualStatus) => {
     const { cluster, request, useMemory } = await open()
     await useMemory(full, 80)
     expect(await request("other", line)).toMatchObject({

@@ -30,7 +30,7 @@ itVirtual("A path that only ends like a route gets 404 with every method", () =>
     for (const method of ["GET", "PUT"]) assert.strictEqual((yield* ask(`${method} /blog/feeds`)).status, 404, method)
   }))
 
-itVirtual("Reads are not cached, and their query is UTF-8", () =>
+itVirtual("GET responses forbid caching, and a query must be UTF-8", () =>
   Effect.gen(function* () {
     const { ask } = yield* asking((yield* startFeeds).layer())
     const { headers, text } = yield* ask("GET /feeds/a/Find?topics=caf%C3%A9&topics=5%")

@@ -74,7 +74,7 @@ itVirtual(
 const login = { cookie: "session=ada", authorization: "Basic YWRhOg==" }
 const stranger = { origin: "https://any.example" }
 
-itVirtual("The origin * admits every page, but without the user's credentials", () =>
+itVirtual("The origin * admits every page, but without cookies or Basic auth", () =>
   Effect.gen(function* () {
     let seen: ReadonlyArray<string | undefined> = []
     const { ask } = yield* asking((yield* startFeeds).layer({

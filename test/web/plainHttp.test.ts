@@ -6,7 +6,7 @@ import { itVirtual } from "../support/virtualTime.ts"
 import { asking, Feed, startFeeds } from "./routes.ts"
 
 itVirtual(
-  "Names of every length are reached, and other paths stay with the program's routes",
+  "Names of up to 512 bytes are reached, and other paths stay with the program's routes",
   () =>
     Effect.gen(function* () {
       const { feeds, layer } = yield* startFeeds
@@ -37,7 +37,7 @@ itVirtual("A capital İ stays as it is in queries, and on the program's routes",
     }
   }))
 
-itVirtual("A list in a query has any number of elements", () =>
+itVirtual("A list in a query can have any number of elements", () =>
   Effect.gen(function* () {
     const { ask } = yield* asking((yield* startFeeds).layer())
     const found = (query: string) => Effect.map(ask(`GET /feeds/a/Find?${query}`), ({ text }) => JSON.parse(text))

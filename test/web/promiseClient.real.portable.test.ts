@@ -40,7 +40,7 @@ describe.for(["websocket", "http"] as const)("the client with promises over %s",
     assert.strictEqual(error?._tag === "Rude" && error.word, "damn")
   })
 
-  it("sends nothing while its headers fail, and its stores continue afterwards", async () => {
+  it("sends nothing while its `headers` function fails, and its stores continue afterwards", async () => {
     let isOnline = false
     const { kitchen, rooms } = await start({
       protocol,

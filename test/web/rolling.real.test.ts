@@ -15,7 +15,7 @@ for (const balancer of ["haproxy", "nginx"] as const) {
   const fails = balancer === "haproxy" ? "fails no call" : "fails only calls that meet a closing port"
 
   live(
-    `${balancer} passes the server's own pages, names with a slash, and streams immediately`,
+    `${balancer} passes same-origin sockets and names with a slash, and doesn't buffer streams`,
     () =>
       Effect.gen(function* () {
         const rooms = yield* node

@@ -19,7 +19,7 @@ const portOf = <E>(layer: Layer.Layer<HttpServer.HttpServer, E>) =>
     (built) => (Context.get(built, HttpServer.HttpServer).address as { readonly port: number }).port
   )
 
-it.live("An idle connection stays open for longer than a balancer keeps it, and an option changes that", () =>
+it.live("The server announces a keep-alive timeout of 75 seconds, and `idleTimeout` changes that", () =>
   Effect.gen(function* () {
     const rooms = yield* node
     for (const [options, seconds] of [[{}, 75], [{ idleTimeout: "11 minutes" }, 660]] as const) {
@@ -94,7 +94,7 @@ it.live("A maxBytes above the server's default holds for WebSockets, too", () =>
     assert.strictEqual(yield* rooms("kitchen").Say({ text: "x".repeat(1.5e6) }), 1)
   }))
 
-it.live("The WebSocket of a page that only the origin * admits has no cookies, for the middleware and for allow", () =>
+it.live("The WebSocket of a page that only the origin * admits has no cookies, for the middleware and for `allow`", () =>
   Effect.gen(function* () {
     const cookies: Array<string | undefined> = []
     const see = (headers: Readonly<Record<string, string>>) => Effect.sync(() => cookies.push(headers["cookie"]) > 0)

@@ -41,7 +41,7 @@ itVirtual("A quiet stream begins immediately, and stays alive with comments", ()
     assert.strictEqual((yield* ask("GET /feeds/a/Quiet", { ms: 12_000 })).text, ":\n\n".repeat(3))
   }))
 
-itVirtual("A finished stream is not run again", () =>
+itVirtual("A finished stream is not run again for `last-event-id: end`", () =>
   Effect.gen(function* () {
     const { ask, runs } = yield* started
     const line = "GET /feeds/a/Events?topics=x"

@@ -8,7 +8,7 @@ import { waitUntil } from "../cluster/wait.ts"
 import { Latest, Room, RoomApi, RoomLayer, Rooms, serve } from "./rooms.ts"
 
 it.live.each(["websocket", "http"] as const)(
-  "A store is reconnecting while no node runs its process, over %s",
+  "A view's store is reconnecting while no node runs its process, over %s",
   (protocol) =>
     Effect.gen(function* () {
       const node = Layer.succeedContext(yield* Layer.build(Layer.fresh(Memory.layer)))

@@ -14,7 +14,7 @@ const WAIT = { waitForViews: true }
 const SOON = "4500 millis"
 
 it.live.each(["websocket", "http"] as const)(
-  "A call waits for changed and unchanged views over %s",
+  "A call with `waitForViews` returns once the views are up to date, even if they haven't changed, over %s",
   (protocol) =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node)

@@ -32,7 +32,7 @@ describe("an address", () => {
 })
 
 describe("a node's own address", () => {
-  it.live("has the port on which it listens if none is given", () =>
+  it.live("has the port on which it listens if `advertise` has no port", () =>
     Effect.gen(function* () {
       for (const [advertise, host] of [["127.0.0.1", "127.0.0.1"], ["::1", "[::1]"], ["a.example:0", "a.example"]]) {
         const { address } = yield* open({ listen: "[::]:0", secret: "x", advertise })
@@ -80,7 +80,7 @@ describe("a node's own address", () => {
       assert.match(log.join(), /listens on IPv4 only.*advertises \[fd00::3\]:\d+: listen on \[::\]/)
     }))
 
-  it.live("with a zone can't be dialled, and the error says so", () =>
+  it.live("with an IPv6 zone can't be dialled: the dial fails with Configuration", () =>
     Effect.gen(function* () {
       const node = yield* open()
       const error = yield* Effect.flip(node.transport.connect("[fe80::1%lo]:4100"))

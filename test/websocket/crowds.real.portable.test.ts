@@ -19,7 +19,7 @@ const idle = (address: string, count: number) =>
   )
 
 describe("a port with many clients", () => {
-  it.live(`${CROWD} idle connections: two nodes can connect, and stay connected`, () =>
+  it.live(`accepts a new node and keeps a connected one despite ${CROWD} idle connections`, () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", maxConnections: 100, handshakeTimeout: "30 seconds" })
       const friend = yield* open({ id: "friend" })
@@ -32,7 +32,7 @@ describe("a port with many clients", () => {
       assert.deepStrictEqual(node.transport.peers().map(({ id }) => id).sort(), ["friend", "late"])
     }))
 
-  it.live("unfinished handshakes: two nodes can connect, and stay connected", () =>
+  it.live("accepts a new node and keeps a connected one despite unfinished handshakes", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret: "s", maxConnections: 50, handshakeTimeout: "30 seconds" })
       const friend = yield* open({ id: "friend", secret: "s" })
@@ -51,7 +51,7 @@ describe("a port with many clients", () => {
       assert.deepStrictEqual(friend.reported.down, [])
     }))
 
-  it.live("visitors: there is still room for members", () =>
+  it.live("rejects further visitors while there is still room for members", () =>
     Effect.gen(function* () {
       const before = yield* rejections("handshake")
       const node = yield* open({ id: "node", maxConnections: 8 })

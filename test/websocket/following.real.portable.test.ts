@@ -37,7 +37,7 @@ const node = Effect.fnUntraced(function* (id: string, seeds: ReadonlyArray<strin
   return { services, games: Context.get(services, Games), address: (yield* membership.self).address }
 })
 
-it.live("a state can be followed over sockets", () =>
+it.live("a follower on another node gets a view's values in order, across a move", () =>
   Effect.gen(function* () {
     const a = yield* node("a", [])
     yield* a.games.register("one", Game, {})

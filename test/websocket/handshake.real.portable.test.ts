@@ -46,7 +46,7 @@ describe("before the handshake", () => {
       yield* takesFriends(node)
     }))
 
-  it.live("frames are ignored", () =>
+  it.live("a frame is not delivered, and its connection is rejected", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       yield* refuses(node, says((peer) => peer.binary(frame(CHANNEL, "let me in"))), /protocol|malformed/)
@@ -208,7 +208,7 @@ describe("a proof of the secret", () => {
       yield* takesFriends(node)
     }))
 
-  it.live("is rejected for another id or boot than in the greeting", () =>
+  it.live("is rejected for another id, boot or address than in the greeting", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       for (const change of [{ id: "someone else" }, { boot: 99 }, { address: "10.0.0.1:1" }]) {
@@ -267,7 +267,7 @@ describe("a dial to a node", () => {
       }
     }))
 
-  it.live("that refuses with control characters shows them as text", () =>
+  it.live("that refuses with control characters fails with an error that escapes them", () =>
     Effect.gen(function* () {
       const error = yield* dialling((peer) =>
         Effect.sync(() => peer.send(Opcode.close, Buffer.from("\x0f\xa1no\nWARN all is lost\x1b[2J", "latin1")))
@@ -301,7 +301,7 @@ describe("a dial to a node", () => {
     }))
 })
 
-describe("nodes that don't match both log the reason once", () => {
+describe("the dial fails with the reason, and the acceptor logs it once, if", () => {
   const cases = [
     ["the dialler has no secret", { secret }, {}, /same secret on both.*"dialler" has none/],
     ["the acceptor has no secret", {}, { secret }, /same secret on both.*"acceptor" has none/],

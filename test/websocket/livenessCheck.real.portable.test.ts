@@ -106,14 +106,14 @@ const every = (millis: number, run: () => void) => (now: number): void => {
 const pings = ({ verdicts }: End): number => verdicts.filter((verdict) => verdict === "ping").length
 
 describe("the health check of a connection", () => {
-  it("pings from one side, every three quarters of the timeout, if nothing is sent", () => {
+  it("sends 1 to 1.5 pings per timeout, from both sides together, on an idle connection", () => {
     const { a, b } = new Link().run(60_000)
     assert.isAtLeast(pings(a) + pings(b), 60_000 / TIMEOUT)
     assert.isAtMost(pings(a) + pings(b), 1.5 * 60_000 / TIMEOUT)
     assert.isUndefined(a.silentAt ?? b.silentAt)
   })
 
-  it("needs no more pings while requests are answered immediately", () => {
+  it("sends at most 1.5 pings per timeout while both sides send messages", () => {
     const link = new Link()
     link.run(
       60_000,
@@ -127,8 +127,8 @@ describe("the health check of a connection", () => {
 
   const cuts = [
     { title: "in both directions", cut: (link: Link) => void (link.a.out.isCut = link.b.out.isCut = true) },
-    { title: "there", cut: (link: Link) => void (link.a.out.isCut = true) },
-    { title: "back", cut: (link: Link) => void (link.b.out.isCut = true) }
+    { title: "in one direction", cut: (link: Link) => void (link.a.out.isCut = true) },
+    { title: "in the other direction", cut: (link: Link) => void (link.b.out.isCut = true) }
   ]
   const loads = [
     { title: "without traffic", atMostMs: 2 * TIMEOUT, load: () => {} },
@@ -145,7 +145,7 @@ describe("the health check of a connection", () => {
   ]
   for (const { cut, title } of cuts) {
     for (const { atMostMs, load, title: loaded } of loads) {
-      it(`finds a connection that is silent ${title}, ${loaded}, on either side`, () => {
+      it(`finds a connection that is silent ${title}, ${loaded}, on at least one side`, () => {
         const link = new Link()
         const each = every(250, () => load(link))
         link.run(10_000, each)
@@ -215,7 +215,7 @@ describe("the health check of a connection", () => {
     assert.isFalse(a.liveness.tick(TIMEOUT) === "ping")
   })
 
-  it("for random seeds: closes no link with at least 1 Mbit/s whose nodes stall for half a timeout", () => {
+  it("for random seeds: closes no link with at least 2 Mbit/s whose nodes stall for up to half a timeout", () => {
     for (let seed = 1; seed <= 200; seed++) {
       const random = seededRandom(seed)
       const link = new Link()

@@ -69,7 +69,7 @@ describe("a node with several secrets", () => {
     assert.isUndefined(chosen(["new", "old"], ["older"]))
   })
 
-  it("can read one from a file with a line break, as nodes of the first releases have it", () => {
+  it("accepts a secret with and without its trailing line break, which the first releases kept", () => {
     const [dialler, acceptor] = [helloOf({ id: "dialler" }), helloOf({ id: "acceptor" })]
     const secrets = secretsOf(["new\n", "old\n"]) as Secrets
     assert.deepStrictEqual(secrets, ["new", "new\n", "old", "old\n"])
@@ -107,7 +107,7 @@ describe("a node with several secrets", () => {
       assert.match(log.join(), /secret of this node is blank/)
     }))
 
-  it.live("doesn't start if one is empty, or if there are too many", () =>
+  it.live("doesn't start on all interfaces if one is empty, or if there are too many", () =>
     Effect.gen(function* () {
       const start = (secret: Secrets) => Effect.flip(Effect.scoped(open({ listen: "0.0.0.0:0", secret })))
       assert.match((yield* start(["new", ""])).message, /one of the secrets is empty.*remove it/)

@@ -55,7 +55,7 @@ describe("a connection that becomes silent", () => {
     }
   }
 
-  it.live("isn't closed because of a client that claims to be the peer", () =>
+  it.live("isn't closed because of a client that claims the peer's id with the wrong secret", () =>
     Effect.gen(function* () {
       const a = yield* open({ id: "a", secret: "one", silenceTimeout })
       const b = yield* open({ id: "b", secret: "one", silenceTimeout })

@@ -17,14 +17,14 @@ describe("a dial that fails", () => {
     [errorOf("EPIPE"), "Closed", /^EPIPE$/]
   ] as const
   for (const [error, reason, why] of cases) {
-    it(`${reason}: ${String(why)}`, () => {
+    it(`is reported as ${reason}, with a detail that matches ${String(why)}`, () => {
       const [found, detail] = dialFailure(error)
       assert.strictEqual(found, reason)
       assert.match(detail, why)
     })
   }
 
-  it.live("because a web server has that port", () =>
+  it.live("because a web server has that port says that something other than a node listens there", () =>
     Effect.gen(function* () {
       const node = yield* open()
       const address = yield* serveTcp((socket) => {
@@ -36,9 +36,10 @@ describe("a dial that fails", () => {
 })
 
 describe("a node that can't listen", () => {
-  it("because it lacks the permission", () => assert.match(listenFailure(errorOf("EACCES")), /1023/))
+  it("because it lacks the permission mentions privileged ports", () =>
+    assert.match(listenFailure(errorOf("EACCES")), /1023/))
 
-  it.live("because the address is another machine's", () =>
+  it.live("because the address is another machine's suggests `advertise`", () =>
     Effect.gen(function* () {
       // reserved for documentation (RFC 5737): no machine has it
       const error = yield* Effect.flip(Effect.scoped(open({ listen: "192.0.2.1:0", secret: "x" })))

@@ -141,7 +141,7 @@ needing(withOpenssl).describe("while TLS is introduced", () => {
     timeout_ms
   )
 
-  it.live("a node with a foreign certificate is rejected in any case", () =>
+  it.live("a node with a foreign certificate is rejected even if TLS is optional", () =>
     Effect.gen(function* () {
       const [one, other] = [yield* anAuthority, yield* anAuthority]
       const acceptor = yield* open({ id: "acceptor", tls: { ca: one.ca, name, ...one.issue(), optional: true } })
@@ -153,7 +153,7 @@ needing(withOpenssl).describe("while TLS is introduced", () => {
     }))
 })
 
-needing(withOpenssl).describe("both sides log why a connection is refused", () => {
+needing(withOpenssl).describe("both sides learn why a connection is refused", () => {
   /** Fails unless both are told, in whole sentences. */
   const refuse = (dialler: Listening, acceptor: Listening, why: RegExp, whyThere: RegExp = why) =>
     Effect.gen(function* () {
@@ -312,7 +312,7 @@ needing(withOpenssl).describe("a certificate", () => {
       })
   )
 
-  it.live("shows how long it is still valid", () =>
+  it.live("has its remaining validity in the metric sworm_certificate_seconds_left", () =>
     Effect.gen(function* () {
       const { ca, issue } = yield* anAuthority
       yield* open({ tls: { ca, name, ...issue({ days: 7 }) } })
@@ -409,7 +409,7 @@ needing(withOpenssl).describe("a certificate", () => {
 })
 
 needing(withOpenssl).describe("the security guide", () => {
-  it.live("has the commands that make the certificates", () =>
+  it.live("has commands that make certificates with which two nodes connect", () =>
     Effect.gen(function* () {
       const directory = yield* aDirectory
       const guide = readFileSync(new URL("../../docs/security.md", import.meta.url), "utf8")

@@ -193,7 +193,7 @@ describe("dialling", () => {
     "[1:2]:1"
   ]
   for (const address of unreadable) {
-    it.live(`"${address}" fails with Configuration, also on demand`, () =>
+    it.live(`"${address}" fails with Configuration, and a send to it is reported as unreachable`, () =>
       Effect.gen(function* () {
         const node = yield* open()
         const error = yield* Effect.flip(node.transport.connect(address))
@@ -206,7 +206,7 @@ describe("dialling", () => {
       }))
   }
 
-  it.live("on demand, where nobody listens, is reported as refused, and nothing is sent", () =>
+  it.live("on demand, where nobody listens, is reported as refused", () =>
     Effect.gen(function* () {
       const node = yield* open()
       assert.isFalse(node.transport.send("far", CHANNEL, bytes("x"), "user"), "its address is not known")
@@ -280,7 +280,7 @@ describe("two nodes that dial each other concurrently", () => {
       }))
   }
 
-  it.live("with connect both get the other immediately, and what is sent from then on arrives", () =>
+  it.live("with `connect` both get the other immediately, and what is sent from then on arrives", () =>
     Effect.gen(function* () {
       for (let round = 0; round < 5; round++) {
         yield* Effect.scoped(Effect.gen(function* () {
@@ -331,7 +331,7 @@ describe("frames", () => {
       }
     }))
 
-  it.live("arrive when many small ones are sent at once, however small the limit", () =>
+  it.live("arrive when many small ones are sent at once, even with a `maxFrameBytes` of 1 KiB", () =>
     Effect.gen(function* () {
       const [a, b] = yield* two({ maxFrameBytes: 1024 })
       yield* a.transport.connect(b.address)

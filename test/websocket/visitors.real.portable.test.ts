@@ -209,7 +209,7 @@ describe("a visitor", () => {
       assert.match(String(hosting), /provide the layerClient of "Open"/)
     }))
 
-  it.live("that sends invalid data is rejected and named in the log, and nothing changes", () =>
+  it.live("that sends messages reserved for members is rejected and named in the log, and nothing changes", () =>
     Effect.gen(function* () {
       const { a, first } = yield* cluster
       const registry = Context.get(a.services, Registry.Registry)

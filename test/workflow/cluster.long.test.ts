@@ -248,7 +248,7 @@ describe("a release with another schema", () => {
 })
 
 describe("an execution of 1,000 steps of 1 KB", () => {
-  it("writes as much for its last steps as for its first, replays them after a restart, and leaves nothing", async () => {
+  it("writes as much for its last steps as for its first, replays them after a restart, and its log expires", async () => {
     const notes = new Notes()
     const body = Effect.gen(function* () {
       let total = 0

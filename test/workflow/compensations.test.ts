@@ -57,7 +57,7 @@ describe("an activity that has ended is compensated, and its branch goes no furt
     "a timeout within the compensation is due": ({ hotel, undoable }) => undoable(Effect.timeout(hotel, 1200)),
     "it runs in a fiber of its own": ({ flight, hotel, undoable }) =>
       both(flight, undoable(Effect.timeout(hotel, 9000))),
-    "it wins a stored race": ({ flight, hotel, undoable }) =>
+    "it wins an Activity.raceAll": ({ flight, hotel, undoable }) =>
       replayed(both(flight, undoable(Activity.raceAll("any", [hotel])))),
     "it is nested": ({ booking, flight, next }) =>
       both(

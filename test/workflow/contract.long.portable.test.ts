@@ -36,7 +36,7 @@ describe("an execution", () => {
     assert.deepStrictEqual(notes.lines, ["work one"])
   })
 
-  onBothEngines("returns its id with discard, and has no result while it runs", function* (notes) {
+  onBothEngines("returns its id with `discard`, and has no result while it runs", function* (notes) {
     const door = yield* Latch.make()
     yield* Layer.build(Flow.toLayer(() => notes.step("work", Effect.as(door.await, "done"))))
     const id = yield* start
@@ -47,7 +47,7 @@ describe("an execution", () => {
     assert.strictEqual(yield* Flow.execute(KEY), "done")
   })
 
-  onBothEngines("passes values through their schemas", function* () {
+  onBothEngines("preserves dates, bigints and options through their schemas", function* () {
     const Value = Schema.Struct({
       at: Schema.Date,
       big: Schema.BigInt,
@@ -185,7 +185,7 @@ describe("compensations", () => {
 })
 
 describe("finalizers", () => {
-  onBothEngines("of suspended runs close last", function* (notes) {
+  onBothEngines("of a suspended run wait for the end, and follow those of the last run", function* (notes) {
     let runs = 0
     yield* Layer.build(Flow.toLayer(Effect.fnUntraced(function* () {
       const run = ++runs
@@ -220,7 +220,7 @@ describe("finalizers", () => {
 })
 
 describe("a failure", () => {
-  onBothEngines("by interruptUnsafe survives a replay that could succeed", function* () {
+  onBothEngines("caused by `interruptUnsafe` survives a replay that could succeed", function* () {
     let runs = 0
     yield* Layer.build(Flow.toLayer(() => ++runs === 1 ? DurableDeferred.await(Approval) : Effect.succeed("replayed")))
     const id = yield* start
@@ -245,7 +245,7 @@ describe("a failure", () => {
     assert.deepStrictEqual([yield* Patient.execute(KEY), notes.lines], ["mended", ["first", "fragile", "fragile"]])
   })
 
-  onBothEngines("by a defect that isn't JSON ends the execution", function* (notes) {
+  onBothEngines("caused by a defect that isn't JSON ends the execution", function* (notes) {
     const defect: Record<string, unknown> = { big: 1n }
     defect["self"] = defect
     yield* Layer.build(

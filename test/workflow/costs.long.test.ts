@@ -19,7 +19,7 @@ const costOfEach = async (key: Kind, count: number) => {
   return cost
 }
 
-it.each(kinds)("the cost of each step stays flat with ten times as many %s", async (kind) => {
+it.each(kinds)("the number of writes per step stays flat with ten times as many %s", async (kind) => {
   const [few, many] = [await costOfEach(kind, FEW[kind]), await costOfEach(kind, 10 * FEW[kind])]
   assert.isBelow(many.writes, 1.3 * few.writes)
   // each write has the last part of the journal, up to 8 KiB, which a few steps don't fill

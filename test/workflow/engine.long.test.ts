@@ -182,7 +182,7 @@ describe("a value that can't be stored", () => {
 })
 
 describe("an execution", () => {
-  onSworm("is stuck after a defect without CaptureDefects", function* () {
+  onSworm("is stuck after a defect if CaptureDefects is false", function* () {
     yield* Layer.build(Flow.annotate(Workflow.CaptureDefects, false).toLayer(() => Effect.die("boom")))
     assert.include(yield* reasonOf(yield* start), "CaptureDefects is off: boom")
   })
@@ -231,7 +231,7 @@ describe("an execution", () => {
   })
 })
 
-describe("the layers", () => {
+describe("the workflow layers", () => {
   const FlowLive = Flow.toLayer(() => Effect.succeed(""))
   const refusalOf = <E>(layer: Layer.Layer<never, E>) =>
     Effect.map(Effect.exit(Effect.scoped(Layer.build(layer))), defectOf)

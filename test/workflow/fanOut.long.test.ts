@@ -8,7 +8,7 @@ import { Cluster } from "./world.ts"
 const [Parent, Child] = [workflowOf("Parent"), workflowOf("Child")]
 const keys = Array.from({ length: 150 }, (_, n) => ({ key: `${n}` }))
 
-it("a parent rejects none of the signals of its children", async () => {
+it("a parent with a slow store finishes without warnings when its 150 children end at once", async () => {
   const mayEnd = Latch.makeUnsafe(false)
   const program = Layer.merge(
     Parent.toLayer(() =>

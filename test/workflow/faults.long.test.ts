@@ -78,7 +78,7 @@ describe("the checker of order workflows", () => {
       ["refused", "refused", "reserve charge pack label refund", ["o has no release"]],
       ["interrupted", "interrupted", "reserve charge release", ["o has no refund"]]
     ] as const
-  )("finds what is wrong with %s, %s: %s", (fate, end, history, found) => {
+  )("reports the violations, if any, for the fate %s, the result %s and the steps %s", (fate, end, history, found) => {
     assert.deepStrictEqual(judge("o", fate, end, historyOf(history)), found)
   })
 })

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { KEY, untilResult } from "./support.ts"
 import { Load, MINUTE, open } from "./suspects.ts"
 
-it("a healthy execution continues 5 seconds after five kills, and a failed one waits", async () => {
+it("a healthy execution continues 5 seconds into a quarantine for five kills, and a failed one isn't rerun", async () => {
   const { cluster, logs, notes, start } = await open("strict")
   await start("fails")
   const id = await start(KEY.key)

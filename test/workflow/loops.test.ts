@@ -24,7 +24,7 @@ const readsOf = ({ world }: Cluster): Array<number> => {
 }
 
 it.each([[10, 8, 1], [100, 8, 2], [12, 500, 2]])(
-  "%i results of %i KiB are read in %i requests",
+  "an execution that wakes reads %i results of %i KiB in %i requests",
   async (parts, kib, requests) => {
     const notes = new Notes()
     const body = Effect.fnUntraced(function* () {

@@ -71,7 +71,7 @@ describe("a job", () => {
     assert.deepStrictEqual([await result(), notes.count("job")], ["done", 11])
   })
 
-  it("waits for a worker that can read it", async () => {
+  it("waits for a worker whose schema can decode it", async () => {
     const outdated = Layer.merge(WithJob, DurableQueue.worker(queueOf(Schema.Literal("other")), () => Effect.never))
     const { cluster, result, warning } = await begin((notes, node) => node === "a" ? outdated : slow(notes, node))
     await warning("is tried again later")
@@ -202,7 +202,7 @@ it("an interrupt reaches the child of an execution that compensates", async () =
   await cluster.get("a", Effect.flatMap(Child.executionId(KEY), (child) => untilResult(Child, child, "Complete")), 5000)
 })
 
-it("null is an error like any other", async () => {
+it("an activity can fail with null as its error", async () => {
   const failing = Activity.make({ name: "null", error: Schema.Null, execute: Effect.fail(null) })
   const { result } = await begin(() =>
     Flow.toLayer(() => Effect.match(failing, { onFailure: String, onSuccess: () => "" }))

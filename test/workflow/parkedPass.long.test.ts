@@ -138,7 +138,7 @@ describe("a large execution that waits", () => {
         yield* signal(0)
       })()
     ],
-    ["a service and log annotations", Effect.annotateLogs(signal(0), "step", "wait")],
+    ["log annotations", Effect.annotateLogs(signal(0), "step", "wait")],
     ["a compensation", Workflow.withCompensation(signal(0), () => Effect.void) as Step],
     ["a loop over a Map", Effect.forEach(new Map([[0, 0]]), ([at]) => signal(at))],
     ["Effect.all of a Set", Effect.all(new Set([signal(0)]))],
@@ -146,7 +146,7 @@ describe("a large execution that waits", () => {
     ["Effect.firstSuccessOf", Effect.firstSuccessOf([signal(0), signal(1)])],
     ["Effect.partition of a Set", Effect.partition(new Set([0]), signal)],
     ["a race", Effect.race(signal(0), signal(1))],
-    ["no finalizer any more", Effect.andThen(withPermit(ensuring(Effect.yieldNow)), signal(0))]
+    ["code whose finalizers have already run", Effect.andThen(withPermit(ensuring(Effect.yieldNow)), signal(0))]
   ])("is kept in memory within %s", async (_, body) => {
     expect(await isParked(body)).toBe(true)
   })
@@ -185,7 +185,7 @@ describe("a waiting execution that is kept in memory", () => {
     expect(notes.count("pass")).toBe(1)
   })
 
-  it("leaves memory without a compensation, even if the execution is polled", async () => {
+  it("leaves memory within about 30 seconds, without a compensation, even if it is polled", async () => {
     const { cluster, id, notes, succeed, untilNoted } = await start(all)
     await cluster.get("a", Effect.repeat(Effect.delay(Parent.poll(id), 1000), { times: 30 }))
     expect(notes.lines).toEqual(["pass", "first", "ended"])
@@ -253,7 +253,7 @@ describe("a waiting execution that is kept in memory", () => {
     }
   })
 
-  it("still suspends if the suspension cancels a timeout", async () => {
+  it("suspends instead if it waits within a timeout, which then doesn't fire", async () => {
     const { cluster, notes } = await start(Effect.ignore(Effect.timeout(all, "2 seconds")))
     await cluster.pass(4000)
     expect(notes.lines).toEqual(["pass", "first", "ended"])

@@ -7,7 +7,7 @@ import { StoreQueue } from "../../src/util/storeQueue.ts"
 import { Cluster } from "./world.ts"
 
 for (const worker of ["host", "client"]) {
-  it(`a worker on a ${worker} keeps and settles its item while calls are rejected`, async ({ onTestFinished }) => {
+  it(`a worker on a ${worker} keeps and settles its item while the store is overloaded`, async ({ onTestFinished }) => {
     const cluster = new Cluster((id) => id === "client" ? id : Layer.empty, { backend: "strict", transactions: true })
     await cluster.form(...new Set(["host", worker]))
     const queue = await cluster.get(worker, PersistedQueue.make({ name: "mail", schema: Schema.String }))

@@ -87,7 +87,7 @@ describe("a deferred", () => {
     assert.strictEqual(yield* Flow.execute(KEY), "right")
   })
 
-  onBothEngines("is awaited twice in one branch", function* (notes) {
+  onBothEngines("can be awaited after another one in the same branch of a race", function* (notes) {
     const both = awaited("first").pipe(Effect.andThen(notes.step("between")), Effect.andThen(awaited("second")))
     yield* Layer.build(Flow.toLayer(() => race(both, clock)))
     yield* untilResult(Flow, yield* start, "Suspended")

@@ -69,7 +69,7 @@ it("a scan of 100,000 executions is throttled, continues after an outage, and pa
   assert.isAtLeast(reads.at(-1)! - reads[0]!, 50_000)
 })
 
-it("an execution that is too old to be kept is counted once when it wakes or ends", () => {
+it("an execution that is too old for the list of the newest is counted once when it wakes or ends", () => {
   const tally = new ExecutionTally()
   const entry = (at: number, status: "Suspended" | "Failed" = "Suspended") =>
     executionEntryOf(`${at}`, { status, startedMs: at, sinceMs: at })

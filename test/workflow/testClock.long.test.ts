@@ -23,7 +23,7 @@ const recorded = (work: Effect.Effect<void>) => {
   return { steps, begun, run: Effect.ensuring(Effect.andThen(note("begun"), work), note("ended")) }
 }
 
-describe.concurrent("the workflow layer closes under a TestClock", { timeout: 30_000 }, () => {
+describe.concurrent("a node's layers close under a TestClock", { timeout: 30_000 }, () => {
   it.effect.each(["an activity", "a job"])("during %s that never ends", (kind) =>
     Effect.gen(function* () {
       const { begun, run, steps } = recorded(Effect.never)

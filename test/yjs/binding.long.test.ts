@@ -117,7 +117,7 @@ it("Two bindings of one client upload large pastes at the same time", async () =
 
 // ---- logins
 
-it("A reader receives edits, and neither its binding nor its raw calls change the document", async () => {
+it("A read-only user receives edits, and neither its binding nor its raw calls change the document", async () => {
   const site = await Site.start()
   const [ada, reader] = [await site.open("ada"), await site.open("reader")]
   reader.text.insert(0, "mine")

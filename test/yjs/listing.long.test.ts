@@ -37,7 +37,7 @@ it("A new page that reaches servers of the 0.4.0 recipe keeps its edits until th
   assert.lengthOf(await site.storedText(), 1_000_000)
 })
 
-it("Edit accepts updates in any order, and compaction keeps those that wait for a predecessor", async () => {
+it("The `Edit` message accepts updates in any order, and compaction keeps those that wait for a predecessor", async () => {
   const site = await Site.start({ program: adapter() })
   const [old, ada] = [await site.openLegacy(), await site.open("ada")]
   const [first, ...later] = updatesOf(

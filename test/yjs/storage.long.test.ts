@@ -237,7 +237,7 @@ const bytesIn = (value: unknown): number =>
     ? Object.values(value ?? {}).reduce((sum: number, inner) => sum + bytesIn(inner), 0)
     : 0
 
-it("Edits move as many bytes to and from the store in a document of 2 MB as in one of 200 KB", async () => {
+it("Edits move about as many bytes to and from the store in a document of 2 MB as in one of 200 KB", async () => {
   const trafficAt = async (size: number): Promise<number> => {
     const site = await Site.start()
     const ada = await site.open("ada")

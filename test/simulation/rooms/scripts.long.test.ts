@@ -26,7 +26,7 @@ it("a page whose cookie is renewed while its first request waits for the room jo
     5000: { kind: "mood", seat: 1 }
   }))
 
-it("a presence that is set while allow fails arrives once allow works again", () =>
+it("a presence that is set while `allow` fails arrives once `allow` works again", () =>
   assertPasses("script", {
     1000: { kind: "failCheck", check: "allow", forMs: 500 },
     1100: { kind: "mood", seat: 1 }

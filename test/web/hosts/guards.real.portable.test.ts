@@ -37,7 +37,7 @@ describe.each(userHosts)("In %s", (kind) => {
       assert.strictEqual(yield* statusOf(port, upgradeOf("/other")), 404)
     }))
 
-  it.live("a middleware doesn't see the cookie of a page that only the origin * admits", () =>
+  it.live("a middleware doesn't see the cookie of a page that only the wildcard origin admits", () =>
     Effect.gen(function* () {
       const cookies: Array<string | undefined> = []
       const Login = HttpRouter.middleware(
@@ -121,7 +121,7 @@ describe.each(userHosts)("In %s", (kind) => {
   )
 
   it.live.each(["websocket", "http"] as const)(
-    "a drain finishes a call over %s, and lets the server stop despite a sleeping client",
+    "a drain finishes a call over %s, and lets the server stop despite a stalled client",
     (protocol) =>
       Effect.gen(function* () {
         const { clientOver, drain, port, released, stop, waiting } = yield* serveShows(kind, {

@@ -103,7 +103,7 @@ it.live("An upgrade at another path is left to the server's other listener", () 
     assert.strictEqual((yield* stallAfter(port, upgradeOf("/socket"))).status, 101)
   }))
 
-needing(onNode).live("A client may reset an upgrade that no listener has taken", () =>
+needing(onNode).live("The server survives the reset of an unhandled upgrade", () =>
   Effect.gen(function* () {
     const server = createServer().on("upgrade", (yield* Web.handlers(Routes)).upgrade)
     const client = connect(yield* portOf(server), "127.0.0.1")

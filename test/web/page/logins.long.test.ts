@@ -45,7 +45,7 @@ describe.for(protocols)("over %s", (protocol) => {
 
   for (const delayMs of [0, 3000]) {
     itVirtual(
-      `stores end and stop asking when allow denies the current login after ${delayMs} ms`,
+      `stores end and stop asking when \`allow\` denies the current login after ${delayMs} ms`,
       () =>
         Effect.gen(function* () {
           const { checked, open, rules, setCookie } = yield* serveSite(protocol)
@@ -97,7 +97,7 @@ describe.for(protocols)("over %s", (protocol) => {
     )
   }
 
-  itVirtual("stores become live although one call of headers hangs", () =>
+  itVirtual("stores become live although one call of `headers` hangs", () =>
     Effect.gen(function* () {
       const { open } = yield* serveSite(protocol)
       let calls = 0
@@ -105,7 +105,7 @@ describe.for(protocols)("over %s", (protocol) => {
       yield* untilAll((yield* open({ headers, connectTimeout: "2 seconds" })).stores, "live")
     }))
 
-  itVirtual("retry uses the current cookie, and keeps the values and the connection", () =>
+  itVirtual("`retry` uses the current cookie, and keeps the values and the connection", () =>
     Effect.gen(function* () {
       const { checked, hooks, open, setCookie } = yield* serveSite(protocol)
       setCookie("ada:1")

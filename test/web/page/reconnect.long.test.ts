@@ -10,7 +10,7 @@ import { outcomeOf, serveSite, untilAll } from "./site.ts"
 describe.for(protocols)("over %s", (protocol) => {
   for (const kind of ["cookie", "token"]) {
     itVirtual(
-      `with the next user's ${kind}, all stores are cleared immediately, and the room has a new connection`,
+      `Remote.reconnect with the next user's ${kind} clears all stores immediately, and rejoins on a new connection`,
       () =>
         Effect.gen(function* () {
           const { hooks, open, setCookie } = yield* serveSite(protocol)
@@ -41,7 +41,7 @@ describe.for(protocols)("over %s", (protocol) => {
   }
 
   itVirtual(
-    "stores that have ended lose their values, and are live after the next login",
+    "Remote.reconnect clears the values of ended stores, and makes them live after the next login",
     () =>
       Effect.gen(function* () {
         const { open, revoked, setCookie } = yield* serveSite(protocol)
@@ -60,7 +60,7 @@ describe.for(protocols)("over %s", (protocol) => {
   )
 
   itVirtual(
-    "calls that wait for a server, a join or their headers fail, and never run as the next user",
+    "calls that wait for a server, a join or their headers fail at Remote.reconnect, and never run as the next user",
     () =>
       Effect.gen(function* () {
         const { checked, open, setCookie, setOnline } = yield* serveSite(protocol)
@@ -86,7 +86,9 @@ describe.for(protocols)("over %s", (protocol) => {
 
   for (const isCut of [false, true]) {
     itVirtual(
-      `a call that has reached the server ${isCut ? "is not sent again" : "finishes as the previous user"}`,
+      `after Remote.reconnect, a running call ${
+        isCut ? "is not resent if it is cut off" : "finishes as the previous user"
+      }`,
       () =>
         Effect.gen(function* () {
           const { Api, checked, connect, rules, setCookie, wire } = yield* serveSite(protocol)
@@ -104,7 +106,7 @@ describe.for(protocols)("over %s", (protocol) => {
     )
   }
 
-  itVirtual("reconnect ends the stream of a message", () =>
+  itVirtual("Remote.reconnect ends a streaming call", () =>
     Effect.gen(function* () {
       const { remote } = yield* office(protocol)
       const ticks = yield* reading(remote("a").Ticks({ ms: 100 }))
@@ -115,5 +117,5 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 })
 
-it("reconnect rejects an object that is not a client", () =>
+it("Remote.reconnect rejects an object that is not a client", () =>
   assert.throws(() => Remote.reconnect({}), /result of client or connect/))

@@ -10,7 +10,7 @@ const headers = { authorization: "ada" }
 describe("the shared HTTP stream", () => {
   for (const count of [6, 60]) {
     itVirtual(
-      `carries ${count} views in one request, and is the only request after a restart`,
+      `carries ${count} views in one request, and is the only open request after a reconnect`,
       () =>
         Effect.gen(function* () {
           const { Api, connect, process, Said, wire } = yield* serveSite("http")
@@ -131,7 +131,7 @@ describe.for(["http", undefined] as const)("with the protocol %s", (protocol) =>
     ["text/html", "<h1>Forbidden</h1>", "403."]
   ] as const
   for (const [type, body, expected] of cases) {
-    itVirtual(`the error describes a rejection of the type ${type}`, () =>
+    itVirtual(`the error describes a 403 with the content type ${type}`, () =>
       Effect.gen(function* () {
         const { Api, connect, setOnline } = yield* serveSite("websocket")
         setOnline(false)

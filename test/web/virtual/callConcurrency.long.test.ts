@@ -49,17 +49,20 @@ itVirtual("a server-side client's calls have no call window", () =>
     assert.strictEqual(handled.indexOf("other"), 90)
   }))
 
-itVirtual("calls through a room's connection have a window, even without an origin", () =>
-  Effect.gen(function* () {
-    const { join, room } = yield* serveChat()
-    const { call, seen } = yield* join("ada")
-    const blocker = yield* Effect.forkScoped(room.Say({ lines: [], hangs: true }), { startImmediately: true })
-    yield* burst(70, (text) => call.Say({ lines: [text] }))
-    yield* Effect.forkScoped(Effect.delay(room.Say({ lines: ["other"] }), 100))
-    yield* Effect.delay(Fiber.interrupt(blocker), 200)
-    yield* until(() => seen.includes("69") && seen.includes("other"))
-    assert.deepStrictEqual(seen.slice(1), numbers(70).toSpliced(WINDOW, 0, "other"))
-  }))
+itVirtual(
+  "calls through a room's connection have a call window, even without an origin",
+  () =>
+    Effect.gen(function* () {
+      const { join, room } = yield* serveChat()
+      const { call, seen } = yield* join("ada")
+      const blocker = yield* Effect.forkScoped(room.Say({ lines: [], hangs: true }), { startImmediately: true })
+      yield* burst(70, (text) => call.Say({ lines: [text] }))
+      yield* Effect.forkScoped(Effect.delay(room.Say({ lines: ["other"] }), 100))
+      yield* Effect.delay(Fiber.interrupt(blocker), 200)
+      yield* until(() => seen.includes("69") && seen.includes("other"))
+      assert.deepStrictEqual(seen.slice(1), numbers(70).toSpliced(WINDOW, 0, "other"))
+    })
+)
 
 itVirtual(
   "a full call window delays no call to another process, and admits a call each second",
@@ -108,7 +111,7 @@ for (const [timeout, timeoutMs] of [[2000, 2000], [undefined, 5000]] as const) {
 }
 
 itVirtual(
-  "a page that always has more calls than fit their timeout keeps its process busy with calls that succeed",
+  "if a page keeps sending more calls than can finish in time, over 90 percent of those that run still succeed",
   () =>
     Effect.gen(function* () {
       const { handled, remote } = yield* officeWithPage({ timeout: 2000 })

@@ -59,7 +59,7 @@ for (
   ]] as const
 ) {
   itVirtual(
-    `Client middleware that doesn't run causes ${advice.length} warnings with the option ${clientMiddleware}`,
+    `Client middleware that doesn't run causes ${advice.length} warnings with clientMiddleware: ${clientMiddleware}`,
     () =>
       Effect.gen(function* () {
         const { Door, doors, logged, logger } = yield* start

@@ -18,7 +18,7 @@ describe.for(protocols)("over %s", (protocol) => {
       yield* fails(remote("a").Note({ text: "slow", ms: 2000 }), "Timeout", true)
     }))
 
-  itVirtual("a stream fails with mayHaveRun if a recheck of allow times out", () =>
+  itVirtual("a stream fails with mayHaveRun if a recheck of `allow` times out", () =>
     Effect.gen(function* () {
       let checks = 0
       const { remote } = yield* office(protocol, { allow: () => checks++ === 0 ? Effect.succeed(true) : Effect.never })

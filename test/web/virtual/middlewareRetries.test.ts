@@ -40,13 +40,13 @@ const callThrough = Effect.fnUntraced(function* (client: string, around: (send: 
 })
 
 describe.for(["sworm", "web"])("the middleware of a %s client", (client) => {
-  itVirtual("passes on the rejection of its only attempt", () =>
+  itVirtual("reports mayHaveRun: false if its only attempt is rejected", () =>
     Effect.gen(function* () {
       const outcome = yield* callThrough(client, (send, unregister) => Effect.andThen(unregister, send))
       assert.deepStrictEqual(outcome, { code: "NotRegistered", mayHaveRun: false, runs: 0 })
     }))
 
-  itVirtual("does not hide a first attempt behind the rejection of a second", () =>
+  itVirtual("reports mayHaveRun if one attempt has run and a second is rejected", () =>
     Effect.gen(function* () {
       const outcome = yield* callThrough(client, (send, unregister) => Effect.all([send, unregister, send]))
       assert.deepStrictEqual(outcome, { code: "NotRegistered", mayHaveRun: true, runs: 1 })

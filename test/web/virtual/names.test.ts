@@ -117,7 +117,7 @@ describe.for(protocols)("over %s", (protocol) => {
   )
 })
 
-itVirtual("Without opting in, a client neither creates nor lists", () =>
+itVirtual("A client can't create or list processes unless the server exposes that", () =>
   Effect.gen(function* () {
     const { lots, market } = yield* open(
       "websocket",
@@ -130,7 +130,7 @@ itVirtual("Without opting in, a client neither creates nor lists", () =>
   }))
 
 itVirtual(
-  "A payload with only optional fields may be left out, in the cluster as by a client",
+  "A payload with only optional fields may be left out, both in the cluster and by a web client",
   () =>
     Effect.gen(function* () {
       const { market, purses } = yield* open("websocket")
@@ -139,7 +139,7 @@ itVirtual(
     })
 )
 
-itVirtual("A call that is sent right after create finds the process", () =>
+itVirtual("A call that is sent right after `create` finds the process", () =>
   Effect.gen(function* () {
     const { lots } = yield* open("websocket")
     const both = Effect.all([lots.create("vase", { title: "Vase" }), lots("vase").Get()], { concurrency: 2 })
@@ -189,7 +189,7 @@ describe("a web client's list of processes", () => {
       assert.deepStrictEqual(yield* remote.list(), { entries: [entry("a3")] })
     }))
 
-  itVirtual("and create also work over plain HTTP, as the OpenAPI document says", () =>
+  itVirtual("works over plain HTTP, like `create`, and is in the OpenAPI document", () =>
     Effect.gen(function* () {
       yield* open("http")
       const json = (path: string, body?: object) =>
@@ -208,7 +208,7 @@ describe("a web client's list of processes", () => {
     }))
 })
 
-it("Declarations that can't work are rejected", () => {
+it("Remote.expose, Web.served and Web.layerAll reject conflicting, missing and invalid options", () => {
   const Named = Process.make("Named", { protocol: [Rpc.make("list")] })
   assert.throws(() => Remote.expose(Named, ["list"], { list: true }), /exposed as "list" already/)
   assert.throws(() => Web.layerAll([lots(), lots()], { path: "/api" }), /"Lot" is among them twice/)

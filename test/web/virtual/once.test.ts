@@ -124,7 +124,7 @@ describe("calls of one connection", () => {
     }))
 
   itVirtual(
-    "don't wait for other processes, for an earlier handler to end, or forever for allow",
+    "don't wait for other processes, for an earlier handler to end, or forever for `allow`",
     () =>
       Effect.gen(function* () {
         let isFirst = true

@@ -9,7 +9,7 @@ import { Auth, DeskApi, failureOf, Guarded, Last, office, reading } from "./desk
 import { protocols, until } from "./wire.ts"
 
 describe.for(protocols)("over %s", (protocol) => {
-  itVirtual("a view and a stream end within 15 seconds once allow denies them", () =>
+  itVirtual("a view and a stream end within 15 seconds once `allow` denies them", () =>
     Effect.gen(function* () {
       let isAllowed = true
       const { note, remote } = yield* office(protocol, { allow: () => Effect.succeed(isAllowed) })
@@ -39,7 +39,7 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 
   itVirtual(
-    "the middleware of a view admits each follower, and ends the view with its error",
+    "the middleware of a view checks each follower, and ends the view with its error",
     () =>
       Effect.gen(function* () {
         const { note, remote, tokens, wire } = yield* office(protocol)
@@ -75,7 +75,7 @@ describe.for(protocols)("over %s", (protocol) => {
   )
 })
 
-itVirtual("A stream ends if allow fails or hangs when it is asked again", () =>
+itVirtual("A stream ends if `allow` fails or hangs when it is asked again", () =>
   Effect.gen(function* () {
     for (const [later, end] of [[Effect.die("away"), "NotAllowed"], [Effect.never, "MailboxFull"]] as const) {
       let asked = 0

@@ -23,7 +23,7 @@ const rawClient = (wire: Wire, first: object) => {
 const typed = { ...request("Count", { name: "a", payload: {} }), heartbeats: true }
 
 for (const [line, body] of [["GET /feeds/a/Count", undefined], ["POST /feeds", typed]] as const) {
-  itVirtual(`A follower by ${line} needs two fibers, which end with its request`, () =>
+  itVirtual(`A follower via ${line} needs two fibers, which end with its request`, () =>
     Effect.gen(function* () {
       // `ask` runs in one fiber, and reads the body with two more.
       const FIBERS_OF_ASK = 3
