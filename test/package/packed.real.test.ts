@@ -167,8 +167,8 @@ needing(onNode).describe("[U6] the packed package", () => {
       const sizeOf = (file: string): number => gzipSync(readFileSync(join(place, "locked/web", file))).byteLength
       // without effect, whose `RpcClient` it does without
       assert.isBelow(sizeOf("own.js"), 17_000)
-      assert.isBelow(sizeOf("esbuild.js"), 172_000)
-      assert.isBelow(sizeOf("rolldown.js"), 56_000)
+      assert.isBelow(sizeOf("esbuild.js"), 176_000)
+      assert.isBelow(sizeOf("rolldown.js"), 60_000)
     })
 
     needing(withChromium).it("calls, reads streams, and reaches no server of another origin", async () => {

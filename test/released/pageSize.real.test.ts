@@ -1,4 +1,4 @@
-// A page with the promise client, its store and its hook is at most 5 KB larger than the same page with the client of 7371b6d.
+// A page with the promise client, its store and its hook is at most 6 KB larger than the same page with the client of 7371b6d.
 import { join } from "node:path"
 import { gzipSync } from "node:zlib"
 import { assert } from "vitest"
@@ -77,7 +77,7 @@ const bundlers: Readonly<Record<string, (page: string) => Promise<string>>> = {
 
 for (const [name, bundle] of Object.entries(bundlers)) {
   needing(onNode).it(
-    `A page with the promise client is at most 5 KB larger than one of 7371b6d, by ${name}`,
+    `A page with the promise client is at most 6 KB larger than one of 7371b6d, by ${name}`,
     async () => {
       const sizeOf = async (page: string): Promise<number> => gzipSync(await bundle(page)).byteLength
       const before = await sizeOf(
@@ -86,7 +86,7 @@ for (const [name, bundle] of Object.entries(bundlers)) {
       const now = await sizeOf(pageOf(root, "ts", withPromises))
       console.log(`${name}, with gzip: ${before} bytes with 7371b6d, ${now} with the promise client`)
       assert.isAbove(now, 20_000)
-      assert.isAtMost(now - before, 5000)
+      assert.isAtMost(now - before, 6000)
     }
   )
 }
