@@ -1,4 +1,4 @@
-/** What the client needs from its runtime. Simulations provide their own platform. */
+/** The parts of the runtime that the client uses. Simulations provide their own platform. */
 import { Context } from "effect"
 
 export interface ClientPlatform {

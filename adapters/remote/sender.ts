@@ -36,7 +36,7 @@ export type SendMessage = (
   origin?: MessageOrigin
 ) => Effect.Effect<unknown, unknown>
 
-/** What views and rooms add to their messages. */
+/** The options that views and rooms add to their messages. */
 interface MessageOrigin {
   readonly subscription?: SubscriptionAttempt
   readonly followsCalls?: boolean
