@@ -46,6 +46,7 @@ export class MetricsRecorder {
   /** The total numbers of moves at the time of the last point. */
   #movesAtLastPoint = { arrived: 0, departed: 0 }
   #roomEventsAtLastPoint = 0
+  #roomConnectionsAtStart = 0
   /** The services with which `run` was started. They contain Effect's registry of metrics. */
   #services: Context.Context<never> | undefined
   #lagMs = 0
@@ -82,8 +83,10 @@ export class MetricsRecorder {
   readonly run: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { nowMs, wallMs } = this.#core.parts
     this.#services = yield* Effect.context<never>()
-    // The count of room events starts from its current total, since the program's metrics can be older than this node.
-    this.#roomEventsAtLastPoint = roomTotalsOf(this.#services)?.events ?? 0
+    // The program's metrics can be older than this node, for example if an earlier simulation has left connections open.
+    const rooms = roomTotalsOf(this.#services)
+    this.#roomEventsAtLastPoint = rooms?.events ?? 0
+    this.#roomConnectionsAtStart = rooms?.connections ?? 0
     while (true) {
       const pauseMs = LAG_EVERY_MS - wallMs() % LAG_EVERY_MS
       const beganMs = nowMs()
@@ -117,7 +120,8 @@ export class MetricsRecorder {
     ]
     const rooms = this.#services && roomTotalsOf(this.#services)
     const roomEvents = (rooms?.events ?? 0) - this.#roomEventsAtLastPoint
-    if (calls + errors + arrived + departed + roomEvents + (rooms?.connections ?? 0) > 0) this.#lastActiveMs = nowMs()
+    const hasConnections = (rooms?.connections ?? 0) !== this.#roomConnectionsAtStart
+    if (hasConnections || calls + errors + arrived + departed + roomEvents > 0) this.#lastActiveMs = nowMs()
     const count = [...processes.sworms()].reduce((sum, { id }) => sum + processes.count(id), 0)
     const gauges = {
       processes: count,
