@@ -9,6 +9,11 @@ import type { DocumentStore, EditorPresence } from "./protocol.ts"
 
 /** A room that has moved lists no peers until they have resent their presence, which must not make cursors flicker. */
 const REMOVAL_DELAY_MS = 2000
+/**
+ * Yjs renews a state from a timer every 15 to 18 seconds, and drops a peer's state after 30. A background tab's timers may
+ * run only once a minute, so a page also renews a state of this age whenever it receives the state of a peer.
+ */
+const RENEWAL_AGE_MS = 10_000
 
 /** Begins to share the states, and returns a function that stops sharing and removes the states of all peers. */
 export const shareAwareness = (room: DocumentStore<unknown>, awareness: Awareness): () => void => {
@@ -16,8 +21,10 @@ export const shareAwareness = (room: DocumentStore<unknown>, awareness: Awarenes
   const applied = new WeakSet<EditorPresence>()
   /** The peers' Yjs clients. A client that the room no longer lists has the timer of its removal. */
   const clients = new Map<number, ReturnType<typeof setTimeout> | undefined>()
+  let sentAtMs = 0
 
   const send = (): void => {
+    sentAtMs = performance.now()
     try {
       room.setPresence({ client: clientID, update: encodeAwarenessUpdate(awareness, [clientID]) })
     } catch (error) {
@@ -34,6 +41,8 @@ export const shareAwareness = (room: DocumentStore<unknown>, awareness: Awarenes
     } catch (error) {
       console.warn(`The awareness state of the Yjs client ${peer.client} could not be applied: ${error}`)
     }
+    const ownState = awareness.getLocalState()
+    if (ownState !== null && performance.now() - sentAtMs >= RENEWAL_AGE_MS) awareness.setLocalState(ownState)
   }
   const remove = (client: number): void => {
     clearTimeout(clients.get(client))

@@ -267,3 +267,21 @@ it("An oversized or invalid awareness state causes a warning, and editing contin
   ada.text.insert(0, "hello")
   await site.synchronized(ada)
 })
+
+it("A background tab whose timers are throttled renews its cursor before the other editors would drop it", async () => {
+  const site = await Site.start()
+  const [ada, ben] = [await site.open("ada"), await site.open("ben")]
+  // The test renews Ben's state in place of Yjs, and nothing renews Ada's.
+  for (const { awareness } of [ada, ben]) clearInterval(awareness._checkInterval)
+  ada.awareness.setLocalState({ cursor: 1 })
+  const clockOfAda = (): number | undefined => ben.awareness.meta.get(ada.doc.clientID)?.clock
+  await site.until("Ben sees the cursor", () => clockOfAda() === 1)
+  for (const clock of [2, 3]) {
+    await site.pass(15_000)
+    ben.awareness.setLocalState({})
+    await site.until("Ada has renewed her cursor", () => clockOfAda() === clock)
+  }
+  ben.awareness.setLocalState({ cursor: 2 })
+  await site.pass(1000)
+  assert.strictEqual(clockOfAda(), 3)
+})
