@@ -76,6 +76,7 @@ class DocumentBinding {
   readonly #subscribers = new Set<(snapshot: BindingSnapshot<unknown>) => void>()
   /** This controller is aborted when the binding ends. */
   readonly #lifetime = new AbortController()
+  readonly #stopSharingAwareness: (() => void) | undefined
   #snapshot: BindingSnapshot<unknown>
   /** The latest failure, until an update is saved or none is left. In an ended binding, it is the cause of the end. */
   #error: unknown
@@ -105,7 +106,7 @@ class DocumentBinding {
         reset: () => this.#end(new UserChanged({ name }))
       }),
       room.subscribe(() => this.#onChange()),
-      awareness && shareAwareness(room, awareness)
+      this.#stopSharingAwareness = awareness && shareAwareness(room, awareness)
     ]
     this.#lifetime.signal.addEventListener("abort", () => subscriptions.forEach((unsubscribe) => unsubscribe?.()))
     void this.#run()
@@ -252,6 +253,8 @@ class DocumentBinding {
   }
 
   async #close(): Promise<boolean> {
+    // The next binding may use the same awareness while this one is still saving.
+    this.#stopSharingAwareness?.()
     const end = (): void => this.#end(this.#snapshot.error)
     const timer = setTimeout(end, CLOSE_TIMEOUT_MS)
     await new Promise<void>((resolve) =>

@@ -285,3 +285,19 @@ it("A background tab whose timers are throttled renews its cursor before the oth
   await site.pass(1000)
   assert.strictEqual(clockOfAda(), 3)
 })
+
+it("A binding that is still saving after `close` leaves the cursors of the next binding alone", async () => {
+  const site = await Site.start()
+  const [ada, ben] = [await site.open("ada"), await site.open("ben")]
+  ben.awareness.setLocalState({ cursor: 1 })
+  const seesBen = (): boolean => ada.awareness.getStates().has(ben.doc.clientID)
+  await site.until("Ada sees the cursor", seesBen)
+  site.allow = (tag) => tag !== "Save"
+  ada.text.insert(0, "a")
+  const closing = ada.binding.close()
+  const next = Yjs.bind(ada.client, NAME, ada.doc, { awareness: ada.awareness })
+  await site.until("the next binding has the cursor", () => next.getSnapshot().connection === "live" && seesBen())
+  site.allow = () => true
+  assert.isTrue(await site.settle(closing))
+  assert.isTrue(seesBen())
+})
