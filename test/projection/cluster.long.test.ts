@@ -1,7 +1,7 @@
 // Projections in a simulated cluster: all kinds of changes, failing tables, deploys, and tables that are not theirs.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
-import { Registry } from "@sworm/sworm"
+import { Index, Registry, SnapshotStore } from "@sworm/sworm"
 import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "./billing.ts"
 import { inside, open, projections, REPORT } from "./cluster.ts"
 
@@ -196,6 +196,23 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     table.rows.set("stray", { total: 1, version: 1 })
     skip(DAY_MS)
     await until(() => !table.rows.has("stray"))
+  })
+
+  it("leaves the indexes of its sworm usable if it reads a damaged snapshot", async () => {
+    const [table, program] = [new MemoryTable(), projectedProgram()]
+    const byTotal = Index.of(program.Account, "byTotal", ({ total }) => [total])
+    const { matches, pass, run, until, warnings } = await open(backend, program.writingTo(table))
+    await run(add(...namesOf(3)))
+    await matches(table)
+    table.before = () => Effect.fail("down")
+    await run(add("n1"))
+    await pass(15_000)
+    await run(SnapshotStore.SnapshotStore.use((store) => store.put("Billing", "n1", Uint8Array.of(1))))
+    table.before = () => Effect.void
+    await until(() => warnings().includes(`can't compute the row of "n1"`))
+    same(await run(Index.count(program.Billing, byTotal), "a"), 3)
+    await run(end("n1"))
+    await until(() => !table.rows.has("n1"))
   })
 
   it("deletes no row if the store has no process, and reports the unknown rows", async () => {

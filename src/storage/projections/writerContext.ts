@@ -31,7 +31,7 @@ export const readExpectedRow = (
   { stored, target, type }: WriterContext,
   name: string
 ): Effect.Effect<ExpectedRow, StoreRequestFailure> =>
-  stored.rows.read({ sworm: stored.id.sworm, name }).pipe(
+  stored.rows.peek({ sworm: stored.id.sworm, name }).pipe(
     Effect.map((row): ExpectedRow => {
       const isDeleted = row !== undefined && isEmptyRow(row)
       if (isDeleted || row?.type !== type.name) return { isKnown: isDeleted, row: Result.succeed(undefined) }

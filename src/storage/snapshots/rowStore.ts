@@ -202,7 +202,7 @@ export class RowStore {
   readonly sweepTasks: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(MAX_QUEUED_SWEEP_TASKS))
   /** Opens when the store may have tasks for the sweeper that are not in `sweepTasks`. */
   readonly sweepTasksLatch: Latch.Latch = Latch.makeUnsafe(false)
-  /** Is called with the id of the sworm whenever a stored row can't be decoded. */
+  /** Is called with the id of the sworm whenever `read` can't decode a stored row, which its caller may then replace. */
   readonly onDamaged: LateBound<(sworm: string) => void> = new LateBound()
   /** Returns an effect that must succeed before a row with this head is replaced, or `undefined` if none is needed. */
   readonly beforeCommit: LateBound<
@@ -257,6 +257,15 @@ export class RowStore {
           requests.decoded(`a snapshot of "${name}"`, () => bytes && this.#decode(sworm, bytes), { sworm, name }),
           (row) => row?.head.version === 0 ? this.restoreCollectionList({ sworm, name }, row) : Exit.succeed(row)
         )
+    )
+  }
+
+  /** Reads a process's state for a caller that never replaces the row. A damaged row therefore voids no index. */
+  peek({ name, sworm }: NamedProcess): RowRead<ProcessRow> {
+    const { requests } = this
+    return Effect.flatMap(
+      requests.unlessLockedOut(requests.run(`read "${name}"`, (store) => store.get(sworm, name))),
+      (bytes) => requests.decoded(`a snapshot of "${name}"`, () => bytes && decodeRow(bytes), { sworm, name })
     )
   }
 
