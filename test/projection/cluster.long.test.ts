@@ -1,6 +1,6 @@
 // Projections in a simulated cluster: all kinds of changes, failing tables, deploys, and tables that are not theirs.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option } from "effect"
+import { Effect, Option, Stream } from "effect"
 import { Index, Registry, SnapshotStore } from "@sworm/sworm"
 import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "./billing.ts"
 import { inside, open, projections, REPORT } from "./cluster.ts"
@@ -213,6 +213,22 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     same(await run(Index.count(program.Billing, byTotal), "a"), 3)
     await run(end("n1"))
     await until(() => !table.rows.has("n1"))
+  })
+
+  it("reports that its table can't be compared with the store, until `names` works again", async () => {
+    const table = new MemoryTable()
+    let isBroken = false
+    const names = Stream.suspend(() => isBroken ? Stream.fail("too many results") : table.names)
+    const { matches, pass, run, skip } = await open(backend, writingTo({ names, write: (rows) => table.write(rows) }))
+    await run(add("n0"))
+    await matches(table)
+    isBroken = true
+    skip(DAY_MS)
+    await pass(45_000)
+    assert.match(await run(obstacles, "a"), /"report" of "Billing" .* its table can't be compared with the store/)
+    isBroken = false
+    await pass(30_000)
+    same(await run(obstacles, "a"), "")
   })
 
   it("deletes no row if the store has no process, and reports the unknown rows", async () => {

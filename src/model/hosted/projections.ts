@@ -23,7 +23,7 @@ export interface ProjectionStatus extends ProjectionId {
   readonly lagMs: number
   /** The number of rows that the last comparison has left in the table, although the store doesn't know their names. */
   readonly unknownRows: number
-  /** Says which process blocks the backfill, if any. */
+  /** Says which process blocks the backfill, or that the table can't be compared with the store. */
   readonly failure: string | null
 }
 

@@ -18,6 +18,7 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoredProjection } from "./storedProjection.ts"
 
 const MAX_LAG_MS = 60_000
+const COMPARISON_FAILURE = "its table can't be compared with the store. The log of the writer's node has the error"
 
 /** Says which hosts of its sworm have declared a projection. */
 export const hostsWith = ({ core, id, prefix }: StoredProjection): "none" | "some" | "all" => {
@@ -27,7 +28,8 @@ export const hostsWith = ({ core, id, prefix }: StoredProjection): "none" | "som
 
 export const readStatus = (stored: StoredProjection): Effect.Effect<ProjectionStatus, StoreRequestFailure> =>
   Effect.gen(function* () {
-    const [{ compared }, { failure, generation, phase }] = [yield* stored.record(), yield* stored.build()]
+    const { compared, hasComparisonFailed } = yield* stored.record()
+    const { failure, generation, phase } = yield* stored.build()
     const markers = yield* stored.markers(undefined, MAX_COUNTED_MARKERS)
     const [hosts, nowMs] = [hostsWith(stored), stored.core.parts.wallMs()]
     const isBuilt = phase === "whole" && compared?.generation === generation
@@ -37,7 +39,7 @@ export const readStatus = (stored: StoredProjection): Effect.Effect<ProjectionSt
       backlog: markers.length,
       lagMs: Math.max(0, ...markers.map(({ atMs }) => nowMs - atMs)),
       unknownRows: compared?.unknownRows ?? 0,
-      failure
+      failure: failure ?? (hasComparisonFailed ? COMPARISON_FAILURE : null)
     }
   })
 
@@ -63,7 +65,9 @@ export const findProjections = (
 export const whyBehind = (projection: ProjectionStatus): string | undefined => {
   const { failure, lagMs, status } = projection
   const subject = `The ${describeProjection(projection)}`
-  if (failure !== null) return `${subject} can't finish its backfill: ${failure}`
+  if (failure !== null) {
+    return `${subject} ${status === "Following" ? "may keep stray rows" : "can't finish its backfill"}: ${failure}`
+  }
   if (lagMs < MAX_LAG_MS) return undefined
   const cause = status === "HostLacksIt" ? ", and a host lacks it" : ""
   return `${subject} is ${Math.round(lagMs / 1000)} seconds behind${cause}`

@@ -32,16 +32,25 @@ export interface ProjectionRecord {
   readonly mayDelete: DeletionRight
   /** The result of the last comparison, with the generation of the build that preceded it. */
   readonly compared: { readonly generation: number; readonly atMs: number; readonly unknownRows: number } | null
+  /** Whether the writer's last attempt to check the table's names has failed. The monitor may run on another node. */
+  readonly hasComparisonFailed: boolean
 }
 
 const RecordJson = Schema.fromJsonString(Schema.Struct({
   version: Schema.Int,
   requests: Schema.Int,
   mayDelete: Schema.Literals(["none", "few", "all"]),
-  compared: Schema.NullOr(Schema.Struct({ generation: Schema.Int, atMs: Schema.Finite, unknownRows: Schema.Int }))
+  compared: Schema.NullOr(Schema.Struct({ generation: Schema.Int, atMs: Schema.Finite, unknownRows: Schema.Int })),
+  hasComparisonFailed: Schema.Boolean
 }))
 
-const NO_RECORD: ProjectionRecord = { version: 0, requests: 0, mayDelete: "none", compared: null }
+const NO_RECORD: ProjectionRecord = {
+  version: 0,
+  requests: 0,
+  mayDelete: "none",
+  compared: null,
+  hasComparisonFailed: false
+}
 
 type FromStore<A> = Effect.Effect<A, StoreRequestFailure>
 

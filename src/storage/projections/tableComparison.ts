@@ -2,7 +2,7 @@
  * Finds the rows that a projection's table should not have, and marks their names. A host without the projection deletes
  * processes without a marker, and a restored store lacks the processes that were registered after its backup.
  */
-import { Effect, Stream } from "effect"
+import { type Cause, Effect, Stream } from "effect"
 import { describeUnknownRows, mayDeleteUnknown, UNKNOWN_ROWS_ADVICE } from "../../protocol/rules/projections.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import {
@@ -57,11 +57,14 @@ export const checkSample = (writing: WriterContext): Effect.Effect<void, unknown
 export const compareIfDue = (writing: WriterContext): Effect.Effect<boolean, unknown> =>
   Effect.gen(function* () {
     const { stored } = writing
-    const { compared, mayDelete, requests } = yield* stored.record()
+    const { compared, hasComparisonFailed, mayDelete, requests } = yield* stored.record()
     const [{ generation, phase }, atMs] = [yield* stored.build(), stored.core.parts.wallMs()]
     const isRecent = compared?.generation === generation &&
       Math.abs(atMs - compared.atMs) < (compared.unknownRows > 0 ? COMPARE_UNKNOWN_EVERY_MS : COMPARE_EVERY_MS)
-    if (phase !== "whole" || isRecent) return false
+    if (phase !== "whole" || isRecent) {
+      if (hasComparisonFailed) yield* stored.update(() => ({ hasComparisonFailed: false }))
+      return false
+    }
 
     const { all, unknown } = yield* scanTable(writing, "known", Infinity)
     // A request during the scan may have withdrawn the right to delete.
@@ -70,8 +73,16 @@ export const compareIfDue = (writing: WriterContext): Effect.Effect<boolean, unk
     if (!isOwnTable) warnOfProjection(stored, "unknown", `${describeUnknownRows(unknown)}: ${UNKNOWN_ROWS_ADVICE}`)
     else if (unknown > 0) yield* scanTable(writing, "all", Infinity)
     const result = { generation, atMs, unknownRows: isOwnTable ? 0 : unknown }
-    yield* stored.update((record) =>
-      record.requests === requests ? { compared: result, mayDelete: isOwnTable ? "few" : "none" } : {}
-    )
+    yield* stored.update((record) => ({
+      hasComparisonFailed: false,
+      ...record.requests === requests && { compared: result, mayDelete: isOwnTable ? "few" : "none" }
+    }))
     return true
   })
+
+/** Logs that a comparison has failed, and stores that fact for the projection's status. */
+export const reportFailedComparison = ({ stored }: WriterContext, cause: Cause.Cause<unknown>): Effect.Effect<void> =>
+  Effect.ignore(Effect.gen(function* () {
+    warnOfProjection(stored, "compare", "can't compare its table with the store, and will try again", cause)
+    if (!(yield* stored.record()).hasComparisonFailed) yield* stored.update(() => ({ hasComparisonFailed: true }))
+  }))

@@ -1,8 +1,8 @@
 /** Runs the tasks that keep a projection's table up to date. */
 import { Deferred, Effect } from "effect"
 import { MarkerDrain } from "./markerDrain.ts"
-import { checkSample, compareIfDue } from "./tableComparison.ts"
-import { warnOfProjection, type WriterContext } from "./writerContext.ts"
+import { checkSample, compareIfDue, reportFailedComparison } from "./tableComparison.ts"
+import type { WriterContext } from "./writerContext.ts"
 
 const DRAIN_POLL_MS = 1000
 const COMPARISON_POLL_MS = 10_000
@@ -44,10 +44,9 @@ export const runWriter = (writing: WriterContext, { progress, work }: WriterTrig
     const write: WriterContext["target"]["write"] = (rows, version) =>
       Effect.flatMap(sampleOnce, () => writing.target.write(rows, version))
     const drain = new MarkerDrain({ ...writing, target: { ...writing.target, write } }, progress.fire)
-    const runTableComparison = Effect.matchCause(Effect.andThen(sampleOnce, compareIfDue(writing)), {
-      onSuccess: (hasCompared) => hasCompared ? progress.fire() : undefined,
-      onFailure: (cause) =>
-        warnOfProjection(writing.stored, "compare", "can't compare its table with the store, and will try again", cause)
+    const runTableComparison = Effect.matchCauseEffect(Effect.andThen(sampleOnce, compareIfDue(writing)), {
+      onSuccess: (hasCompared) => hasCompared ? Effect.sync(progress.fire) : Effect.void,
+      onFailure: (cause) => reportFailedComparison(writing, cause)
     })
     // A pass fails only with the store, and `StoreRequests` has logged that failure.
     return Effect.all([
