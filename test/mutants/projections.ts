@@ -9,8 +9,22 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     id: "projection-drops-failed-rows",
     what: "a projection's writer removes all markers of a row that the table has not accepted",
     rule,
-    edits: edit("src/storage/projections/markerDrain.ts", "markers.slice(1)", "markers"),
+    edits: edit("src/storage/projections/markerDrain.ts", "page.filter(({ name }) => written.has(name))", "page"),
     test: [TESTS, "while the table rejects some"]
+  },
+  {
+    id: "projection-removes-merged-marker",
+    what: "a writer removes a marker into which another writer has since merged a later change",
+    rule,
+    edits: edit("src/storage/projections/storedProjection.ts", "mergedAfter < version", "true"),
+    test: [TESTS, "ends after the other writer"]
+  },
+  {
+    id: "projection-merges-into-removed-marker",
+    what: "a writer merges markers into one that another writer has removed",
+    rule,
+    edits: edit("src/storage/projections/storedProjection.ts", "itemOfMarker(first!), ", ""),
+    test: [TESTS, "ends before the other writer"]
   },
   {
     id: "projection-shares-markers",

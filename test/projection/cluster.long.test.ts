@@ -270,3 +270,44 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     same(await status(), undefined)
   })
 })
+
+describe("two writers of a projection in a network partition", { timeout: 120_000 }, () => {
+  it.for(["before", "after"])(
+    "lose no change if a write that lacks this change ends %s the other writer's write of it fails",
+    async (order) => {
+      const table = new MemoryTable()
+      const [begun, released] = [{ a: 0, b: 0 }, { a: 0, b: 0 }]
+      let isPartitioned = false
+      /** During the partition, each write waits for its release, and the writes of "b" then fail. */
+      const writingAs = (id: "a" | "b") =>
+        writingTo({
+          names: table.names,
+          write: Effect.fnUntraced(function* (changes) {
+            const number = isPartitioned ? ++begun[id] : 0
+            while (isPartitioned && released[id] < number) yield* Effect.sleep(10)
+            yield* isPartitioned && id === "b" ? Effect.fail("a lock has timed out") : table.write(changes)
+          })
+        })
+      const { deploy, matches, pass, run, until, world } = await open("gossip", writingAs("a"))
+      await deploy(writingAs("b"), ["b"])
+      await run(add("n0"))
+      await matches(table)
+      isPartitioned = true
+      world.network.partition(["a", "web"], ["b"])
+      await pass(60_000)
+
+      await run(add("n0"))
+      await until(() => begun.a === 1 && begun.b === 1)
+      await run(add("n0"))
+      released.b++
+      await until(() => begun.b === 2)
+      for (const id of order === "before" ? ["a", "b"] as const : ["b", "a"] as const) {
+        released[id]++
+        await pass(200)
+      }
+      isPartitioned = false
+      world.network.heal()
+      await matches(table)
+    }
+  )
+})

@@ -47,10 +47,13 @@ export interface ChangeMarker {
 
 type MarkerItem = readonly [key: string, value: Uint8Array]
 
-export const encodeMarker = (prefix: string, name: string, uniqueId: string, atMs: number): MarkerItem => [
-  `${MARKERS}${prefix}${name}\0${uniqueId}`,
+export const itemOfMarker = ({ atMs, key }: Omit<ChangeMarker, "name">): MarkerItem => [
+  key,
   Uint8Array.of(atMs / 2 ** 40, atMs / 2 ** 32, atMs >>> 24, atMs >>> 16, atMs >>> 8, atMs)
 ]
+
+export const encodeMarker = (prefix: string, name: string, uniqueId: string, atMs: number): MarkerItem =>
+  itemOfMarker({ key: `${MARKERS}${prefix}${name}\0${uniqueId}`, atMs })
 
 export const decodeMarker = (prefix: string, [key, value]: MarkerItem): ChangeMarker => ({
   key,

@@ -2,8 +2,11 @@
  * Writes the rows of marked names to a projection's table. Each page takes these steps in this order: read the markers,
  * draw a version, read the states, write the rows, and remove the markers. A write with a higher version has therefore
  * seen every change whose marker a write with a lower version removes, even if two nodes write concurrently.
+ *
+ * The markers of a name whose row stays unwritten are merged into the oldest, so that an outage of the table doesn't fill
+ * the store. Only a write that begins after the merge may remove that marker.
  */
-import { Array, Cause, Effect } from "effect"
+import { Cause, Effect } from "effect"
 import type { NamedRow } from "../../model/hosted/projections.ts"
 import type { ChangeMarker } from "../../protocol/rules/projections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -23,8 +26,6 @@ import {
  * that for each of its own requests, so its pages are large.
  */
 const MARKERS_PER_PAGE = 5000
-/** One transaction removes at most this many markers, so that the commits of processes don't wait for long. */
-const MARKERS_PER_REMOVAL = 1000
 const [FIRST_RETRY_MS, MAX_RETRY_MS] = [1000, 60_000]
 /** This many rejected rows in succession suggest an outage, so the rest of their page waits for the next pass. */
 const MAX_REJECTIONS = 3
@@ -60,12 +61,16 @@ export class MarkerDrain {
         getOrInsert(byName, marker.name, () => []).push(marker)
       }
       const written = yield* this.#writeNames(yield* this.#namesInOrder(byName))
-      // An unwritten name keeps only its oldest marker, so that an outage of the table doesn't fill the store.
-      const finished = [...byName].flatMap(([name, markers]) => written.has(name) ? markers : markers.slice(1))
-      for (const part of Array.chunksOf(finished, MARKERS_PER_REMOVAL)) yield* stored.update(undefined, part)
-      if (finished.length > 0) this.#onProgress()
+      const finished = page.filter(({ name }) => written.has(name))
+      const mergeable = [...byName].flatMap(([name, markers]) =>
+        written.has(name) || markers.length < 2 ? [] : [markers]
+      )
+      yield* stored.removeMarkers(finished, Math.min(...written.values()))
+      yield* stored.mergeMarkers(mergeable)
+      const hasProgressed = finished.length + mergeable.length > 0
+      if (hasProgressed) this.#onProgress()
       if (page.length < MARKERS_PER_PAGE) return
-      if (finished.length === 0) yield* Effect.sleep(STUCK_PAGE_PAUSE_MS)
+      if (!hasProgressed) yield* Effect.sleep(STUCK_PAGE_PAUSE_MS)
     }
   })
 
@@ -85,15 +90,15 @@ export class MarkerDrain {
     })
   }
 
-  /** Returns the names whose rows the table has accepted. */
-  #writeNames(names: ReadonlyArray<string>): Effect.Effect<ReadonlySet<string>, StoreRequestFailure> {
+  /** Returns the names whose rows the table has accepted, each with the version of its write. */
+  #writeNames(names: ReadonlyArray<string>): Effect.Effect<ReadonlyMap<string, number>, StoreRequestFailure> {
     const { stored, target } = this.#writing
     const { nowMs } = stored.core.parts
     const retryAtMs = (name: string): number => this.#failing.get(name)?.retryAtMs ?? Infinity
     return Effect.gen({ self: this }, function* () {
       const fresh = names.filter((name) => !this.#failing.has(name))
       const due = names.filter((name) => retryAtMs(name) <= nowMs()).sort((a, b) => retryAtMs(a) - retryAtMs(b))
-      const written = new Set<string>()
+      const written = new Map<string, number>()
       let rejections = 0
       while (fresh.length + due.length > 0 && rejections < MAX_REJECTIONS && this.#wastedMs < TABLE_TIMEOUT_MS / 2) {
         // A failed write may still arrive, so each attempt has a version of its own.
@@ -108,7 +113,7 @@ export class MarkerDrain {
         if (exit._tag === "Success") {
           for (const [name] of rows) {
             this.#failing.delete(name)
-            written.add(name)
+            written.set(name, version)
           }
           this.#batchSize = Math.min(PROJECTION_PAGE_SIZE, 2 * this.#batchSize)
           rejections = 0

@@ -140,7 +140,7 @@ export class Projections implements NodeProjections {
         // The hosts may only be stopped. If they return with the projection, a backfill must replace the markers.
         yield* invalidateBuild(stored.rows, stored.prefix, yield* stored.build())
         for (let page = yield* stored.markers(); page.length > 0; page = yield* stored.markers(page.at(-1))) {
-          yield* stored.update(undefined, page)
+          yield* stored.removeMarkers(page, Infinity)
         }
       }))
   }

@@ -1,6 +1,6 @@
 /** Reads and writes the items of one projection: its markers (`protocol/rules/projections.ts`), and its record. */
-import { Effect, Schema } from "effect"
-import { ITEMS } from "../../model/rows/transactions.ts"
+import { Array, Effect, Schema } from "effect"
+import { ITEMS, type ItemWrite } from "../../model/rows/transactions.ts"
 import type { Core } from "../../node/core.ts"
 import { endOfPrefix, keyAfter } from "../../protocol/rules/collections.ts"
 import {
@@ -8,6 +8,7 @@ import {
   decodeMarker,
   type DeletionRight,
   describeProjection,
+  itemOfMarker,
   MARKERS,
   type ProjectionId,
   projectionPrefix
@@ -18,6 +19,8 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 
 /** The number of markers or names that are handled together, which also limits the changes in one `write`. */
 export const PROJECTION_PAGE_SIZE = 500
+/** One transaction changes at most this many markers, so that the commits of processes don't wait for long. */
+const MARKERS_PER_UPDATE = 1000
 const MAX_UPDATE_ATTEMPTS = 5
 const RECORD_KEY_PREFIX = "progress of "
 
@@ -27,6 +30,11 @@ export interface ProjectionRecord {
    * that it also rises past the table's versions after the store was restored.
    */
   readonly version: number
+  /**
+   * The version that the record had before markers were last merged. A write with a higher version has seen the changes
+   * of all merged markers.
+   */
+  readonly mergedAfter: number
   /** Counts the requests to compare the table again. A comparison that began before the latest request doesn't count. */
   readonly requests: number
   readonly mayDelete: DeletionRight
@@ -38,6 +46,7 @@ export interface ProjectionRecord {
 
 const RecordJson = Schema.fromJsonString(Schema.Struct({
   version: Schema.Int,
+  mergedAfter: Schema.Int,
   requests: Schema.Int,
   mayDelete: Schema.Literals(["none", "few", "all"]),
   compared: Schema.NullOr(Schema.Struct({ generation: Schema.Int, atMs: Schema.Finite, unknownRows: Schema.Int })),
@@ -46,6 +55,7 @@ const RecordJson = Schema.fromJsonString(Schema.Struct({
 
 const NO_RECORD: ProjectionRecord = {
   version: 0,
+  mergedAfter: 0,
   requests: 0,
   mayDelete: "none",
   compared: null,
@@ -53,6 +63,8 @@ const NO_RECORD: ProjectionRecord = {
 }
 
 type FromStore<A> = Effect.Effect<A, StoreRequestFailure>
+
+const removalOf = ({ key }: ChangeMarker): ItemWrite => [key, undefined]
 
 export class StoredProjection {
   readonly core: Core
@@ -101,13 +113,12 @@ export class StoredProjection {
       ))
   }
 
-  /** Changes the record and removes markers in one transaction. Returns a version above all that were returned before. */
+  /** Changes the record and the markers in one transaction. Returns a version above all that were returned before. */
   update(
     change: (record: ProjectionRecord) => Partial<ProjectionRecord> = () => ({}),
-    finished: ReadonlyArray<ChangeMarker> = []
+    itemsFor: (record: ProjectionRecord) => ReadonlyArray<ItemWrite> = () => []
   ): FromStore<number> {
     const { core, rows } = this
-    const items = finished.map(({ key }) => [key, undefined] as const)
     return Effect.gen({ self: this }, function* () {
       for (let attempts = 0; attempts < MAX_UPDATE_ATTEMPTS; attempts++) {
         const before = yield* this.record()
@@ -115,11 +126,35 @@ export class StoredProjection {
         const data = new TextEncoder().encode(JSON.stringify({ ...before, ...change(before), version }))
         // Competing updates derive the same condition from the record that they have read, so only one is stored.
         const place = { sworm: ITEMS, name: this.#recordKey, version: before.version + 1, id: rows.newId() }
+        const items = itemsFor(before)
         const commit = () => rows.transactions!.commit({ ...place, over: undefined, data, items })
         if (yield* rows.requests.run("update a projection", commit)) return version
       }
       return yield* Effect.fail({ detail: "another node keeps updating the projection" })
     })
+  }
+
+  /**
+   * Removes the markers of rows that were written with `version` or higher. The markers stay if another writer has merged
+   * markers since then, because they may now stand for later changes as well.
+   */
+  removeMarkers(markers: ReadonlyArray<ChangeMarker>, version: number): FromStore<unknown> {
+    return Effect.forEach(
+      Array.chunksOf(markers, MARKERS_PER_UPDATE),
+      (part) => this.update(undefined, ({ mergedAfter }) => mergedAfter < version ? part.map(removalOf) : [])
+    )
+  }
+
+  /**
+   * Replaces each list of markers by its first marker. That marker is stored again, because another writer may have
+   * removed it without having seen the other changes.
+   */
+  mergeMarkers(lists: ReadonlyArray<ReadonlyArray<ChangeMarker>>): FromStore<unknown> {
+    const items = lists.flatMap(([first, ...later]) => [itemOfMarker(first!), ...later.map(removalOf)])
+    return Effect.forEach(
+      Array.chunksOf(items, MARKERS_PER_UPDATE),
+      (part) => this.update(({ version }) => ({ mergedAfter: version }), () => part)
+    )
   }
 
   /** Makes the writer compare the table again. `rightAfter` changes the projection's right to delete unknown rows. */
