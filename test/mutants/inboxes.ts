@@ -22,7 +22,7 @@ export const inboxMutants: ReadonlyArray<Mutant> = [
     id: "projection-forgets-failed-write",
     what: "a projection's writer removes the markers of rows that it could not write during an outage",
     rule: "projections",
-    edits: edit("src/storage/projections/markerDrain.ts", "written.has(name) ?", "true ?"),
+    edits: edit("src/storage/projections/markerDrain.ts", "page.filter(({ name }) => written.has(name))", "page"),
     test
   }
 ]
