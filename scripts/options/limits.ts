@@ -213,7 +213,7 @@ const ofViews = (): ReadonlyArray<Limit> => [
   ],
   ["concurrent calls on one connection", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
-    "calls of one page at one process",
+    "calls of one page at one process, except read-only calls",
     `${
       count("adapters/web/callConcurrency.ts", "WINDOW_SIZE")
     }; further calls [wait](./web-reference.md#the-call-window)`

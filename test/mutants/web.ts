@@ -44,7 +44,11 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "allow-reorders",
     what: "calls of a connection begin in the order in which `allow` answers",
     rule: "order",
-    edits: edit(calls, "      yield* turn.wait\n", "      if (isCreate) yield* turn.wait\n"),
+    edits: edit(
+      calls,
+      "yield* isReadOnly && isOfSingleUser(call) ?",
+      "if (isCreate) yield* isReadOnly && isOfSingleUser(call) ?"
+    ),
     test: [once, "when allow waits"]
   },
   {

@@ -1,14 +1,16 @@
 // A page's calls to one process wait in the web server, so that they leave room in the mailbox for other clients.
 import { assert } from "@effect/vitest"
-import { Clock, Effect, Fiber } from "effect"
+import { Clock, Context, Effect, Fiber, Latch, Layer, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Memory, Process, Sworm } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
-import type * as Web from "@sworm/sworm/web"
+import * as Web from "@sworm/sworm/web"
 import { CallTurns } from "../../../adapters/remote/callOrder.ts"
 import { CallConcurrency } from "../../../adapters/web/callConcurrency.ts"
 import { serveChat } from "../../room/served.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { office, reading, reasonOf } from "./desks.ts"
-import { until } from "./wire.ts"
+import { Last, office, reading, reasonOf } from "./desks.ts"
+import { serverOf, until, Wire } from "./wire.ts"
 
 const WINDOW = 64
 
@@ -21,9 +23,11 @@ const secondsSince = (startMs: number): Effect.Effect<number> =>
 const burst = <A, E>(count: number, call: (text: string) => Effect.Effect<A, E>) =>
   Effect.forkScoped(Effect.forEach(numbers(count), (text) => Effect.result(call(text)), { concurrency: "unbounded" }))
 
-/** The sockets of `Wire` have no headers, so this client sends its origin with each message. */
+/** The sockets of `Wire` have no headers, so a page sends its origin with each message. */
+const PAGE_HEADERS = { origin: "http://server.test" }
+
 const officeWithPage = (options: Partial<Web.LayerOptions> = {}) =>
-  office("websocket", { headers: ["origin"], ...options }, { headers: { origin: "http://server.test" } })
+  office("websocket", { headers: ["origin"], ...options }, { headers: PAGE_HEADERS })
 
 for (const count of [90, 900]) {
   itVirtual(
@@ -65,7 +69,7 @@ itVirtual(
 )
 
 itVirtual(
-  "a full call window delays no call to another process, and admits a call each second",
+  "a full call window delays neither a read nor a call to another process",
   () =>
     Effect.gen(function* () {
       const { handled, remote } = yield* officeWithPage()
@@ -73,10 +77,70 @@ itVirtual(
       const secondsAfter = (effect: Effect.Effect<unknown, unknown>) => Effect.andThen(effect, secondsSince(startMs))
       yield* burst(WINDOW, (text) => remote("a").Note({ text, ms: 60_000 }))
       yield* until(() => handled.length > 0)
-      const waits = [remote("a").Notes(), remote("a").Notes(), remote("b").Notes()]
-      assert.deepStrictEqual(yield* Effect.forEach(waits, secondsAfter, { concurrency: "unbounded" }), [1, 2, 0])
+      const waits = [remote("a").Notes(), remote("a").Notes(), remote("b").Note({ text: "b" })]
+      assert.deepStrictEqual(yield* Effect.forEach(waits, secondsAfter, { concurrency: "unbounded" }), [0, 0, 0])
     })
 )
+
+const Gate = Process.make("Gate", { protocol: [Rpc.make("Wait").annotate(Process.Reads, true), Rpc.make("Open")] })
+class Gates extends Sworm.Service<Gates>()("Gates", { processes: [Gate] }) {}
+
+/** Serves a process with these handlers, and returns a page's client of that process. */
+const gateWithPage = Effect.fnUntraced(function* (wait: Effect.Effect<void>, open: Effect.Effect<void> = Effect.void) {
+  const GateLayer = Gates.toLayer(Gate, { init: () => Effect.void, handlers: { Wait: () => wait, Open: () => open } })
+  const services = yield* Layer.build(Gates.layer.pipe(Layer.provide([GateLayer, Memory.layer])))
+  yield* Context.get(services, Gates).register("a", Gate, {})
+  const Api = Remote.expose(Gate, ["Wait", "Open"])
+  const routes = Web.layer(Gates, Api, { path: "/rooms", allow: () => Effect.succeed(true), headers: ["origin"] })
+  const wire = yield* Wire.make(yield* Effect.provide(serverOf(routes), services))
+  return (yield* Remote.connect(Api, { ...wire.options("websocket"), headers: PAGE_HEADERS }))("a")
+})
+
+itVirtual(
+  "a page's 500 long polls all begin, and a later call of that page releases them",
+  () =>
+    Effect.gen(function* () {
+      const latch = Latch.makeUnsafe()
+      const gate = yield* gateWithPage(latch.await, Effect.asVoid(latch.open))
+      const startMs = yield* Clock.currentTimeMillis
+      const polls = yield* burst(500, () => gate.Wait())
+      yield* Effect.delay(gate.Open(), "1 second")
+      assert.isEmpty((yield* Fiber.join(polls)).filter(({ _tag }) => _tag === "Failure"))
+      assert.strictEqual(yield* secondsSince(startMs), 1)
+    })
+)
+
+itVirtual("only one window of a page's 500 quick reads runs at a time", () =>
+  Effect.gen(function* () {
+    let [running, mostRunning] = [0, 0]
+    const gate = yield* gateWithPage(Effect.suspend(() => {
+      mostRunning = Math.max(mostRunning, ++running)
+      return Effect.delay(Effect.sync(() => void running--), 5)
+    }))
+    assert.isEmpty((yield* Fiber.join(yield* burst(500, () => gate.Wait()))).filter(({ _tag }) => _tag === "Failure"))
+    assert.strictEqual(mostRunning, WINDOW)
+  }))
+
+itVirtual("a read and a new view wait only a second behind a page's slow calls", () =>
+  Effect.gen(function* () {
+    const { handled, remote } = yield* officeWithPage()
+    yield* burst(200, (text) => remote("a").Note({ text, ms: 150 }))
+    yield* until(() => handled.length > 0)
+    const startMs = yield* Clock.currentTimeMillis
+    yield* Effect.all([remote("a").Notes(), Stream.runHead(remote.follow(Last, "a"))], { concurrency: "unbounded" })
+    assert.strictEqual(yield* secondsSince(startMs), 1)
+    yield* until(() => handled.length === 200)
+    assert.deepStrictEqual(handled, numbers(200))
+  }))
+
+itVirtual("a read waits for an earlier call whose `allow` is slow", () =>
+  Effect.gen(function* () {
+    const { remote } = yield* officeWithPage({
+      allow: ({ tag }) => Effect.delay(Effect.succeed(true), tag === "Note" ? 3000 : 0)
+    })
+    yield* Effect.forkScoped(remote("a").Note({ text: "first" }), { startImmediately: true })
+    assert.deepStrictEqual(yield* remote("a").Notes(), ["first"])
+  }))
 
 itVirtual("streams don't overtake waiting calls, and take no slot", () =>
   Effect.gen(function* () {
@@ -100,12 +164,12 @@ for (const [timeout, timeoutMs] of [[2000, 2000], [undefined, 5000]] as const) {
         const startMs = yield* Clock.currentTimeMillis
         const results = yield* Fiber.join(yield* burst(200, (text) => remote("a").Note({ text, ms: 60_000 })))
         assert.strictEqual(yield* secondsSince(startMs), timeoutMs / 1000)
-        for (const result of results.slice(WINDOW + 5)) {
+        for (const result of results.slice(WINDOW)) {
           assert(result._tag === "Failure")
           assert.deepStrictEqual([reasonOf(result.failure), Remote.isRetryable(result.failure)], ["Timeout", true])
         }
         yield* remote("a").Note({ text: "later" })
-        assert.isEmpty(handled.filter((text) => Number(text) >= WINDOW + 5))
+        assert.isEmpty(handled.filter((text) => Number(text) >= WINDOW))
       })
   )
 }
