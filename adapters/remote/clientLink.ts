@@ -28,10 +28,11 @@ export interface ConnectOptions {
   readonly protocol?: "websocket" | "http" | undefined
   /**
    * Headers to send with each message, such as `{ authorization: "Bearer …" }`. The message's middleware and the
-   * server's `allow` receive them.
+   * server's `allow` receive them. An effect may take any time. If it takes longer than `connectTimeout`, the client also
+   * runs it again, and uses the first result.
    */
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
-  /** How long a call may wait for its headers or for a server before it fails with `Unreachable`. Default 20 seconds. */
+  /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */
   readonly connectTimeout?: Duration.Input | undefined
   /** Opens a WebSocket. Default: the runtime's own. */
   readonly webSocket?: ((url: string) => WebSocketLike) | undefined
@@ -48,9 +49,7 @@ export interface ClientLink {
   readonly connectMs: number
   readonly nowMs: () => number
   readonly logins: ClientLogins
-  /**
-   * Yields the headers for the next message. Fails with an explanation if the user's function for headers fails or hangs.
-   */
+  /** Yields the headers for the next message. Fails with an explanation if the user's function for headers fails. */
   readonly headers: Effect.Effect<Headers.Input, string>
   /** The services that were provided to `connect`, which include the client sides of middleware. */
   readonly services: Context.Context<never>
@@ -59,8 +58,21 @@ export interface ClientLink {
   readonly closed: Effect.Effect<never>
 }
 
-/** Headers get at least this long, even if `connectTimeout` says not to wait for a server. */
-const MIN_HEADERS_TIMEOUT_MS = 1000
+/** Headers get at least this long before a retry, even if `connectTimeout` says not to wait for a server. */
+const MIN_HEADERS_RETRY_MS = 1000
+
+/**
+ * Waits for the first attempt to get headers, and meanwhile makes another attempt at each interval. The first attempt has
+ * no time limit, because it may be waiting for the user to log in. It may also hang forever, as after a laptop wakes. A
+ * later attempt can't fail the message, because a login library may reject that attempt while its dialog is open.
+ */
+const retryWhileSlow = (headers: ClientLink["headers"], intervalMs: number): ClientLink["headers"] => {
+  const retry: ClientLink["headers"] = Effect.timeoutOrElse(Effect.catchCause(headers, () => Effect.never), {
+    duration: intervalMs,
+    orElse: () => retry
+  })
+  return Effect.raceFirst(headers, Effect.delay(retry, intervalMs))
+}
 
 /** Resolves a URL against the page's location, with the scheme of HTTP. Returns `undefined` if the URL is invalid. */
 const resolveUrl = (url: string): string | undefined => {
@@ -114,10 +126,7 @@ export const makeLink = (
       nowMs,
       logins: new ClientLogins(channels, nowMs, platform.isPage()),
       headers: Effect.isEffect(headers)
-        ? Effect.timeoutOrElse(headers, {
-          duration: Math.max(connectMs, MIN_HEADERS_TIMEOUT_MS),
-          orElse: () => Effect.fail("its headers did not come within connectTimeout")
-        })
+        ? retryWhileSlow(headers, Math.max(connectMs, MIN_HEADERS_RETRY_MS))
         : Effect.succeed(headers),
       services,
       turns: new CallTurns(),

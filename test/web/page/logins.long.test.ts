@@ -105,6 +105,37 @@ describe.for(protocols)("over %s", (protocol) => {
       yield* untilAll((yield* open({ headers, connectTimeout: "2 seconds" })).stores, "live")
     }))
 
+  for (const [behavior, isRepeatRejected] of [["waits as well", false], ["throws", true]] as const) {
+    itVirtual(
+      `a call succeeds if \`headers\` waits a minute for a login, and a repeated \`headers\` ${behavior}`,
+      () =>
+        Effect.gen(function* () {
+          const { Api, connect } = yield* serveSite(protocol)
+          let calls = 0
+          const login = Effect.delay(Effect.succeed({ authorization: "ada" }), "1 minute")
+          const headers = Effect.suspend(() => calls++ > 0 && isRepeatRejected ? Effect.die("a dialog is open") : login)
+          const client = yield* connect(Api, { headers })
+          assert.isUndefined(yield* outcomeOf(client("r").Say({ lines: [] })))
+        })
+    )
+  }
+
+  itVirtual("stores become live if `headers` always takes longer than `connectTimeout`", () =>
+    Effect.gen(function* () {
+      const { open } = yield* serveSite(protocol)
+      const headers = Effect.delay(Effect.succeed({ authorization: "ada" }), "3 seconds")
+      const { stores } = yield* open({ headers, connectTimeout: "2 seconds" })
+      yield* Effect.timeout(untilAll(stores, "live"), "1 minute")
+    }))
+
+  itVirtual("a call succeeds although its first two calls of `headers` hang", () =>
+    Effect.gen(function* () {
+      const { Api, connect } = yield* serveSite(protocol)
+      let calls = 0
+      const headers = Effect.suspend(() => calls++ < 2 ? Effect.never : Effect.succeed({ authorization: "ada" }))
+      assert.isUndefined(yield* outcomeOf((yield* connect(Api, { headers }))("r").Say({ lines: [] })))
+    }))
+
   itVirtual("`retry` uses the current cookie, and keeps the values and the connection", () =>
     Effect.gen(function* () {
       const { checked, hooks, open, setCookie } = yield* serveSite(protocol)
