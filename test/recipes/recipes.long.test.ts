@@ -1,0 +1,50 @@
+// Runs the listings of docs/recipes.md under load and through failures.
+import { Effect, Layer } from "effect"
+import { describe, expect, it } from "vitest"
+import { Memory } from "@sworm/sworm"
+import { makeWorld } from "../support/world.ts"
+import { importListing } from "./listings.ts"
+
+/** The listings have no types here, so this type stands for all their sworms. */
+interface Client {
+  register(name: string, type: unknown, args: object): Effect.Effect<void>
+  client(type: unknown, name: string): Record<string, (payload?: object) => Effect.Effect<unknown, unknown>>
+}
+const clientOf = (sworm: unknown) => sworm as Effect.Effect<Client>
+
+/** Starts the node "a", and registers each process under the name that it is given. */
+const start = async (live: unknown, ...processes: ReadonlyArray<[sworm: unknown, type: unknown, name: string]>) => {
+  const simulation = makeWorld<never, unknown>({
+    seed: 1,
+    transactions: true,
+    node: (id, seeds, _machine, stores) =>
+      (live as Layer.Layer<never>).pipe(Layer.provide(Memory.layerNode({ id, seeds })), Layer.provide(stores.layer))
+  })
+  await simulation.form(["a"])
+  for (const [sworm, type, name] of processes) {
+    await simulation.run("a", Effect.flatMap(clientOf(sworm), (client) => client.register(name, type, {})))
+  }
+  const call = (name: string, tag: string, payload?: object) => {
+    const [sworm, type] = processes.find((process) => process[2] === name)!
+    return Effect.flatMap(clientOf(sworm), (client) => client.client(type, name)[tag]!(payload))
+  }
+  return { ...simulation, call }
+}
+
+const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
+
+describe("the recipe for calls between sworms", async () => {
+  const { Guild, Guilds, Live, Player, Players } = await importListing("recipes", "const Guild =")
+
+  it("responds to concurrent calls in both directions", async () => {
+    const { call, run } = await start(Live, [Players, Player, "ada"], [Guilds, Guild, "owls"])
+    const calls = numbers(10).flatMap(() => [call("ada", "Motto"), call("owls", "Win")])
+    expect(await run("a", Effect.all(calls, { concurrency: "unbounded" })))
+      .toEqual(numbers(10).flatMap((at) => ["Never sleep", 10 * (at + 1)]))
+  })
+
+  it("passes the error of the inner call on, and doesn't crash the caller", async () => {
+    const { call, run } = await start(Live, [Guilds, Guild, "owls"])
+    expect(await run("a", Effect.flip(call("owls", "Win")))).toMatchObject({ reason: "NotRegistered" })
+  })
+})
