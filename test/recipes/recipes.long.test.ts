@@ -48,3 +48,33 @@ describe("the recipe for calls between sworms", async () => {
     expect(await run("a", Effect.flip(call("owls", "Win")))).toMatchObject({ reason: "NotRegistered" })
   })
 })
+
+describe("the recipe for webhooks", async () => {
+  const { Post, Shop, ShopLayer, Shops } = await importListing("recipes", "class Post")
+  const failures = { fails: Effect.fail("status 503"), throws: Effect.die("a bug"), hangs: Effect.never }
+
+  it.each(Object.entries(failures))(
+    "delivers each request in order and with its own key, although the API %s and the node is killed",
+    async (_, failure) => {
+      const api = { isDown: true, requests: 0, bodies: new Map<string, string>() }
+      const post = ({ body, id }: { body: string; id: string }) =>
+        Effect.suspend((): Effect.Effect<void, unknown> => {
+          api.requests++
+          return api.isDown ? failure : Effect.sync(() => void api.bodies.set(id, body))
+        })
+      const live = Shops.layer.pipe(Layer.provide(ShopLayer), Layer.provide(Layer.succeed(Post)(post)))
+      const { call, form, pass, run, world } = await start(live, [Shops, Shop, "shop"])
+      const items = numbers(100).map(String)
+      await run("a", Effect.forEach(items, (item) => call("shop", "Order", { item }), { concurrency: "unbounded" }))
+      await pass(300_000)
+      expect(api.requests).toBeLessThan(15)
+
+      api.isDown = false
+      await pass(120_000, () => api.bodies.size === 50)
+      world.crash("a")
+      await form(["a"])
+      await pass(120_000, () => api.bodies.size === 100)
+      expect([...api.bodies.values()]).toEqual(items)
+    }
+  )
+})
