@@ -1,5 +1,5 @@
 // Runs the listings of docs/recipes.md under load and through failures.
-import { Effect, Layer } from "effect"
+import { Effect, Layer, Stream } from "effect"
 import { describe, expect, it } from "vitest"
 import { Memory } from "@sworm/sworm"
 import { makeWorld } from "../support/world.ts"
@@ -77,4 +77,27 @@ describe("the recipe for webhooks", async () => {
       expect([...api.bodies.values()]).toEqual(items)
     }
   )
+})
+
+describe("the recipe for broadcasts", async () => {
+  const { Topic, TopicLayer, Topics } = await importListing("recipes", "const Topic =")
+
+  it("marks each gap in the events of a slow listener", async () => {
+    const { call, pass, run, world } = await start(Layer.provide(Topics.layer, TopicLayer), [Topics, Topic, "lobby"])
+    const received: Array<string> = []
+    const events = Stream.unwrap(Effect.map(
+      clientOf(Topics),
+      (topics) => topics.client(Topic, "lobby")["Listen"]!() as unknown as Stream.Stream<string>
+    ))
+    world.run("a", Stream.runForEach(events, (event) => Effect.delay(Effect.sync(() => received.push(event)), 100)))
+    await pass(1000, () => received.length > 0)
+    await run("a", Effect.forEach(numbers(1000), (at) => call("lobby", "Emit", { event: String(at) })))
+    await pass(120_000, () => received.includes("999"))
+
+    expect(received.length).toBeLessThan(1000)
+    for (const run of received.join().split("ready").map((part) => part.split(",").filter(Boolean).map(Number))) {
+      expect(run).toEqual(run.map((_, at) => run[0]! + at))
+    }
+    expect(received.slice(-256)).toEqual(numbers(1000).slice(-256).map(String))
+  })
 })
