@@ -1,5 +1,5 @@
 // Runs the listings of docs/recipes.md under load and through failures.
-import { Effect, Layer, Stream } from "effect"
+import { Effect, Layer, Schedule, Stream } from "effect"
 import { describe, expect, it } from "vitest"
 import { Memory } from "@sworm/sworm"
 import { makeWorld } from "../support/world.ts"
@@ -99,5 +99,20 @@ describe("the recipe for broadcasts", async () => {
       expect(run).toEqual(run.map((_, at) => run[0]! + at))
     }
     expect(received.slice(-256)).toEqual(numbers(1000).slice(-256).map(String))
+  })
+})
+
+describe("the recipe for uploads", async () => {
+  const { Upload, UploadLayer, Uploads } = await importListing("recipes", "const Upload =")
+
+  it("stores a chunk once if the caller retries after a timeout", async () => {
+    const { call, run, world } = await start(Layer.provide(Uploads.layer, UploadLayer), [Uploads, Upload, "logo"])
+    const bytes = new Uint8Array([1, 2, 3])
+    const write = call("logo", "Write", { index: 0, bytes })
+    world.stores.change({ lostAnswers: 1 }, { store: "snapshots" })
+    expect(await run("a", Effect.flip(write))).toMatchObject({ mayHaveRun: true })
+    world.stores.heal()
+    await run("a", Effect.retry(write, Schedule.spaced("1 second")))
+    expect(await run("a", Effect.forEach([0, 1], (index) => call("logo", "Read", { index })))).toEqual([bytes, null])
   })
 })
