@@ -28,13 +28,15 @@ const serveRecipe = Effect.fnUntraced(
     const shared = yield* Layer.build(
       Layer.mergeAll(VirtualNetwork.layer(), SnapshotStore.layerFencedMemory, NameStore.layerMemory)
     )
-    const database = { isDown: false }
+    const database = { isDown: false, writtenBytes: 0 }
     const transactions = transactionsOf(Context.get(shared, SnapshotStore.SnapshotStore))!
     const { commit } = transactions
     const commitUnlessDown: typeof commit = (row) =>
-      Effect.suspend(() =>
-        database.isDown ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is down" })) : commit(row)
-      )
+      Effect.suspend(() => {
+        if (database.isDown) return Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is down" }))
+        database.writtenBytes += JSON.stringify(row).length
+        return commit(row)
+      })
     Object.assign(transactions, { commit: commitUnlessDown })
     const start = Effect.fnUntraced(function* (id: string) {
       const node = yield* (service.layer as Layer.Layer<never>).pipe(
@@ -74,6 +76,8 @@ const serveRecipe = Effect.fnUntraced(
 // ---- a streamed answer
 
 const TOKENS = Array.from({ length: 200 }, (_, at) => at)
+/** If the prompt is a number, the answer has that many parts, each of which the room stores. */
+const PART = "x".repeat(200)
 /** Each call of the model has its own words, so that a mixture of two calls is visible. */
 const answerOf = (call: number) => TOKENS.map((at) => `${call}.${at} `)
 
@@ -81,11 +85,19 @@ const serveAssistant = Effect.gen(function* () {
   const model = { calls: 0, running: 0 }
   const generate = (lines: ReadonlyArray<string>) => {
     model.running++
+    const parts = Number(lines.at(-1))
+    if (parts > 0) {
+      return Stream.ensuring(
+        Stream.fromIterable(Array(parts).fill(PART)),
+        Effect.sync(() => model.running--)
+      )
+    }
     const tokens = Stream.tap(Stream.rechunk(Stream.fromIterable(answerOf(++model.calls)), 1), () => Effect.sleep(500))
     const ending = {
       hang: Stream.never,
       linger: Stream.ensuring(Stream.never, Effect.sleep("3 seconds")),
-      fail: Stream.fail("overloaded")
+      fail: Stream.fail("overloaded"),
+      throw: Stream.die("status 400")
     }[lines.at(-1)!]
     return Stream.ensuring(
       ending ? Stream.concat(Stream.take(tokens, 2), ending) : tokens,
@@ -152,6 +164,54 @@ itVirtual(
         assert.deepStrictEqual(lines, ["hang", "1.0 1.1 ", "fail", "2.0 2.1 [The model has failed.]"])
       }
       assert.deepStrictEqual(model, { calls: 2, running: 0 })
+    })
+)
+
+for (const prompt of ["throw", "hang"]) {
+  itVirtual(
+    `If an AI model is made to ${prompt}, the answer ends and the model is not called again`,
+    () =>
+      Effect.gen(function* () {
+        const { model, openTab } = yield* serveAssistant
+        const tab = yield* openTab
+        yield* tab.call.Ask({ id: "1", prompt })
+        yield* until(() => tab.lines.length === 2 || model.calls > 1)
+        assert.deepStrictEqual(tab.lines, [prompt, "1.0 1.1 [The model has failed.]"])
+        assert.deepStrictEqual(model, { calls: 1, running: 0 })
+      })
+  )
+}
+
+itVirtual(
+  "The writes of an AI answer grow linearly with its length, and don't grow with the conversation",
+  () =>
+    Effect.gen(function* () {
+      const { database, openTab } = yield* serveAssistant
+      const tab = yield* openTab
+      const bytesFor = Effect.fnUntraced(function* (parts: number) {
+        const [{ writtenBytes }, { length }] = [database, tab.lines]
+        yield* tab.call.Ask({ id: String(length), prompt: String(parts) })
+        yield* until(() => tab.lines.length === length + 2)
+        return database.writtenBytes - writtenBytes
+      })
+      const short = yield* bytesFor(20)
+      assert.isBelow(yield* bytesFor(200), 12 * short)
+      assert.isBelow(yield* bytesFor(20), 2 * short)
+      assert.deepStrictEqual((yield* openTab).lines, tab.lines)
+    })
+)
+
+itVirtual(
+  "After a very long AI answer, a new tab gets that whole answer and no earlier one",
+  () =>
+    Effect.gen(function* () {
+      const { openTab } = yield* serveAssistant
+      const tab = yield* openTab
+      for (const [at, prompt] of ["200", "1100"].entries()) {
+        yield* tab.call.Ask({ id: prompt, prompt })
+        yield* until(() => tab.lines.length === 2 * at + 2)
+      }
+      assert.deepStrictEqual((yield* openTab).lines, ["1100", PART.repeat(1100)])
     })
 )
 
