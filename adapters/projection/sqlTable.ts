@@ -5,6 +5,7 @@ import { Sworm, SwormError } from "../../mod.ts"
 import type { ProjectedChange, ProjectedTable, Projection } from "./projection.ts"
 import { columnsOf } from "./columns.ts"
 import { Tombstones } from "./tombstones.ts"
+import { inInterruptibleTransaction } from "./transaction.ts"
 
 /** The options of `Projection.sqlTable`. */
 export interface SqlTableOptions {
@@ -100,7 +101,8 @@ export const sqlTable = <Row extends object>(
   })
 
   return {
-    write: (changes) => Effect.flatMap(SqlClient.SqlClient, (sql) => sql.withTransaction(apply(sql, changes))),
+    write: (changes) =>
+      Effect.flatMap(SqlClient.SqlClient, (sql) => inInterruptibleTransaction(sql, apply(sql, changes))),
     names: Stream.paginate(undefined as string | undefined, readNames)
   }
 }

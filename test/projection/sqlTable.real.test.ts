@@ -6,6 +6,7 @@ import { SqlClient } from "effect/sql"
 import * as Postgres from "@sworm/sworm/postgres"
 import * as Projection from "@sworm/sworm/projection"
 import { timeout_ms, waitUntil } from "../cluster/wait.ts"
+import { startRelay } from "../postgres/relay.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { layerSqliteClient } from "../sql/clients.ts"
 import { needing } from "../support/needs.ts"
@@ -123,6 +124,25 @@ needing(withPostgres).live(
     }).pipe(Effect.provide(postgres)),
   timeout_ms
 )
+
+for (const statement of ["BEGIN", "COMMIT"]) {
+  needing(withPostgres).live(
+    `a write whose connection falls silent at ${statement} can be interrupted`,
+    () =>
+      Effect.gen(function* () {
+        const relay = yield* startRelay((yield* startServer()).url)
+        yield* Effect.gen(function* () {
+          yield* createTable
+          relay.silenceAt(`${statement}\0`)
+          const write = yield* Effect.forkDetach(put("ada", 1))
+          yield* waitUntil("the statement is sent", Effect.sync(relay.isSilent))
+          yield* Effect.forkDetach(Fiber.interrupt(write))
+          yield* waitUntil("the write ends", Effect.sync(() => write.pollUnsafe() !== undefined))
+        }).pipe(Effect.ensuring(relay.cut), Effect.provide(Postgres.layerSqlClient({ url: relay.url })))
+      }),
+    timeout_ms
+  )
+}
 
 needing(withPostgres).live(
   "a user who can't create tables writes to another schema, with a client that converts names",
