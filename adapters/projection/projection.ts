@@ -1,5 +1,5 @@
 /** Declares projections, and connects them to tables. */
-import { Cause, type Duration, Effect, Layer, type Schema, Stream } from "effect"
+import { Cause, type Duration, Effect, Fiber, Layer, type Schema, Stream } from "effect"
 import { type Node, type Process, type States, Sworm, SwormError } from "../../mod.ts"
 import {
   declaredSworms,
@@ -58,6 +58,21 @@ export interface RebuildOptions {
   /** Also deletes all rows for which the store knows no process, however many there are. Default `false`. */
   readonly deleteUnknown?: boolean | undefined
 }
+
+/** How long the writer waits for a request to the table to end, after it has interrupted that request. */
+const CLEANUP_MS = 1000
+
+/**
+ * Runs a request to the table in a fiber that the writer can leave behind. A SQL client can't interrupt `BEGIN` or `COMMIT`,
+ * so a connection that has fallen silent would otherwise defeat the writer's timeout, and stop the projection. If the
+ * abandoned request still arrives, it is an ordinary late write.
+ */
+const abandonable = <A, E>(request: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  Effect.acquireUseRelease(
+    Effect.forkDetach(request),
+    Fiber.join,
+    (fiber) => Effect.timeoutOption(Fiber.interrupt(fiber), CLEANUP_MS)
+  )
 
 /** Returns a function that encodes a row as plain data, and throws if the row doesn't match its schema. */
 const encoderOf = (schema: Schema.Top): (row: unknown) => unknown => {
@@ -129,9 +144,12 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
       },
       write: (rows, version) => {
         const changes = rows.map(([name, row]) => ({ name, key: orUndefined(() => keyOf(name)), row, version }))
-        return Effect.provideContext(table.write(changes as Array<ProjectedChange<Row, Key>>), services)
+        return abandonable(Effect.provideContext(table.write(changes as Array<ProjectedChange<Row, Key>>), services))
       },
-      names: Stream.provideContext(table.names, services)
+      names: Stream.transformPull(
+        Stream.provideContext(table.names, services),
+        (pull) => Effect.succeed(abandonable(pull))
+      )
     })
     if (writer === undefined) {
       return yield* reject(
