@@ -4,15 +4,15 @@
  *     DATABASE_URL=postgres://… node examples/billing/node.ts host
  *     DATABASE_URL=postgres://… node examples/billing/node.ts web
  */
-import { PgClient } from "@effect/sql-pg"
 import { Config, Effect, Layer } from "effect"
 import process from "node:process"
+import * as Postgres from "@sworm/sworm/postgres"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
 import { AccountLayer, Hosting } from "./accounts.ts"
 import { WebTier } from "./web.ts"
 
-const Database = PgClient.layerConfig({ url: Config.Redacted("DATABASE_URL") })
+const Database = Postgres.layerSqlClient({ url: await Effect.runPromise(Config.Redacted("DATABASE_URL")) })
 const options = { ...await Effect.runPromise(Setup.config), signals: true }
 
 if (process.argv[2] === "web") {

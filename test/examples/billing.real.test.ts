@@ -67,6 +67,7 @@ needing(withPostgres).describe("examples/billing", () => {
       yield* Effect.addFinalizer(() =>
         Effect.promise(() => Promise.all(servers.map((server) => server.stop("SIGKILL"))))
       )
-      yield* Effect.promise(() => story(url, servers))
+      // The example must accept each URL that `Setup` does, and `PgClient` can't read one with several hosts.
+      yield* Effect.promise(() => story(url.replace(/@([^/]+)/, "@$1,$1"), servers))
     }), timeout_ms)
 })

@@ -1,6 +1,6 @@
 /** A bad deploy of the host in examples/billing: `Meter` miscounts, and then dies. */
-import { PgClient } from "@effect/sql-pg"
 import { Config, Effect, Layer, Ref } from "effect"
+import * as Postgres from "@sworm/sworm/postgres"
 import * as Setup from "@sworm/sworm/setup"
 import { Hosting } from "../../examples/billing/accounts.ts"
 import { Account, Billing } from "../../examples/billing/model.ts"
@@ -13,7 +13,7 @@ const Broken = Billing.toLayer(Account, {
     Charge: () => Effect.die("a bug")
   }
 })
-const Database = PgClient.layerConfig({ url: Config.Redacted("DATABASE_URL") })
+const Database = Postgres.layerSqlClient({ url: await Effect.runPromise(Config.Redacted("DATABASE_URL")) })
 await Setup.start(Layer.provide(Hosting, [Broken, Database]), {
   ...await Effect.runPromise(Setup.config),
   signals: true
