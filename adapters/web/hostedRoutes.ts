@@ -1,13 +1,13 @@
 /** Serves routes inside a server that the program already has, and drains their requests when the scope closes. */
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
-import { HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { withShutdownClock } from "../../src/util/shutdownClock.ts"
 import { ActiveRequests } from "../internal/httpServer/activeRequests.ts"
-import { makeAppRunner, type RequestHost } from "../internal/httpServer/appRunner.ts"
+import { makeAppRunner, type RequestHost, type RunApp } from "../internal/httpServer/appRunner.ts"
 import { encodedCallError } from "../remote/frames.ts"
 import { type HttpResponse, mapStreamedBody, notServingResponse } from "./httpHelpers.ts"
 import { statusByReason } from "./httpStatuses.ts"
-import { loggingDefects } from "./logDefects.ts"
+import { logBugOf, loggingDefects } from "./logDefects.ts"
 import { applyFilters, CurrentFilters, type RequestFilter } from "./requestGuard.ts"
 import { CurrentShutdown, ServerShutdown } from "./serverShutdown.ts"
 import type { ServerSockets } from "./sockets.ts"
@@ -29,6 +29,16 @@ const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
  */
 const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpResponse =>
   mapStreamedBody(response, (chunks) => Stream.takeWhile(chunks, () => !closeLatch.isOpen()))
+
+/**
+ * Replaces a response whose status or headers are invalid with a 500. Effect's fetch handler would never settle its
+ * promise for such a response.
+ */
+const replaceInvalid: HttpEffect.PreResponseHandler = (request, response) =>
+  Effect.catchCause(
+    Effect.sync(() => (HttpServerResponse.toWeb(HttpServerResponse.setBody(response, HttpBody.empty)), response)),
+    (cause) => Effect.as(logBugOf(request, cause), HttpServerResponse.empty({ status: 500 }))
+  )
 
 /** The ways in which a request can reach the routes. */
 export interface HostedRoutes extends RequestHost {
@@ -62,7 +72,9 @@ export const hostRoutes = <E, R>(
       const route = Effect.provideService(app, HttpServerRequest.HttpServerRequest, filteredRequest)
       return Effect.interruptible(Effect.raceFirst(loggingDefects(request, route), untilTimeout))
     })
-    const { interruptAll, run } = yield* makeAppRunner(serve)
+    const runner = yield* makeAppRunner(serve)
+    const run: RunApp = (request, reply) =>
+      runner.run(request, (response) => Effect.onError(reply(response), (cause) => logBugOf(request, cause)))
     // Rejected requests are not counted, because the user's server stays open, and clients that retry would prolong the drain.
     const begin = (): () => void => leaving.isLeaving ? () => {} : requests.begin()
 
@@ -78,7 +90,7 @@ export const hostRoutes = <E, R>(
       if (sockets === undefined) return
       if (hasClients()) yield* Effect.sleep(LAST_WRITES_MS)
       // A connection whose client doesn't read would keep the user's server from closing.
-      yield* interruptAll
+      yield* runner.interruptAll
       sockets.terminateAll()
     })
     yield* Effect.addFinalizer(() => withShutdownClock(shutDown))
@@ -87,7 +99,11 @@ export const hostRoutes = <E, R>(
     const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
       Effect.andThen(
         Effect.acquireRelease(Effect.sync(begin), (end) => Effect.sync(end)),
-        Effect.map(serve, (response) => untilClosed(response, closeLatch))
+        // The check is added after the route has run, so that it also sees the headers of the route's own hooks.
+        Effect.ensuring(
+          Effect.map(serve, (response) => untilClosed(response, closeLatch)),
+          HttpEffect.appendPreResponseHandler(replaceInvalid)
+        )
       )
     )
     // The wrapper drops the second argument that servers pass, which Effect would mistake for a context.

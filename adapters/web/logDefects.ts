@@ -19,16 +19,19 @@ const isBug = (reason: Cause.Reason<unknown>): boolean =>
   Cause.isDieReason(reason) && !HttpServerResponse.isHttpServerResponse(reason.defect) &&
   !HttpServerRespondable.isRespondable(reason.defect)
 
-/** Runs a route, and logs its defects and those of its streamed body. The log omits the URL's query, which may contain a token. */
+/** Logs the first cause of a request that contains a bug. The log omits the URL's query, which may contain a token. */
+export const logBugOf = (request: HttpRequest, cause: Cause.Cause<unknown>): Effect.Effect<void> => {
+  if (!cause.reasons.some(isBug) || loggedRequests.has(request.source)) return Effect.void
+  loggedRequests.add(request.source)
+  return logDefects(`${request.method} ${request.url.split("?")[0]}`, cause)
+}
+
+/** Runs a route, and logs its defects and those of its streamed body. */
 export const loggingDefects = <E, R>(
   request: HttpRequest,
   route: Effect.Effect<HttpResponse, E, R>
 ): Effect.Effect<HttpResponse, E, R> => {
-  const log = (cause: Cause.Cause<unknown>): Effect.Effect<void> => {
-    if (!cause.reasons.some(isBug) || loggedRequests.has(request.source)) return Effect.void
-    loggedRequests.add(request.source)
-    return logDefects(`${request.method} ${request.url.split("?")[0]}`, cause)
-  }
+  const log = (cause: Cause.Cause<unknown>): Effect.Effect<void> => logBugOf(request, cause)
   return Effect.map(
     Effect.onError(route, log),
     (response) => mapStreamedBody(response, (chunks) => Stream.onError(chunks, log))

@@ -134,7 +134,11 @@ export const serveNativeUpgrade = (
     })
     const fiber = run(
       withSocket(copy, accept),
-      (response) => Effect.sync(() => hasBegunHandshake || respond(HttpServerResponse.toWeb(response)))
+      (response) =>
+        Effect.onError(
+          Effect.sync(() => hasBegunHandshake || respond(HttpServerResponse.toWeb(response))),
+          () => Effect.sync(() => respond(new Response(null, { status: 500 })))
+        )
     )
     fiber.addObserver((exit) => {
       markResponded()

@@ -1,7 +1,7 @@
 // `Web.handlers` shares a server with the user's own routes, middleware and sockets.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Stream } from "effect"
-import { HttpRouter, HttpServerResponse } from "effect/http"
+import { HttpEffect, HttpRouter, HttpServerResponse } from "effect/http"
 import type { Buffer } from "node:buffer"
 import { createServer, type IncomingMessage } from "node:http"
 import * as Http2 from "node:http2"
@@ -13,7 +13,7 @@ import { NativeSocket } from "../../../adapters/web/nativeSocket.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { needing, onNode } from "../../support/needs.ts"
 import { head, upgradeOf } from "../wire.ts"
-import { Bun, listen, LOOPBACK, openSocket, serveIn } from "./servers.ts"
+import { Bun, listen, LOOPBACK, openSocket, serveIn, userHosts } from "./servers.ts"
 import { stallAfter } from "./shows.ts"
 
 const Routes = Layer.mergeAll(
@@ -148,6 +148,55 @@ it.live("A defect in the streamed body of a route is logged", () =>
       yield* Effect.ignore(Effect.tryPromise(async () => await (await send(new Request(url))).text()))
       assert.lengthOf(logs.splice(0).filter((text) => text.includes("GET /rows")), 1)
     }
+  }))
+
+const loggingTo = (logs: Array<string>) =>
+  Effect.provideService(Logger.CurrentLoggers, new Set([Logger.make(({ message }) => logs.push(String(message)))]))
+
+const ILLEGAL_HEADERS = { "content-disposition": 'attachment; filename="отчёт.csv"' }
+const invalidResponses = {
+  "an illegal header": Effect.succeed(HttpServerResponse.text("", { headers: ILLEGAL_HEADERS })),
+  "an illegal header on a stream": Effect.succeed(
+    HttpServerResponse.stream(Stream.never, { headers: ILLEGAL_HEADERS })
+  ),
+  "an illegal header from a hook": Effect.as(
+    HttpEffect.appendPreResponseHandler((_, response) =>
+      Effect.succeed(HttpServerResponse.setHeaders(response, ILLEGAL_HEADERS))
+    ),
+    HttpServerResponse.empty()
+  ),
+  "an illegal status": Effect.succeed(HttpServerResponse.text("", { status: 42 }))
+}
+
+it.live.each(Object.entries(invalidResponses))(
+  "A response with %s is logged and replaced with a 500 in each kind of server",
+  ([_, response]) =>
+    Effect.gen(function* () {
+      const [logs, route] = [[] as Array<string>, HttpRouter.add("GET", "/file", response)]
+      const assert500 = (status: number): void => {
+        assert.strictEqual(status, 500)
+        assert.lengthOf(logs.splice(0).filter((text) => text.includes("GET /file")), 1)
+      }
+      const handle = yield* loggingTo(logs)(Web.fetchHandler(route))
+      assert500((yield* Effect.promise(() => handle(new Request("http://127.0.0.1/file")))).status)
+      for (const kind of userHosts) {
+        const { port } = yield* loggingTo(logs)(serveIn(kind, route))
+        for (const request of [head("GET /file"), upgradeOf("/file")]) {
+          const { status } = yield* stallAfter(port, request)
+          yield* waitUntil("the defect is logged", () => logs.length > 0)
+          assert500(status)
+        }
+      }
+    })
+)
+
+it.live("A streamed body that is shorter than its content-length is logged by the listener", () =>
+  Effect.gen(function* () {
+    const logs: Array<string> = []
+    const rows = HttpServerResponse.stream(Stream.make(new Uint8Array(3)), { contentLength: 5 })
+    const { port } = yield* loggingTo(logs)(serveIn("node:http", HttpRouter.add("GET", "/rows", rows)))
+    yield* Effect.ignore(Effect.tryPromise(async () => await (await fetch(`http://127.0.0.1:${port}/rows`)).text()))
+    yield* waitUntil("the defect is logged", () => logs.some((text) => text.includes("GET /rows")))
   }))
 
 it.live("A streamed response keeps the headers that its route has set", () =>
