@@ -1,5 +1,5 @@
 /** Writes Effect's `HttpServerResponse` to a `node:http` response. */
-import { Effect, Stream } from "effect"
+import { Effect, Latch, Stream } from "effect"
 import { Cookies, type HttpBody, HttpServerResponse } from "effect/http"
 import { Buffer } from "node:buffer"
 import { type ServerResponse, STATUS_CODES, validateHeaderName, validateHeaderValue } from "node:http"
@@ -79,12 +79,19 @@ const releaseBody = (body: HttpBody.HttpBody): Effect.Effect<void> =>
     else if (raw instanceof ReadableStream) raw.cancel().catch(() => {})
   })
 
-/** Writes a chunk, and waits for the buffer to drain if the client is slow. */
-const write = (outgoing: ServerResponse, chunk: string | Uint8Array): Effect.Effect<void> =>
-  Effect.callback((resume) => {
-    if (outgoing.write(chunk)) return resume(Effect.void)
-    outgoing.once("drain", () => resume(Effect.void))
-  })
+/**
+ * Returns a function that writes a chunk, and waits for the buffer to drain if the client is slow. All chunks share one
+ * listener, because Express's `compression` never removes a listener of `once`.
+ */
+const makeWriter = (outgoing: ServerResponse): (chunk: string | Uint8Array) => Effect.Effect<void> => {
+  const drained = Latch.makeUnsafe()
+  outgoing.on("drain", () => drained.openUnsafe())
+  return (chunk) =>
+    Effect.suspend(() => {
+      drained.closeUnsafe()
+      return outgoing.write(chunk) ? Effect.void : drained.await
+    })
+}
 
 /**
  * Writes the content. A wrong `content-length` is a defect, since the client would read surplus bytes as the next
@@ -99,16 +106,20 @@ const writeContent = (outgoing: ServerResponse, { content, headers }: WireRespon
     const hasRightLength = length === undefined || length === Buffer.byteLength(content)
     return hasRightLength ? Effect.sync(() => void outgoing.write(content)) : dieOfLengthMismatch
   }
+  const write = makeWriter(outgoing)
   let bytes = 0
   return Stream.runForEach(content, (chunk) => {
     bytes += Buffer.byteLength(chunk)
-    return bytes > (length ?? Infinity) ? dieOfLengthMismatch : write(outgoing, chunk)
+    return bytes > (length ?? Infinity) ? dieOfLengthMismatch : write(chunk)
   }).pipe(
     Effect.orDie,
     Effect.andThen(() => bytes < (length ?? 0) ? dieOfLengthMismatch : Effect.void),
     Effect.interruptible
   )
 }
+
+/** The headers to which a framework's middleware may already have added values, which `writeHead` would replace. */
+const CUMULATIVE_HEADERS = ["set-cookie", "vary"]
 
 const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireResponse): Effect.Effect<void> => {
   const { content, headers, status, statusText } = response
@@ -119,6 +130,10 @@ const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireRespo
   // `content-length` is removed from a 204, and from an empty 304. A 304 may have that header only with the length of
   // the cached body.
   else if (status === 204 || status === 304 && content === "") delete fields["content-length"]
+  for (const name of CUMULATIVE_HEADERS) {
+    const earlier = outgoing.getHeader(name)
+    if (earlier !== undefined) fields[name] = [earlier, fields[name] ?? []].flat().map(String)
+  }
   if (fields["set-cookie"]?.length === 0) delete fields["set-cookie"]
   // HTTP/2 has neither a status text nor the header `connection`.
   if (outgoing.req.httpVersionMajor === 2) {

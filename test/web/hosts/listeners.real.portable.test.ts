@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Stream } from "effect"
 import { HttpEffect, HttpRouter, HttpServerResponse } from "effect/http"
 import type { Buffer } from "node:buffer"
-import { createServer, type IncomingMessage } from "node:http"
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http"
 import * as Http2 from "node:http2"
 import { connect, type Server } from "node:net"
 import type { Duplex } from "node:stream"
@@ -35,9 +35,12 @@ const portOf = (server: Server) =>
   )
 
 /** Serves a listener as Express would, between a middleware and the application's own routes. */
-const serveAsMiddleware = (web: Web.WebHandlers, before?: (request: IncomingMessage) => unknown) =>
+const serveAsMiddleware = (
+  web: Web.WebHandlers,
+  before?: (request: IncomingMessage, response: ServerResponse) => unknown
+) =>
   portOf(createServer(async (request, response) => {
-    await before?.(request)
+    await before?.(request, response)
     web.listener(request, response, async () => response.end(`app${await text(request)}`))
   }))
 
@@ -76,6 +79,33 @@ it.live("A listener that is mounted at a path matches the full path", () =>
       "200 1"
     )
   }))
+
+it.live("A response keeps the cookies and the vary header of an earlier middleware", () =>
+  Effect.gen(function* () {
+    const response = HttpServerResponse.empty({ headers: { "set-cookie": "route=1", vary: "origin" } })
+    const port = yield* serveAsMiddleware(
+      yield* Web.handlers(HttpRouter.add("GET", "/", response)),
+      (_, response) => response.setHeader("set-cookie", "session=1").setHeader("vary", "cookie")
+    )
+    const { headers } = yield* Effect.promise(() => fetch(`http://127.0.0.1:${port}`))
+    assert.deepStrictEqual(headers.getSetCookie(), ["session=1", "route=1"])
+    assert.strictEqual(headers.get("vary"), "cookie, origin")
+  }))
+
+needing(onNode).live(
+  "A large download adds one listener to a response that never removes its listeners",
+  () =>
+    Effect.gen(function* () {
+      const rows = HttpServerResponse.stream(Stream.map(Stream.range(1, 5), () => new Uint8Array(1e6)))
+      let countListeners!: () => number
+      const port = yield* serveAsMiddleware(yield* Web.handlers(HttpRouter.add("GET", "/", rows)), (_, response) => {
+        response.removeListener = () => response
+        countListeners = () => response.listenerCount("drain")
+      })
+      assert.lengthOf(yield* ask(port, "/"), "200 ".length + 5e6)
+      assert.strictEqual(countListeners(), 1)
+    })
+)
 
 const echoAfter = Effect.fnUntraced(function* (parse: (bytes: Buffer) => unknown, body: string) {
   const parser = async (request: IncomingMessage) => Object.assign(request, { body: parse(await buffer(request)) })
