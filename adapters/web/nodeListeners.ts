@@ -7,6 +7,7 @@ import type { Duplex } from "node:stream"
 import { ignoreError, type RequestHost, serveRequest, serveUpgrade } from "../internal/httpServer/appRunner.ts"
 import { IncomingBody } from "../internal/httpServer/incomingBody.ts"
 import { asksForWebSocket, type WebSocketAcceptor } from "../internal/httpServer/upgrades.ts"
+import type { HandshakeWatch } from "./handshakeWatch.ts"
 import { isJson, rejectionResponse } from "./httpHelpers.ts"
 import { hideDottedI } from "./routerCaseWorkaround.ts"
 import type { RouteTable } from "./routeTable.ts"
@@ -63,13 +64,14 @@ const rejecting = (host: RequestHost, status: number, error: string): RequestHos
 
 /** Returns the listener for requests, which is also a middleware. */
 export const requestListener =
-  (host: RequestHost, routes: RouteTable, warn: (text: string) => void) =>
+  (host: RequestHost, routes: RouteTable, handshakes: HandshakeWatch, warn: (text: string) => void) =>
   (request: object, response: object, next?: () => void): void => {
     const [incoming, outgoing] = [request as FrameworkRequest, response as ServerResponse]
     // Routes match the full path, because the `upgrade` event knows nothing of where a listener is mounted.
     const url = incoming.originalUrl ?? incoming.url!
     const isRouted = routes.has(incoming.method!, url) || routes.has(incoming.method!, hideDottedI(url))
     if (!isRouted && next !== undefined) return next()
+    handshakes.onRequest(incoming)
     // The client may have disconnected while an earlier middleware was waiting.
     if (incoming.socket.destroyed) return
     incoming.url = url
@@ -85,13 +87,16 @@ export const requestListener =
 export const upgradeListener = (
   host: RequestHost,
   routes: RouteTable,
+  handshakes: HandshakeWatch,
   sockets: WebSocketAcceptor
 ): (request: object, socket: object, head: Uint8Array) => void =>
   function (this: Partial<EventEmitter> | undefined, request, socket, head) {
     const upgrade = { incoming: request as IncomingMessage, stream: socket as Duplex, head }
     if (upgrade.stream.destroyed) return
     const isWebSocket = asksForWebSocket(upgrade.incoming)
-    if (isWebSocket && routes.has("GET", upgrade.incoming.url!)) return serveUpgrade(host, sockets, upgrade)
+    if (isWebSocket && routes.has("GET", upgrade.incoming.url!)) {
+      return handshakes.onUpgrade(upgrade, () => serveUpgrade(host, sockets, upgrade))
+    }
     // Node has removed its own listener for errors, and the other listeners may ignore this request too.
     upgrade.stream.on("error", ignoreError)
     // Without another listener, nothing would ever respond to the request or close its connection.

@@ -3,11 +3,12 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Stream } from "effect"
 import { HttpEffect, HttpRouter, HttpServerResponse } from "effect/http"
 import type { Buffer } from "node:buffer"
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http"
+import { createServer, type IncomingMessage, ServerResponse } from "node:http"
 import * as Http2 from "node:http2"
 import { connect, type Server } from "node:net"
 import type { Duplex } from "node:stream"
 import { buffer, text } from "node:stream/consumers"
+import { WebSocketServer } from "ws"
 import * as Web from "@sworm/sworm/web"
 import { NativeSocket } from "../../../adapters/web/nativeSocket.ts"
 import { waitUntil } from "../../cluster/wait.ts"
@@ -182,6 +183,41 @@ it.live("A defect in the streamed body of a route is logged", () =>
 
 const loggingTo = (logs: Array<string>) =>
   Effect.provideService(Logger.CurrentLoggers, new Set([Logger.make(({ message }) => logs.push(String(message)))]))
+
+needing(onNode).live(
+  "A warning says what to change if the package ws rejects Sworm's handshakes",
+  () =>
+    Effect.forEach(["on", "prependListener"] as const, (addListener) =>
+      Effect.gen(function* () {
+        const [logs, server] = [[] as Array<string>, createServer()]
+        new WebSocketServer({ server, path: "/other" })
+        server[addListener]("upgrade", (yield* loggingTo(logs)(Web.handlers(Routes))).upgrade)
+        yield* stallAfter(yield* portOf(server), upgradeOf("/socket"))
+        yield* waitUntil("the warning is logged", () => logs.some((text) => text.includes("Share the port")))
+      }))
+)
+
+needing(onNode).live(
+  "A warning says what to change if a plugin also passes a handshake to the listener",
+  () =>
+    Effect.gen(function* () {
+      const logs: Array<string> = []
+      const web = yield* loggingTo(logs)(Web.handlers(Routes))
+      const server = createServer().on("upgrade", web.upgrade)
+      server.on("upgrade", (request) => web.listener(request, new ServerResponse(request)))
+      yield* stallAfter(yield* portOf(server), upgradeOf("/socket"))
+      yield* waitUntil("the warning is logged", () => logs.some((text) => text.includes("Share the port")))
+    })
+)
+
+it.live("A handshake that Sworm itself accepts or rejects causes no warning", () =>
+  Effect.gen(function* () {
+    const logs: Array<string> = []
+    const { port } = yield* loggingTo(logs)(serveIn("node:http", Routes))
+    const withoutKey = head("GET /socket", "connection: upgrade", "upgrade: websocket")
+    for (const request of [withoutKey, upgradeOf("/host"), upgradeOf("/socket")]) yield* stallAfter(port, request)
+    assert.deepStrictEqual(logs, [])
+  }))
 
 const ILLEGAL_HEADERS = { "content-disposition": 'attachment; filename="отчёт.csv"' }
 const invalidResponses = {
