@@ -1,12 +1,14 @@
 /** The clients of the endurance run. They use any node that is ready, and retry until they have a response. */
 import { Effect, type Scope } from "effect"
+import * as Y from "yjs"
 import * as Remote from "@sworm/sworm/remote"
 import type { Simulation } from "@sworm/sworm/testing"
+import * as Yjs from "@sworm/sworm/yjs"
 import type { Journal } from "../bank/journal.ts"
 import type { ShopCommands } from "./commands.ts"
 import type { Nodes, ShopNode } from "./nodes.ts"
-import { ChatApi, RETENTION_MS } from "./shop.ts"
-import type { Tally } from "./tally.ts"
+import { ChatApi, DocApi, editsIn, RETENTION_MS, talliesIn } from "./shop.ts"
+import { NONE, one, plus, type Tally } from "./tally.ts"
 
 /** A client gives up while its idempotency key is still remembered, so that a slow machine causes no duplicate. */
 const PATIENCE_MS = RETENTION_MS - 20_000
@@ -16,6 +18,13 @@ export interface Guest {
   readonly say: (number: number) => Effect.Effect<void, Error>
   /** The lines that the guest has received, in its snapshot and as events. */
   readonly heard: Effect.Effect<Tally>
+}
+
+export interface Editor {
+  /** Changes the editor's copy. Only the binding saves the change, and retries. */
+  readonly edit: (number: number) => void
+  /** The edits of all editors that this editor's copy has. */
+  readonly seen: Effect.Effect<Tally>
 }
 
 export class Clients {
@@ -38,15 +47,10 @@ export class Clients {
     return this.#retrying(`${command} ${JSON.stringify(takes)}`, attempt)
   }
 
-  /** Joins a room over a new WebSocket until the scope closes. Each reconnection picks a node, as a load balancer does. */
+  /** Joins a room over a new WebSocket until the scope closes. */
   join(name: string): Effect.Effect<Guest, Error, Scope.Scope> {
     return Effect.gen({ self: this }, function* () {
-      const chats = yield* Remote.connect(ChatApi, {
-        url: `${this.#anyNode().address()}/chats`,
-        protocol: "websocket",
-        webSocket: (url) =>
-          new WebSocket(Object.assign(new URL(url), { port: new URL(this.#anyNode().address()).port }))
-      })
+      const chats = yield* Remote.connect(ChatApi, this.#connectionTo("/chats"))
       const room = yield* this.#retrying(`join ${name}`, chats.join(name))
       yield* room.setPresence({ isTyping: true })
       return {
@@ -54,6 +58,33 @@ export class Clients {
         heard: Effect.map(room.value, ({ state }) => state)
       }
     })
+  }
+
+  /** Binds a new copy of a document over a new WebSocket until the scope closes. */
+  open(name: string): Effect.Effect<Editor, never, Scope.Scope> {
+    return Effect.gen({ self: this }, function* () {
+      const docs = yield* Effect.acquireRelease(
+        Effect.sync(() => Remote.client(DocApi, this.#connectionTo("/docs"))),
+        (docs) => Effect.promise(() => docs.close())
+      )
+      const doc = new Y.Doc()
+      yield* Effect.acquireRelease(Effect.sync(() => Yjs.bind(docs, name, doc)), ({ close }) => Effect.promise(close))
+      const [tallies, id] = [talliesIn(doc), `${doc.clientID}`]
+      return {
+        edit: (number) => void tallies.set(id, plus(tallies.get(id) ?? NONE, one(number))),
+        seen: Effect.sync(() => editsIn(doc))
+      }
+    })
+  }
+
+  /** Each reconnection picks a node, as a load balancer does. */
+  #connectionTo(path: string) {
+    return {
+      url: `${this.#anyNode().address()}${path}`,
+      protocol: "websocket" as const,
+      webSocket: (url: string) =>
+        new WebSocket(Object.assign(new URL(url), { port: new URL(this.#anyNode().address()).port }))
+    }
   }
 
   #anyNode(): ShopNode {

@@ -1,6 +1,6 @@
 /**
  * Runs six nodes on PostgreSQL under a steady load, with deploys and kills in turn. Afterwards, nobody calls until all
- * carts and executions have been deleted, and then the ledgers are recounted.
+ * carts, their inboxes and all executions have been deleted, and then the ledgers and their projection are recounted.
  */
 import { Effect } from "effect"
 import { diceOf } from "../../linearizability/support.ts"
@@ -10,21 +10,26 @@ import { Clients, settled } from "./clients.ts"
 import { faultCount, faultEveryMs, type Run, type Sample, SAMPLE_EVERY_MS } from "./judge.ts"
 import { startNodes } from "./nodes.ts"
 import { PERMANENT } from "./plan.ts"
-import { livingNames, measure } from "./samples.ts"
+import { measure } from "./samples.ts"
 import { RETENTION_MS } from "./shop.ts"
+import { createReports, livingNames, reportRows } from "./tables.ts"
 import { kinds } from "./tally.ts"
 import { Workload } from "./workload.ts"
 
-/** A due process that the scanner has missed is found within a minute, and a second minute is for a slow machine. */
-const DELETED_WITHIN_SECONDS = RETENTION_MS / 1000 + 120
+/**
+ * An inbox remembers an id for up to twice the retention time. A due process that the scanner has missed is found within a
+ * minute, and a second minute is for a slow machine.
+ */
+const DELETED_WITHIN_SECONDS = 2 * RETENTION_MS / 1000 + 120
 
 export const runEndurance = (minutes: number, journal: Journal): Effect.Effect<Run, unknown> =>
   Effect.scoped(Effect.gen(function* () {
     const { url } = yield* startServer()
     journal.note(`the database is ${url}`)
+    createReports(url)
     const nodes = yield* startNodes(url, journal)
     const clients = new Clients(nodes, diceOf(1), journal)
-    const workload = new Workload(clients)
+    const workload = new Workload(clients, Effect.sync(() => reportRows(url)))
     const samples: Array<Sample> = []
     const faults: Array<Run["faults"][number]> = []
 

@@ -1,8 +1,8 @@
 /** Measures the nodes that are never restarted, and the database. */
 import { Effect } from "effect"
-import { psql } from "../../postgres/servers.ts"
 import type { Usage } from "./commands.ts"
 import type { ShopNode } from "./nodes.ts"
+import { query } from "./tables.ts"
 
 /**
  * `live` rows are in use. The others wait for a retention time that is longer than the run: `deleted` rows remain of a
@@ -30,19 +30,13 @@ export interface Measurements {
   readonly tables: Readonly<Record<string, TableSample>>
 }
 
-/** Returns the rows of a query as objects. */
-const query = <Row>(url: string, sql: string): ReadonlyArray<Row> => {
-  const json = psql(url, `SELECT coalesce(json_agg(found), '[]') FROM (${sql}) found`)
-  if (json === undefined) throw new Error(`PostgreSQL has failed to run: ${sql}`)
-  return JSON.parse(json) as ReadonlyArray<Row>
-}
-
 /** The key of a task has its due time (`sweepKey`). A task that is due counts as live, since it must not pile up. */
 const IS_FUTURE_TASK = `t.sworm = '' AND
   substring(encode(t.name, 'escape') FROM '^(?:sweep|expiry ".*") (\\d{15}) ')::bigint > extract(epoch FROM now()) * 1000`
 const IS_OF_DELETED_PROCESS = "(t.sworm, t.name) IN (SELECT sworm, name FROM sworm_names WHERE ended IS NOT NULL)"
 
 const CLASS_OF_ROW: Readonly<Record<string, string>> = {
+  carts_tombstones: "'deleted'::text",
   sworm_names: "CASE WHEN t.ended IS NULL THEN 'live' ELSE 'deleted' END",
   sworm_snapshots:
     `CASE WHEN ${IS_FUTURE_TASK} THEN 'cleanup' WHEN ${IS_OF_DELETED_PROCESS} THEN 'deleted' ELSE 'live' END`
@@ -79,8 +73,3 @@ export const measure = Effect.fnUntraced(function* (
   }
   return { nodes, tables: measureTables(url) }
 })
-
-/** Returns the names of all processes that exist, whether they run or sleep. */
-export const livingNames = (url: string): ReadonlyArray<string> =>
-  query<{ name: string }>(url, "SELECT encode(name, 'escape') AS name FROM sworm_names WHERE ended IS NULL")
-    .map(({ name }) => name)

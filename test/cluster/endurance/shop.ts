@@ -1,18 +1,23 @@
 /**
  * The program of the endurance run. Ledgers live for the whole run, and count the work of carts and workflows, which
- * are deleted. Rooms count their own lines.
+ * are deleted. Rooms count their own lines, and documents their own edits. Ledgers and carts each have an inbox and a
+ * projection.
  */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Activity, DurableClock, DurableDeferred, Workflow } from "effect/workflow"
+import type * as Y from "yjs"
 import { Process, Sends, Sworm } from "@sworm/sworm"
+import * as Inbox from "@sworm/sworm/inbox"
+import * as Projection from "@sworm/sworm/projection"
 import * as Remote from "@sworm/sworm/remote"
 import * as Room from "@sworm/sworm/room"
 import * as Workflows from "@sworm/sworm/workflow"
+import * as Yjs from "@sworm/sworm/yjs"
 import { LEDGERS } from "./plan.ts"
-import { NO_TALLIES, NONE, one, plus, Tallies, Tally, withAdded } from "./tally.ts"
+import { NO_TALLIES, NONE, one, plus, Tallies, Tally, totalOf, withAdded } from "./tally.ts"
 
-/** How long idempotency keys and finished executions are retained. Clients stop retrying before this time. */
+/** How long idempotency keys, ids of messages and finished executions are retained. Clients stop retrying before this time. */
 export const RETENTION_MS = 240_000
 
 export const ledgerOf = (number: number): string => LEDGERS[number % LEDGERS.length]!
@@ -28,6 +33,7 @@ export const Ledger = Process.make("Ledger", {
     numbered("Deposit"),
     numbered("Transfer"),
     numbered("Ship"),
+    Rpc.make("Meter", { payload: { number: Schema.Int } }),
     Rpc.make("Book", { payload: { tallies: Tallies } }),
     Rpc.make("Read", { success: Tallies })
   ]
@@ -62,7 +68,23 @@ export const Chat = Room.from(
 )
 export const ChatApi = Remote.expose(Chat, ["Say"], { room: true })
 
-export class Shop extends Sworm.Service<Shop>()("Shop", { processes: [Ledger, Cart, Chat], durable: true }) {}
+export const Doc = Yjs.room("Doc")
+export const DocApi = Yjs.expose(Doc)
+
+/**
+ * Each editor keeps overwriting its own tally, so that a document stays the same size. A lost update still shows, because
+ * Yjs applies no later update of the same editor without it.
+ */
+export const talliesIn = (doc: Y.Doc): Y.Map<Tally> => doc.getMap("tallies")
+export const editsIn = (doc: Y.Doc): Tally => [...talliesIn(doc).values()].reduce(plus, NONE)
+
+const LedgerReport = Projection.of(Ledger, "ledgers", Tally, totalOf)
+const CartReport = Projection.of(Cart, "carts", Tally, (calls) => calls)
+
+export class Shop extends Sworm.Service<Shop>()("Shop", { processes: [Ledger, Cart, Chat, Doc], durable: true }) {}
+
+export const LedgerInbox = Inbox.of(Shop.receiver(Ledger), { rememberIds: RETENTION_MS })
+export const CartInbox = Inbox.of(Shop.receiver(Cart), { rememberIds: RETENTION_MS })
 
 export const Order = Workflow.make("Order", {
   payload: { number: Schema.Int },
@@ -81,6 +103,7 @@ const LedgerLayer = Shop.toLayer(Sends.from(Ledger, [Ledger]), {
     Transfer: ({ number }, self) =>
       self.send(Ledger, ledgerOf(number + 1), "Book", { tallies: { ...NO_TALLIES, sends: one(number) } }),
     Ship: ({ number }, { state }) => book(state, { workflows: one(number) }),
+    Meter: ({ number }, { state }) => book(state, { messages: one(number) }),
     Book: ({ tallies }, { state }) => book(state, tallies),
     Read: (_, { state }) => Ref.get(state)
   },
@@ -117,7 +140,9 @@ const ChatLayer = Shop.toLayer(Chat, {
     }),
     Read: (_, { state }) => Ref.get(state)
   }
-}).pipe(Layer.provide(Room.layer))
+})
+
+const DocLayer = Shop.toLayer(Doc, Yjs.implement(Doc))
 
 /** An order sleeps for long enough to leave memory, and ships the number with which it is approved. */
 const OrderLayer = Order.toLayer(Effect.fnUntraced(function* () {
@@ -129,8 +154,16 @@ const OrderLayer = Order.toLayer(Effect.fnUntraced(function* () {
   return number
 }))
 
-export const ShopLayer = OrderLayer.pipe(
+/** The shop needs a `SqlClient` for the tables of its projections. */
+export const ShopLayer = Layer.mergeAll(
+  OrderLayer,
+  LedgerInbox.layer,
+  CartInbox.layer,
+  Projection.layer(Shop, LedgerReport, Projection.sqlTable(LedgerReport, { table: "ledgers" })),
+  Projection.layer(Shop, CartReport, Projection.sqlTable(CartReport, { table: "carts" }))
+).pipe(
   Layer.provideMerge(Workflows.layer({ keepFor: RETENTION_MS })),
   Layer.provideMerge(Shop.layer),
-  Layer.provide([LedgerLayer, CartLayer, ChatLayer])
+  Layer.provide([LedgerLayer, CartLayer, ChatLayer, DocLayer]),
+  Layer.provide(Room.layer)
 )

@@ -3,9 +3,33 @@
  * while the names keep changing.
  */
 import { Cause, Effect, FiberSet, type Scope, Semaphore } from "effect"
-import { type Clients, type Guest, settled } from "./clients.ts"
-import { CALLS_PER_CART, EVERY_MS, GUESTS_PER_MEETING, LEDGERS, LINES_PER_GUEST, LOBBY } from "./plan.ts"
-import { isSame, type Kind, NO_TALLIES, NONE, one, plus, type Tallies, type Tally, withAdded } from "./tally.ts"
+import { isDeepStrictEqual } from "node:util"
+import { type Clients, type Editor, type Guest, settled } from "./clients.ts"
+import {
+  CALLS_PER_CART,
+  EDITORS_PER_DOCUMENT,
+  EDITS_PER_DRAFT,
+  EVERY_MS,
+  GUESTS_PER_MEETING,
+  HANDBOOK,
+  LEDGERS,
+  LINES_PER_GUEST,
+  LOBBY
+} from "./plan.ts"
+import { RETENTION_MS } from "./shop.ts"
+import type { ReportRows } from "./tables.ts"
+import {
+  isSame,
+  type Kind,
+  NO_TALLIES,
+  NONE,
+  one,
+  plus,
+  type Tallies,
+  type Tally,
+  totalOf,
+  withAdded
+} from "./tally.ts"
 
 /**
  * A visit is skipped while as many of its kind are in progress as begin in this time, so that a slow machine gets less
@@ -15,6 +39,12 @@ const MAX_BACKLOG_MS = 30_000
 
 /** A process stays in memory if its timer is due within 30 seconds, so only the longer delay lets a cart sleep. */
 const TIMER_DELAYS_MS = [1000, 45_000, 45_000]
+const MESSAGE_DELAYS_MS = [0, 0, 1000, 45_000]
+
+/** Each reading of the projections starts a program, so only a few carts wait for their rows. */
+const CARTS_PER_CHECKED_ROW = 10
+/** Each inbox of a cart is one more process that has to be deleted. */
+const CARTS_PER_INBOX = 4
 
 export class Workload {
   /** The operations that the clients have begun. Each must take effect exactly once. */
@@ -24,13 +54,19 @@ export class Workload {
   /** Describes each visit that got no response, or a wrong one. */
   readonly failures: Array<string> = []
   readonly #clients: Clients
+  readonly #reportRows: Effect.Effect<ReportRows>
   #lastNumber = 0
+  #carts = 0
+  #editedInHandbook: Tally = NONE
   #saidInLobby: Tally = NONE
   /** The lines that rooms had stored when they were read for the last time. */
   #storedLines: Tally = NONE
+  /** The edits that documents had stored when they were read for the last time. */
+  #storedEdits: Tally = NONE
 
-  constructor(clients: Clients) {
+  constructor(clients: Clients, reportRows: Effect.Effect<ReportRows>) {
     this.#clients = clients
+    this.#reportRows = reportRows
   }
 
   /** Offers the load for as long as `during` runs, and then waits until all visits have ended. */
@@ -40,29 +76,39 @@ export class Workload {
       yield* this.#clients.ask("openRoom", { name: LOBBY })
       yield* Effect.scoped(Effect.gen({ self: this }, function* () {
         const resident = yield* this.#clients.join(LOBBY)
+        const editors = yield* this.#openDocument(HANDBOOK)
         const visits = yield* FiberSet.make()
-        yield* Effect.raceFirst(during, this.#beginVisits(visits))
+        yield* Effect.raceFirst(during, this.#beginVisits(visits, editors))
         yield* FiberSet.awaitEmpty(visits)
-        yield* this.#noting(this.#expectHeard(LOBBY, resident, this.#saidInLobby))
+        yield* this.#noting(this.#expectReceived(`a guest of ${LOBBY}`, resident.heard, this.#saidInLobby))
+        yield* this.#noting(this.#readDocument(HANDBOOK, editors, this.#editedInHandbook))
       }))
       yield* this.#noting(this.#readEmptyRoom(LOBBY))
     })
   }
 
-  /** Returns what the processes have stored. */
+  /** Returns what the processes have stored, and checks that the projections have a row for each ledger and no others. */
   get recount(): Effect.Effect<Tallies, Error> {
-    const ledgers = Effect.forEach(LEDGERS, (name) => this.#clients.ask("readLedger", { name }))
-    return Effect.map(ledgers, (all) => all.reduce(withAdded, { ...NO_TALLIES, lines: this.#storedLines }))
+    return Effect.gen({ self: this }, function* () {
+      const ledgers = yield* Effect.forEach(LEDGERS, (name) => this.#clients.ask("readLedger", { name }))
+      const expected = Object.fromEntries(LEDGERS.map((name, at) => [name, totalOf(ledgers[at]!)]))
+      yield* this.#noting(this.#expectRows((rows) => rows, expected))
+      return ledgers.reduce(withAdded, { ...NO_TALLIES, lines: this.#storedLines, edits: this.#storedEdits })
+    })
   }
 
-  #beginVisits(running: FiberSet.FiberSet): Effect.Effect<void> {
+  #beginVisits(running: FiberSet.FiberSet, editors: ReadonlyArray<Editor>): Effect.Effect<void> {
     const visits: Record<keyof typeof EVERY_MS, () => Effect.Effect<unknown, Error, Scope.Scope>> = {
       deposit: () => this.#clients.ask("deposit", { number: this.#order("calls") }),
       transfer: () => this.#clients.ask("transfer", { number: this.#order("sends") }),
+      message: () => this.#storeMessage(),
+      cancellation: () => this.#cancelMessage(),
       cart: () => this.#fillCart(),
       order: () => this.#placeOrder(),
       lobby: () => this.#visitLobby(),
-      meeting: () => this.#holdMeeting()
+      meeting: () => this.#holdMeeting(),
+      handbook: () => Effect.sync(() => this.#editedInHandbook = this.#edit(editors, this.#editedInHandbook)),
+      draft: () => this.#writeDraft()
     }
     return Effect.forEach(Object.keys(visits) as Array<keyof typeof visits>, (kind) => {
       const permits = Semaphore.makeUnsafe(Math.ceil(MAX_BACKLOG_MS / EVERY_MS[kind]))
@@ -83,16 +129,49 @@ export class Workload {
     return number
   }
 
+  #storeMessage(): Effect.Effect<unknown, Error> {
+    const afterMs = MESSAGE_DELAYS_MS[this.ordered.messages.count % MESSAGE_DELAYS_MS.length]!
+    return this.#clients.ask("meter", { number: this.#order("messages"), afterMs })
+  }
+
+  /** The message counts for no kind, so its delivery would show in the recount. */
+  #cancelMessage(): Effect.Effect<void, Error> {
+    return Effect.gen({ self: this }, function* () {
+      const number = this.#order()
+      yield* this.#clients.ask("meter", { number, afterMs: RETENTION_MS })
+      yield* Effect.sleep("5 seconds")
+      const status = yield* this.#clients.ask("cancelMeter", { number })
+      if (status !== "Cancelled") return yield* Effect.fail(new Error(`message ${number} is ${status} too early`))
+    })
+  }
+
   /** A cart gets no call after its timer is set, so only the timer can wake the cart, book its calls and delete it. */
   #fillCart(): Effect.Effect<void, Error> {
     return Effect.gen({ self: this }, function* () {
-      const name = `cart-${++this.created}`
-      for (let count = 0; count < CALLS_PER_CART; count++) {
-        yield* this.#clients.ask("addToCart", { name, number: this.#order("calls") })
+      const [name, serial] = [`cart-${++this.created}`, ++this.#carts]
+      const numbers = Array.from({ length: CALLS_PER_CART }, () => this.#order("calls"))
+      for (const number of numbers) yield* this.#clients.ask("addToCart", { name, number })
+      if (serial % CARTS_PER_CHECKED_ROW === 0) {
+        yield* this.#expectRows((rows) => ({ [name]: rows[name] }), { [name]: numbers.map(one).reduce(plus) })
       }
+      const hasInbox = serial % CARTS_PER_INBOX === 0
+      if (hasInbox) this.created++
       const afterMs = TIMER_DELAYS_MS[this.ordered.timers.count % TIMER_DELAYS_MS.length]!
-      yield* this.#clients.ask("armCart", { name, number: this.#order("timers", "sends"), afterMs })
+      yield* this.#clients.ask(hasInbox ? "armCartByInbox" : "armCart", {
+        name,
+        number: this.#order("timers", "sends"),
+        afterMs
+      })
     })
+  }
+
+  #expectRows(select: (rows: ReportRows) => object, expected: ReportRows): Effect.Effect<unknown, Error> {
+    const fits = (rows: object): boolean => isDeepStrictEqual(rows, expected)
+    return Effect.filterOrFail(
+      settled(Effect.map(this.#reportRows, select), fits),
+      fits,
+      (rows) => new Error(`the projections have ${JSON.stringify(rows)} instead of ${JSON.stringify(expected)}`)
+    )
   }
 
   #placeOrder(): Effect.Effect<void, Error> {
@@ -121,10 +200,10 @@ export class Workload {
       yield* Effect.scoped(Effect.gen({ self: this }, function* () {
         const guests = yield* Effect.replicateEffect(this.#clients.join(name), GUESTS_PER_MEETING)
         const said = yield* Effect.forEach(guests, (guest) => this.#talk(guest), { concurrency: "unbounded" })
-        for (const guest of guests) yield* this.#expectHeard(name, guest, said.reduce(plus))
+        for (const guest of guests) yield* this.#expectReceived(`a guest of ${name}`, guest.heard, said.reduce(plus))
       }))
       yield* this.#readEmptyRoom(name)
-      yield* this.#clients.ask("deleteRoom", { name })
+      yield* this.#clients.ask("unregister", { name })
     })
   }
 
@@ -139,11 +218,11 @@ export class Workload {
     )
   }
 
-  #expectHeard(name: string, guest: Guest, said: Tally): Effect.Effect<unknown, Error> {
+  #expectReceived(client: string, read: Effect.Effect<Tally>, sent: Tally): Effect.Effect<unknown, Error> {
     return Effect.filterOrFail(
-      settled(guest.heard, ({ count }) => count >= said.count),
-      (heard) => isSame(heard, said),
-      (heard) => new Error(`a guest of ${name} has received ${JSON.stringify(heard)} of ${JSON.stringify(said)}`)
+      settled(read, ({ count }) => count >= sent.count),
+      (received) => isSame(received, sent),
+      (received) => new Error(`${client} has received ${JSON.stringify(received)} of ${JSON.stringify(sent)}`)
     )
   }
 
@@ -156,6 +235,46 @@ export class Workload {
       if (closes !== connects) {
         return yield* Effect.fail(new Error(`${name} has ${connects} connects, ${closes} closes`))
       }
+    })
+  }
+
+  /** Creates a document that its editors change in turn, and deletes the document after they have closed it. */
+  #writeDraft(): Effect.Effect<void, Error> {
+    return Effect.gen({ self: this }, function* () {
+      const name = `draft-${++this.created}`
+      yield* Effect.scoped(Effect.gen({ self: this }, function* () {
+        const editors = yield* this.#openDocument(name)
+        let edited = NONE
+        while (edited.count < EDITS_PER_DRAFT) {
+          yield* Effect.sleep("2 seconds")
+          edited = this.#edit(editors, edited)
+        }
+        yield* this.#readDocument(name, editors, edited)
+      }))
+      yield* this.#clients.ask("unregister", { name })
+    })
+  }
+
+  #openDocument(name: string): Effect.Effect<ReadonlyArray<Editor>, Error, Scope.Scope> {
+    return Effect.andThen(
+      this.#clients.ask("openDocument", { name }),
+      Effect.replicateEffect(this.#clients.open(name), EDITORS_PER_DOCUMENT)
+    )
+  }
+
+  /** Lets the next editor make an edit, and returns the document's edits with that one. */
+  #edit(editors: ReadonlyArray<Editor>, edited: Tally): Tally {
+    const number = this.#order("edits")
+    editors[edited.count % editors.length]!.edit(number)
+    return plus(edited, one(number))
+  }
+
+  /** Waits until each editor has all edits, and adds the edits of the stored document to the recount. */
+  #readDocument(name: string, editors: ReadonlyArray<Editor>, edited: Tally): Effect.Effect<void, Error> {
+    return Effect.gen({ self: this }, function* () {
+      for (const { seen } of editors) yield* this.#expectReceived(`an editor of ${name}`, seen, edited)
+      const stored = yield* this.#clients.ask("readDocument", { name })
+      this.#storedEdits = plus(this.#storedEdits, stored)
     })
   }
 }
