@@ -1,6 +1,6 @@
 /** Serves routes inside a server that the program already has, and drains their requests when the scope closes. */
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
-import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { withShutdownClock } from "../../src/util/shutdownClock.ts"
 import { ActiveRequests } from "../internal/httpServer/activeRequests.ts"
 import { makeAppRunner, type RequestHost, type RunApp } from "../internal/httpServer/appRunner.ts"
@@ -36,7 +36,12 @@ const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpRespo
  */
 const replaceInvalid: HttpEffect.PreResponseHandler = (request, response) =>
   Effect.catchCause(
-    Effect.sync(() => (HttpServerResponse.toWeb(HttpServerResponse.setBody(response, HttpBody.empty)), response)),
+    Effect.sync(() => {
+      // The check leaves the body untouched. `setBody` would also remove the header `content-type`.
+      const { cookies, headers, status, statusText } = response
+      HttpServerResponse.toWeb(HttpServerResponse.empty({ cookies, headers, status, statusText }))
+      return response
+    }),
     (cause) => Effect.as(logBugOf(request, cause), HttpServerResponse.empty({ status: 500 }))
   )
 

@@ -231,6 +231,9 @@ const invalidResponses = {
     ),
     HttpServerResponse.empty()
   ),
+  "an illegal content type": Effect.succeed(
+    HttpServerResponse.text("", { contentType: 'text/csv; name="отчёт.csv"' })
+  ),
   "an illegal status": Effect.succeed(HttpServerResponse.text("", { status: 42 }))
 }
 
