@@ -231,6 +231,21 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     same(await run(obstacles, "a"), "")
   })
 
+  it("reports its lag during an outage of the table, although the comparison fails too", async () => {
+    const table = new MemoryTable()
+    let isDown = false
+    const names = Stream.suspend(() => isDown ? Stream.fail("down") : table.names)
+    table.before = () => isDown ? Effect.fail("down") : Effect.void
+    const { matches, pass, run, skip } = await open(backend, writingTo({ names, write: (rows) => table.write(rows) }))
+    await run(add("n0"))
+    await matches(table)
+    isDown = true
+    skip(DAY_MS)
+    await run(add("n0"))
+    await pass(90_000)
+    assert.match(await run(obstacles, "a"), /"report" of "Billing" is \d+ seconds behind/)
+  })
+
   it("deletes no row if the store has no process, and reports the unknown rows", async () => {
     const table = new MemoryTable(namesOf(50))
     const { pass, run, skip } = await open(backend, writingTo(table))

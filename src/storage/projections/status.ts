@@ -65,10 +65,9 @@ export const findProjections = (
 export const whyBehind = (projection: ProjectionStatus): string | undefined => {
   const { failure, lagMs, status } = projection
   const subject = `The ${describeProjection(projection)}`
-  if (failure !== null) {
-    return `${subject} ${status === "Following" ? "may keep stray rows" : "can't finish its backfill"}: ${failure}`
-  }
-  if (lagMs < MAX_LAG_MS) return undefined
+  if (failure !== null && status !== "Following") return `${subject} can't finish its backfill: ${failure}`
+  // An outage of the table also fails the comparison, but the lag matters more.
+  if (lagMs < MAX_LAG_MS) return failure === null ? undefined : `${subject} may keep stray rows: ${failure}`
   const cause = status === "HostLacksIt" ? ", and a host lacks it" : ""
   return `${subject} is ${Math.round(lagMs / 1000)} seconds behind${cause}`
 }
