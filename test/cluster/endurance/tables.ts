@@ -12,10 +12,15 @@ const run = (url: string, sql: string): string => {
 export const query = <Row>(url: string, sql: string): ReadonlyArray<Row> =>
   JSON.parse(run(url, `SELECT coalesce(json_agg(found), '[]') FROM (${sql}) found`)) as ReadonlyArray<Row>
 
-/** Returns the names of all processes that exist, whether they run or sleep. */
+/**
+ * Returns the names of all processes that exist, whether they run or sleep. A name outside the shop begins with its sworm,
+ * because an inbox has the name of its receiver.
+ */
 export const livingNames = (url: string): ReadonlyArray<string> =>
-  query<{ name: string }>(url, "SELECT encode(name, 'escape') AS name FROM sworm_names WHERE ended IS NULL")
-    .map(({ name }) => name)
+  query<{ sworm: string; name: string }>(
+    url,
+    "SELECT encode(sworm, 'escape') AS sworm, encode(name, 'escape') AS name FROM sworm_names WHERE ended IS NULL"
+  ).map(({ name, sworm }) => sworm === "Shop" ? name : `${sworm}/${name}`)
 
 const REPORTS = ["ledgers", "carts"] as const
 
