@@ -63,7 +63,7 @@ export interface RebuildOptions {
 const CLEANUP_MS = 1000
 
 /**
- * Runs a request to the table in a fiber that the writer can leave behind. A SQL client can't interrupt `BEGIN` or `COMMIT`,
+ * Runs a request to the table in a fiber that the writer can leave behind. A SQL client can't interrupt `COMMIT`,
  * so a connection that has fallen silent would otherwise defeat the writer's timeout, and stop the projection. If the
  * abandoned request still arrives, it is an ordinary late write.
  */

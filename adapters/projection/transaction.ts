@@ -5,7 +5,7 @@ import type { SqlClient, SqlError } from "effect/sql"
 const ROLLBACK_TIMEOUT_MS = 2000
 
 /**
- * Like `sql.withTransaction`, but on PostgreSQL, `BEGIN` and `COMMIT` can be interrupted too. The driver then closes a
+ * Like `sql.withTransaction`, but on PostgreSQL, `COMMIT` can be interrupted too. The driver then closes a
  * connection that has fallen silent, which would otherwise keep its place in the pool, and block the node's shutdown. The
  * outcome of an interrupted `COMMIT` is unknown, so the transaction must be safe to repeat.
  */
