@@ -17,14 +17,14 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     what: "a writer removes a marker into which another writer has since merged a later change",
     rule,
     edits: edit("src/storage/projections/storedProjection.ts", "mergedAfter < version", "true"),
-    test: [TESTS, "ends after the other writer"]
+    test: [TESTS, "lose no change if a write that lacks this change"]
   },
   {
     id: "projection-merges-into-removed-marker",
     what: "a writer merges markers into one that another writer has removed",
     rule,
     edits: edit("src/storage/projections/storedProjection.ts", "itemOfMarker(first!), ", ""),
-    test: [TESTS, "ends before the other writer"]
+    test: [TESTS, "lose no change if a write that lacks this change"]
   },
   {
     id: "projection-shares-markers",
