@@ -312,7 +312,7 @@ needing(onNode).describe("the site", () => {
     ["graceful shutdown", "/shutdown"],
     ["authentication", "/security"],
     ["outbox", "/sends"],
-    ["dead letter", "/sends"],
+    ["dead letter", "/inboxes"],
     ["persistence", "/state"],
     ["deactivate", "/state"],
     ["sharding", "/placement"],
