@@ -176,3 +176,23 @@ it(
   },
   TIMEOUT_MS
 )
+
+it(
+  "[R1] a node that has seen a deletion can register the name again if the deleting node died before the coordinating node saw it",
+  async () => {
+    const cluster = clusterOf({ weather: { delay: { minMs: 1, maxMs: 3 } } })
+    await cluster.form("a", "b", "c")
+    const name = cluster.nameAt("b", (n) => `one ${n}@a`)
+    await cluster.get("c", (things) => things.register(name, Thing, { start: 0 }))
+    await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, name) === "a"))
+    cluster.world.network.cut("a", "b")
+    cluster.begin("a", (things) => things.unregister(name))
+    await cluster.until("c has heard of it", () => cluster.whereis("c", name) === undefined)
+    // A living node would confirm the deletion, and the caller would then retry after a `NameTaken`.
+    cluster.world.crash("a")
+    assert.strictEqual(cluster.whereis("b", name), "a")
+    await cluster.get("c", (things) => things.register(name, Thing, { start: 1 }))
+    assert.strictEqual(await cluster.get("b", (things) => things.client(Thing, name).Get()), 1)
+  },
+  TIMEOUT_MS
+)
