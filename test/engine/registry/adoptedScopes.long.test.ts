@@ -156,14 +156,20 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
 })
 
 describe("an adopted name whose node can't reach its strict backend", { timeout: TIMEOUT_MS }, () => {
-  it.each(["a", "b"])("can be adopted again after its old scope has closed (on node %s)", async (next) => {
+  // With a delay of 600 ms, the request of `DeletionChecks` times out, so only `LostResponses` learns of the closed scope.
+  it.each([
+    ["a", 0],
+    ["b", 0],
+    ["b", 600]
+  ])("can be adopted again after its old scope has closed (on node %s, with a delay of %i ms)", async (next, ms) => {
     const cluster = await startGateways({ backend: "strict" })
-    const { stores, timeline } = cluster.world
+    const { network, stores, timeline } = cluster.world
     const name = cluster.nameAt("c", (n) => `ada ${n}`)
     const old = await connect(cluster, "a", name, "old")
     stores.change({ away: "refusing" }, { node: "a" })
     timeline.at(cluster.nowMs + 15_000, () => stores.heal())
     await cluster.get("a", old.close)
+    if (ms > 0) network.change({ delay: { minMs: ms, maxMs: ms } })
     await connect(cluster, next, name, "new")
     await heal(cluster)
     await answersEverywhere(cluster, name, "new")
