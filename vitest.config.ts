@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs"
 import { availableParallelism } from "node:os"
+import process from "node:process"
 import { fileURLToPath } from "node:url"
 import { defineConfig, type Plugin } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
@@ -26,21 +27,47 @@ const ownPackage: Plugin = {
   resolveId: (id, importer = "") => RELEASED_FOLDER.test(importer) ? undefined : sources.get(id)
 }
 
-/** Runs the files in the order of their paths, so that a run can be repeated. By default, earlier runs decide the order. */
+/**
+ * These files call `vi.mock` or `vi.resetModules`, and therefore need Vite's module runner. The runtime imports the other
+ * files itself, which is faster, and is how users load Sworm.
+ */
+const TRANSFORMED_FILES = [
+  "test/copies/copies.test.ts",
+  "test/observe/programFiles.real.test.ts",
+  "test/setup/routes.test.ts"
+]
+
+/**
+ * Runs the files in the order of their paths, so that a run can be repeated. By default, earlier runs decide the order.
+ * The files of a project stay together, because a worker serves only one project.
+ */
 class InOrder extends BaseSequencer {
   override sort(files: Array<TestSpecification>): Promise<Array<TestSpecification>> {
-    return Promise.resolve(files.toSorted((a, b) => a.moduleId < b.moduleId ? -1 : 1))
+    const keyOf = ({ moduleId, project }: TestSpecification): string => `${project.name} ${moduleId}`
+    return Promise.resolve(files.toSorted((a, b) => keyOf(a) < keyOf(b) ? -1 : 1))
   }
 }
 
 export default defineConfig({
   plugins: [ownPackage],
   test: {
-    include: ["test/**/*.test.ts"],
+    projects: [
+      {
+        test: {
+          name: "native",
+          include: ["test/**/*.test.ts"],
+          exclude: TRANSFORMED_FILES,
+          experimental: { viteModuleRunner: false, nodeLoader: false }
+        }
+      },
+      { test: { name: "transformed", include: TRANSFORMED_FILES } }
+    ],
     // a claim that is written against the rules of `src/protocol/rules/claimTransitions.ts` ends the test
     env: { SWORM_STRICT: "1" },
     // Bun cannot run vitest's forks, Deno cannot run its threads
     pool: "Bun" in globalThis ? "threads" : "forks",
+    // `scripts/test/stages.ts` sets this variable, because vitest doesn't pass `--execArgv` on to projects.
+    execArgv: JSON.parse(process.env["SWORM_WORKER_FLAGS"] ?? "[]") as Array<string>,
     // a worker without a core would make the machine busy for the others
     maxWorkers: Math.min(4, availableParallelism()),
     // to load Effect and Sworm once for each file takes longer than most files' tests; none changes what others see

@@ -25,6 +25,10 @@ const colors: Record<string, string> = process.stdout.isTTY || "FORCE_COLOR" in 
 
 const failed = (why: string): Result => ({ passed: 0, failures: [why], skipped: [] })
 
+/** Tests of real processes keep the heap that users have. Deno's `fork` accepts Node's flags, and Bun has no V8. */
+const workerFlags = ({ runtime, title }: TestStage): ReadonlyArray<string> =>
+  title === "real" || runtime === "bun" ? [] : largeHeapFlags("node")
+
 const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Promise<Result> => {
   const runtime = findRuntime(stage.runtime)
   if (runtime === undefined) return failed(`no ${stage.runtime} that starts and runs TypeScript was found`)
@@ -33,14 +37,12 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
   const args = runtime.argsFor(join(root, "node_modules/vitest/vitest.mjs"), [
     "run",
     ...["failures", "progress", "result"].map((name) => `--reporter=./scripts/test/${name}.ts`),
-    // Tests of real processes keep the heap that users have.
-    ...stage.title === "real" ? [] : largeHeapFlags(stage.runtime).map((flag) => `--execArgv=${flag}`),
     ...vitestArgs,
     ...stage.files
   ])
   const { code } = await run(runtime.command, stage.runtime === "bun" ? ["--bun", ...args] : args, {
     timeout: LIMIT_MS,
-    env: { ...caches, ...colors, SWORM_RESULT: file }
+    env: { ...caches, ...colors, SWORM_RESULT: file, SWORM_WORKER_FLAGS: JSON.stringify(workerFlags(stage)) }
   })
   if (!existsSync(file)) return failed("vitest ended without a result")
   const result = JSON.parse(readFileSync(file, "utf8")) as Result
