@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
+import process from "node:process"
 import { toolRuntime } from "../../scripts/run.ts"
 import { FULL_SERIES } from "../simulation/programs/simulate.ts"
 import { apply, type Copy, copyOf, restore } from "./copy.ts"
@@ -33,6 +34,7 @@ const runIn = (folder: string, script: string, args: ReadonlyArray<string>): Pro
     const { argsFor, command } = toolRuntime()
     const child = spawn(command, argsFor(join(folder, script), args), {
       cwd: folder,
+      env: { ...process.env, NODE_COMPILE_CACHE: join(folder, ".compiled") },
       stdio: ["ignore", "pipe", "ignore"],
       timeout: LIMIT_MS,
       killSignal: "SIGKILL"
@@ -89,9 +91,8 @@ const REPORT = ".mutant-report.json"
  */
 const testIn = async (folder: string, file: string, titles: ReadonlyArray<string>): Promise<Tested | undefined> => {
   const reporters = ["--reporter=json", `--outputFile=${REPORT}`]
-  const cache = ["--fsModuleCache", `--fsModuleCachePath=${join(folder, ".compiled")}`]
   rmSync(join(folder, REPORT), { force: true })
-  await runIn(folder, VITEST, ["run", file, "-t", patternOf(titles), "--bail=1", ...reporters, ...cache])
+  await runIn(folder, VITEST, ["run", file, "-t", patternOf(titles), "--bail=1", ...reporters])
   let report: Report | undefined
   try {
     report = parsed<Report>(readFileSync(join(folder, REPORT), "utf8"))
