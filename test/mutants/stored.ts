@@ -276,7 +276,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       " || (isAtomic && stored === undefined)",
       ""
     ),
-    test: ["test/simulation/programs/regressions.test.ts", "stores each turn and has had none"]
+    test: ["test/simulation/programs/regressions.long.test.ts", "stores each turn and has had none"]
   },
   {
     id: "sleeping-alias-taken",

@@ -79,7 +79,7 @@ export const shrink = async (program: Program, fails: (candidate: Program) => Pr
   return program
 }
 
-/** The source of a test for `regressions.test.ts`. */
+/** The source of a test for `regressions.long.test.ts`. */
 export const testOf = (title: string, program: Program): string => {
   const literal = inspect(program, { depth: null, breakLength: 110, compact: 6 }).replaceAll("'", '"').replaceAll(
     "\n",

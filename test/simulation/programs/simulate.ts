@@ -66,7 +66,7 @@ const reportShrunk = async (
   const shrunk = await shrink(program, async (candidate) => (await judge(candidate)).violations.some(isSame))
   const { history, violations } = await judge(shrunk)
   return [
-    "The shortest program found that fails, as a test for test/simulation/programs/regressions.test.ts:",
+    "The shortest program found that fails, as a test for test/simulation/programs/regressions.long.test.ts:",
     testOf(`keeps the rule ${violation.rule}`, shrunk),
     `  => ${describeViolation(violations.find(isSame)!)}`,
     ...trace
