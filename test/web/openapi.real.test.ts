@@ -54,7 +54,7 @@ beforeAll(async () => {
   described = await (await fetch(`${baseUrl}/feeds/openapi.json`)).json() as ApiDocument
   await createClient({
     input: structuredClone(described) as never,
-    output: folder,
+    output: { path: folder, module: { extension: ".ts" } },
     logs: { level: "silent", file: false }
   })
   generated = await import(join(folder, "sdk.gen.ts"))
