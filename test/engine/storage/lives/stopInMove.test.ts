@@ -1,6 +1,6 @@
 // A move freezes a process while the turn that has called `stop` is being stored.
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Exit, Option } from "effect"
 import { TIMEOUT_MS } from "../../support.ts"
 import { backends, NAME, openCarts } from "./carts.ts"
 
@@ -14,13 +14,15 @@ it.each(backends)(
     for (const afterMs of [0, 10, 20, 30, 50]) {
       await cluster.pass(1000)
       const [holder, other] = carts.sides()
-      const renewed = cluster.begin(
-        holder,
-        (all) => Effect.andThen(all.client(Cart, NAME).Close(), all.register(NAME, Cart, { owner: `${afterMs}` }))
-      )
+      // `register` waits for a pending deletion, so only the lookup shows a response that comes too early.
+      const renewed = cluster.begin(holder, (all) =>
+        all.client(Cart, NAME).Close().pipe(
+          Effect.andThen(all.whereis(NAME)),
+          Effect.tap(all.register(NAME, Cart, { owner: `${afterMs}` }))
+        ))
       await cluster.pass(afterMs)
       cluster.moving(NAME, other, holder)
-      assert.strictEqual((await cluster.ended(renewed))._tag, "Success", `after ${afterMs} ms`)
+      assert.deepStrictEqual(await cluster.ended(renewed), Exit.succeed(Option.none()), `after ${afterMs} ms`)
       assert.strictEqual(await carts.call(other, "Show"), `${afterMs} []`)
     }
   },
