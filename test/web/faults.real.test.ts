@@ -3,10 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, type Scope } from "effect"
 import { createServer as createHttpServer } from "node:http"
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net"
-import process from "node:process"
 import * as Remote from "@sworm/sworm/remote"
 import { WebSocket, WebSocketServer } from "ws"
 import { waitUntil } from "../cluster/wait.ts"
+import { usedBytes } from "../support/heap.ts"
 import { node, Room, RoomApi, serve } from "./rooms.ts"
 
 const protocols = ["websocket", "http"] as const
@@ -115,13 +115,21 @@ it.live("A client that reads nothing holds up nobody, and the server buffers lit
       (socket) => Effect.sync(() => socket.terminate())
     )
     lazy.pause()
-    const before = process.memoryUsage().rss
+    const before = usedBytes()
     const request = { _tag: "Request", tag: "Lines", payload: { name: "kitchen", payload: null }, headers: [] }
-    for (let id = 0; id < 300; id++) lazy.send(JSON.stringify({ ...request, id }))
+    for (let id = 0; id < 200; id++) lazy.send(JSON.stringify({ ...request, id }))
     const kitchen = (yield* Remote.connect(RoomApi, { url, webSocket }))("kitchen")
     for (let call = 0; call < 100; call++) yield* Effect.timeout(kitchen.Wait({ ms: 1 }), "20 seconds")
-    // the responses have 300 MB
-    assert.isBelow(process.memoryUsage().rss - before, 200e6)
+    // The responses have 200 MB, which is below `maxUnsentBytes`.
+    assert.isBelow(usedBytes() - before, 100e6)
+    // A disconnection would have freed the memory, too.
+    let responses = 0
+    lazy.on("message", () => responses++).resume()
+    yield* waitUntil(
+      "the download has ended",
+      Effect.sync(() => responses === 200 || lazy.readyState !== WebSocket.OPEN)
+    )
+    assert.strictEqual(responses, 200)
   }).pipe(Effect.scoped))
 
 it.live("Hundreds of clients continue when their server restarts", () =>
