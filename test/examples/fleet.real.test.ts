@@ -84,6 +84,9 @@ const drill = async (nodes: ReadonlyArray<FleetNode>, devices: ReadonlyArray<Dev
   const called = devices.slice(0, 20)
   for (const { id } of called) await office.ask("POST", `/devices/${id}/commands`, { id: "1", action: "blink" })
   await expect.poll(() => called.every(({ actions }) => actions.has("1")), PATIENTLY).toBe(true)
+  // The rollout calls one device after another, so its duration depends on the machine. Only a standstill is a failure.
+  const upgraded = (): number => devices.filter(({ firmware }) => firmware === 2).length
+  while (upgraded() < DEVICES) await expect.poll(upgraded, PATIENTLY).toBeGreaterThan(upgraded())
   await expect.poll(() => office.ask("GET", `/rollouts/${rollout}`), PATIENTLY)
     .toMatchObject({ value: { exit: { _tag: "Success" } } })
   isReporting = false
