@@ -34,6 +34,17 @@ describe("the sworm command", () => {
       assert.match((yield* run("explain", "device-1")).out, /^Counters +device-1\nstatus +running/)
 
       assert.strictEqual((yield* run("call", "device-1", "Add", '{"by":3}')).out, "3\n")
+      // `top` directly follows the call, because a node may drop the timing of a call after 30 seconds.
+      const busy = yield* run("top", "--once")
+      assert.match(
+        busy.out,
+        /^NODE +PROCESSOR +MEMORY +PROCESSES +WAITING +ANSWERS IN\na +\d+ % +\d+ MiB +\d+ +0 +0 ms/
+      )
+      assert.match(
+        busy.out,
+        /^SLOWEST MESSAGES +SWORM +NODE +CALLS +TAKE +AT MOST +MOSTLY\nAdd +Counters +[ab] +\d+ +/m
+      )
+      assert.match(busy.out, /^SLOWEST PROCESSES .*\ndevice-1 +Counters /m)
       const wrong = yield* run("call", "device-1", "Add", '{"by":"x"}')
       assert.strictEqual(wrong.code, 1)
       assert.match(wrong.err, /by/)
@@ -47,16 +58,6 @@ describe("the sworm command", () => {
       >
       const other = holder.node === "a" ? "b" : "a"
       assert.include((yield* run("move", "device-1", other)).out, `runs on "${other}" now`)
-      const busy = yield* run("top", "--once")
-      assert.match(
-        busy.out,
-        /^NODE +PROCESSOR +MEMORY +PROCESSES +WAITING +ANSWERS IN\na +\d+ % +\d+ MiB +\d+ +0 +0 ms/
-      )
-      assert.match(
-        busy.out,
-        /^SLOWEST MESSAGES +SWORM +NODE +CALLS +TAKE +AT MOST +MOSTLY\nAdd +Counters +[ab] +\d+ +/m
-      )
-      assert.match(busy.out, /^SLOWEST PROCESSES .*\ndevice-1 +Counters /m)
       const found = JSON.parse((yield* run("doctor", "--json")).out) as ReadonlyArray<Finding>
       assert.deepStrictEqual(
         found.filter(({ isWell, of }) => !isWell && of !== "log"),
