@@ -1,5 +1,6 @@
 // Starts tools of the project and waits for them.
 import { spawn } from "node:child_process"
+import { constants, setPriority } from "node:os"
 import { dirname, join } from "node:path"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
@@ -28,8 +29,8 @@ export interface Outcome {
 export interface RunOptions {
   /** Returns the output instead of showing it. */
   readonly capture?: boolean
-  /** Shows captured output, too. */
-  readonly echo?: boolean
+  /** Gives the process and its children only the processor time that other processes leave idle. */
+  readonly lowPriority?: boolean
   readonly timeout?: number
   readonly env?: Record<string, string>
 }
@@ -43,14 +44,11 @@ export const run = (command: string, args: ReadonlyArray<string>, options: RunOp
       ...(options.timeout === undefined ? {} : { timeout: options.timeout, killSignal: "SIGKILL" as const }),
       ...(options.env === undefined ? {} : { env: { ...process.env, ...options.env } })
     })
+    if (options.lowPriority && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW)
     const chunks: Array<string> = []
     const printed: Array<string> = []
     child.stdout?.setEncoding("utf8").on("data", (chunk: string) => void (chunks.push(chunk), printed.push(chunk)))
     child.stderr?.setEncoding("utf8").on("data", (chunk: string) => void chunks.push(chunk))
-    if (options.echo) {
-      child.stdout?.pipe(process.stdout)
-      child.stderr?.pipe(process.stderr)
-    }
     child.on("error", (error) => resolve({ code: 1, output: `Cannot start ${command}: ${error.message}\n` }))
     child.on("close", (code, signal) => {
       if (signal !== null) chunks.push(`${command} was ended by ${signal}\n`)

@@ -11,7 +11,7 @@ import { toolRuntime } from "./run.ts"
 import { runtimeNames } from "./runtimes.ts"
 import { allPlan, ciPlan, type Stage, stagesOn, withoutNode } from "./test/plans.ts"
 import type { Result } from "./test/result.ts"
-import { runStage } from "./test/stages.ts"
+import { runSimulation, runTests } from "./test/stages.ts"
 
 const stop = (message: string): never => {
   console.error(`test: ${message}`)
@@ -41,6 +41,21 @@ const planOf = (): ReadonlyArray<Stage> => {
 
 const titleOf = (stage: Stage): string => "runtime" in stage ? `${stage.runtime}, ${stage.title}` : stage.title
 
+type Timed<R> = R & { readonly title: string; readonly seconds: number }
+
+const runInOrder = async <S extends Stage, R extends Result>(
+  stages: ReadonlyArray<S>,
+  runStage: (stage: S) => Promise<R>
+): Promise<ReadonlyArray<Timed<R>>> => {
+  const results: Array<Timed<R>> = []
+  for (const stage of stages) {
+    const since = performance.now()
+    const result = await runStage(stage)
+    results.push({ ...result, title: titleOf(stage), seconds: Math.round((performance.now() - since) / 1000) })
+  }
+  return results
+}
+
 const sumOf = (results: ReadonlyArray<Result>): string => {
   const count = (of: (result: Result) => number): number => results.reduce((sum, result) => sum + of(result), 0)
   const skipped = count(({ skipped }) => skipped.length)
@@ -64,12 +79,15 @@ if (planned.size < files.length) {
   console.log(`Running ${planned.size} of ${files.length} test files. The task "test:all" runs all of them.`)
 }
 if (replacesNode) console.log(`The tests run on ${substitute}. With Node 22.18 or later, they would run on Node.`)
-const results: Array<Result & { readonly title: string; readonly seconds: number }> = []
-for (const stage of plan) {
-  const [title, since] = [titleOf(stage), performance.now()]
-  console.log(`\n=== ${title} ===`)
-  results.push({ ...await runStage(stage, options), title, seconds: Math.round((performance.now() - since) / 1000) })
-}
+const [tested, simulated] = await Promise.all([
+  runInOrder(plan.filter((stage) => "files" in stage), (stage) => {
+    console.log(`\n=== ${titleOf(stage)} ===`)
+    return runTests(stage, options)
+  }),
+  runInOrder(plan.filter((stage) => "args" in stage), runSimulation)
+])
+for (const { output, title } of simulated) console.log(`\n=== ${title} ===\n${output.trimEnd()}`)
+const results = [...tested, ...simulated]
 
 printCounts("Tests skipped:", results.flatMap(({ skipped }) => skipped))
 // The end of a long output is read first. `.ci/run` repeats the lines from the first "Failed (" to "Totals:".

@@ -1,4 +1,7 @@
-/** The stages of each test command. Stages run one after the other, so tests in real time have the machine to themselves. */
+/**
+ * The stages of each test command. Test stages run one after the other, so tests in real time don't compete with other
+ * suites. Simulations run beside them, and get the processor time that the tests leave idle.
+ */
 import { dependsOnRuntime, type Suite, suiteOf, suites } from "../../test/suites.ts"
 import { type RuntimeName, runtimeNames } from "../runtimes.ts"
 

@@ -1,10 +1,10 @@
-/** Runs one stage of a plan, and shows its output. */
+/** Runs one stage of a plan. */
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
 import { root, run, runScript } from "../run.ts"
 import { findRuntime, largeHeapFlags } from "../runtimes.ts"
-import type { SimulationStage, Stage, TestStage } from "./plans.ts"
+import type { SimulationStage, TestStage } from "./plans.ts"
 import type { Result } from "./result.ts"
 
 /** Timeout of a stage: several times the duration of the longest on two busy cores. */
@@ -29,7 +29,7 @@ const failed = (why: string): Result => ({ passed: 0, failures: [why], skipped: 
 const workerFlags = ({ runtime, title }: TestStage): ReadonlyArray<string> =>
   title === "real" || runtime === "bun" ? [] : largeHeapFlags("node")
 
-const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Promise<Result> => {
+export const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Promise<Result> => {
   const runtime = findRuntime(stage.runtime)
   if (runtime === undefined) return failed(`no ${stage.runtime} that starts and runs TypeScript was found`)
   const file = join(reports, `result-${process.pid}.json`)
@@ -50,18 +50,16 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
   return code === 0 || result.failures.length > 0 ? result : { ...result, failures: [`vitest ended with ${code}`] }
 }
 
-const runSimulation = async ({ args }: SimulationStage): Promise<Result> => {
+/** Runs a simulation at the lowest priority, which can't change a result in virtual time. */
+export const runSimulation = async ({ args }: SimulationStage): Promise<Result & { readonly output: string }> => {
   const script = "scripts/sim.ts"
-  const { code, stdout = "" } = await runScript(script, args, {
+  const { code, output, stdout = "" } = await runScript(script, args, {
     capture: true,
-    echo: true,
+    lowPriority: true,
     timeout: LIMIT_MS,
     env: caches
   })
   const [, passed = 0, failures = 0] = (/^(\d+) passed, (\d+) failed\n$/m.exec(stdout) ?? []).map(Number)
   const failure = `see the output of "${[script, ...args].join(" ")}" above`
-  return { passed, failures: Array(Math.max(failures, code === 0 ? 0 : 1)).fill(failure), skipped: [] }
+  return { passed, failures: Array(Math.max(failures, code === 0 ? 0 : 1)).fill(failure), skipped: [], output }
 }
-
-export const runStage = (stage: Stage, vitestArgs: ReadonlyArray<string>): Promise<Result> =>
-  "files" in stage ? runTests(stage, vitestArgs) : runSimulation(stage)
