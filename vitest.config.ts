@@ -14,18 +14,8 @@ const sources = new Map(
   ) => [`@sworm/sworm${subpath.slice(1)}`, fileURLToPath(new URL(file, import.meta.url)).replaceAll("\\", "/")])
 )
 
-/** Matches the folders in which test/released/version.ts installs a released package. */
-const RELEASED_FOLDER = /\/released-\w+\/released\//
-
-/**
- * Resolves "@sworm/sworm" to the source of this checkout, as the runtimes and TypeScript do. An alias would also apply to
- * the programs beside a released package, so that a test of two versions would run this version twice.
- */
-const ownPackage: Plugin = {
-  name: "own-package",
-  enforce: "pre",
-  resolveId: (id, importer = "") => RELEASED_FOLDER.test(importer) ? undefined : sources.get(id)
-}
+/** Makes Vite resolve "@sworm/sworm" to the source of this checkout, as the runtimes and TypeScript do. */
+const ownPackage: Plugin = { name: "own-package", enforce: "pre", resolveId: (id) => sources.get(id) }
 
 /**
  * These files call `vi.mock` or `vi.resetModules`, and therefore need Vite's module runner. The runtime imports the other

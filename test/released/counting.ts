@@ -32,7 +32,7 @@ export interface Counting {
 const load = <Module>(version: Version, folder: string): Effect.Effect<Module> =>
   Effect.promise(() =>
     version === "today"
-      ? import(/* @vite-ignore */ new URL(`../../${folder}/mod.ts`, import.meta.url).href) as Promise<Module>
+      ? import(new URL(`../../${folder}/mod.ts`, import.meta.url).href) as Promise<Module>
       : importReleased<Module>(version, `${folder}/mod.js`)
   )
 
