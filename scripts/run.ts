@@ -29,7 +29,7 @@ export interface Outcome {
 export interface RunOptions {
   /** Returns the output instead of showing it. */
   readonly capture?: boolean
-  /** Gives the process and its children only the processor time that other processes leave idle. */
+  /** Runs the process and its children at the lowest scheduling priority. */
   readonly lowPriority?: boolean
   readonly timeout?: number
   readonly env?: Record<string, string>

@@ -41,13 +41,13 @@ const planOf = (): ReadonlyArray<Stage> => {
 
 const titleOf = (stage: Stage): string => "runtime" in stage ? `${stage.runtime}, ${stage.title}` : stage.title
 
-type Timed<R> = R & { readonly title: string; readonly seconds: number }
+type TimedResult = Result & { readonly title: string; readonly seconds: number }
 
-const runInOrder = async <S extends Stage, R extends Result>(
+const runInOrder = async <S extends Stage>(
   stages: ReadonlyArray<S>,
-  runStage: (stage: S) => Promise<R>
-): Promise<ReadonlyArray<Timed<R>>> => {
-  const results: Array<Timed<R>> = []
+  runStage: (stage: S) => Promise<Result>
+): Promise<ReadonlyArray<TimedResult>> => {
+  const results: Array<TimedResult> = []
   for (const stage of stages) {
     const since = performance.now()
     const result = await runStage(stage)
@@ -86,7 +86,6 @@ const [tested, simulated] = await Promise.all([
   }),
   runInOrder(plan.filter((stage) => "args" in stage), runSimulation)
 ])
-for (const { output, title } of simulated) console.log(`\n=== ${title} ===\n${output.trimEnd()}`)
 const results = [...tested, ...simulated]
 
 printCounts("Tests skipped:", results.flatMap(({ skipped }) => skipped))

@@ -1,4 +1,4 @@
-/** Runs one stage of a plan. */
+/** Runs one stage of a plan, and shows its output. */
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
@@ -50,8 +50,8 @@ export const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<strin
   return code === 0 || result.failures.length > 0 ? result : { ...result, failures: [`vitest ended with ${code}`] }
 }
 
-/** Runs a simulation at the lowest priority, which can't change a result in virtual time. */
-export const runSimulation = async ({ args }: SimulationStage): Promise<Result & { readonly output: string }> => {
+/** Runs a simulation at the lowest priority. Its output is shown in one piece, since tests print at the same time. */
+export const runSimulation = async ({ args, title }: SimulationStage): Promise<Result> => {
   const script = "scripts/sim.ts"
   const { code, output, stdout = "" } = await runScript(script, args, {
     capture: true,
@@ -59,7 +59,8 @@ export const runSimulation = async ({ args }: SimulationStage): Promise<Result &
     timeout: LIMIT_MS,
     env: caches
   })
+  console.log(`\n=== ${title} ===\n${output}`)
   const [, passed = 0, failures = 0] = (/^(\d+) passed, (\d+) failed\n$/m.exec(stdout) ?? []).map(Number)
   const failure = `see the output of "${[script, ...args].join(" ")}" above`
-  return { passed, failures: Array(Math.max(failures, code === 0 ? 0 : 1)).fill(failure), skipped: [], output }
+  return { passed, failures: Array(Math.max(failures, code === 0 ? 0 : 1)).fill(failure), skipped: [] }
 }
