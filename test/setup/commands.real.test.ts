@@ -23,8 +23,7 @@ tests.live("`backup` and `copy` don't print a password if given a URL as a file"
     }
   }), timeout_ms)
 
-/** A function, since vitest's `import.meta.resolve` throws on Deno, which skips these tests. */
-const program = (): string => `
+const program = `
 import { Effect } from "${import.meta.resolve("effect")}"
 import { env } from "${new URL("../../adapters/discovery/addressLists.ts", import.meta.url)}"
 const { SWORM_LISTEN, SWORM_PEERS } = process.env
@@ -33,7 +32,7 @@ console.log("listen", SWORM_LISTEN, "peers", SWORM_PEERS, "found", ...await Effe
 /** What a program gets from `sworm run`. Nothing loads its `.env`, and it opens no port. */
 const givenBy = Effect.fnUntraced(function* (env: Record<string, string>, envFile = "") {
   const cwd = dirname(yield* newFile)
-  writeFileSync(join(cwd, "main.mjs"), program())
+  writeFileSync(join(cwd, "main.mjs"), program)
   writeFileSync(join(cwd, ".env"), envFile)
   const { said } = yield* swormRun(["main.mjs", "--nodes", "1", "--port", "4300"], "node", { cwd, env })
   yield* waitUntil("it has printed", Effect.sync(() => said().includes(" end")))

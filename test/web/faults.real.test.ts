@@ -105,7 +105,7 @@ describe.for(protocols)("over %s", (protocol) => {
 it.live("A client that reads nothing holds up nobody, and the server buffers little for it", () =>
   Effect.gen(function* () {
     const made = yield* node
-    const { url } = yield* serve(made)
+    const { url } = yield* serve(made, {}, { maxUnsentBytes: 256 * 1024 * 1024 })
     for (let line = 0; line < 20; line++) yield* made.client(Room, "kitchen").Say({ text: "x".repeat(50_000) })
     const lazy = yield* Effect.acquireRelease(
       Effect.callback<WebSocket>((resume) => {

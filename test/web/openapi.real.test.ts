@@ -5,7 +5,7 @@ import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 import { HttpRouter, HttpServer } from "effect/http"
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
+import { fileURLToPath, pathToFileURL } from "node:url"
 import * as Web from "@sworm/sworm/web"
 import { Feed, startFeeds } from "./routes.ts"
 
@@ -57,7 +57,7 @@ beforeAll(async () => {
     output: { path: folder, module: { extension: ".ts" } },
     logs: { level: "silent", file: false }
   })
-  generated = await import(join(folder, "sdk.gen.ts"))
+  generated = await import(pathToFileURL(join(folder, "sdk.gen.ts")).href)
 }, 120_000)
 
 afterAll(async () => {

@@ -7,7 +7,7 @@ type Internals = typeof counted
 
 /** Loads the file once more, and runs its probe while Effect's schedulers decide by `shouldYield`. */
 const loadWith = async (query: string, shouldYield: () => boolean): Promise<Internals> => {
-  const internals: Internals = await import(/* @vite-ignore */ `../../../src/util/effectInternals.ts?${query}`)
+  const internals: Internals = await import(`../../../src/util/effectInternals.ts?${query}`)
   const { prototype } = Scheduler.MixedScheduler
   const before = prototype.shouldYield
   prototype.shouldYield = shouldYield
