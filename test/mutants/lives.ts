@@ -111,10 +111,10 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "life-begins-empty",
-    what: "a life begins with an empty row although the name has a state",
+    what: "a life begins with empty collections although it continues a stored row",
     rule: "lives: 2",
     edits: edit("src/storage/names/lives.ts", "stored.restored !== undefined", "false"),
-    test: [rules, "switches to durable names"]
+    test: [rules, "continues a row without a record"]
   },
   {
     id: "erasure-hits-next-registration",

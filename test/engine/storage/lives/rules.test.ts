@@ -136,6 +136,22 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 })
 
+it("a registration that continues a row without a record keeps the row's collections", async () => {
+  const carts = await openCarts({ backend: "gossip" })
+  await carts.register("a", "first")
+  await carts.add("a", 1)
+  const { names } = carts.storesOf("a")
+  // A name store removes only the records that are marked as deleted.
+  await carts.cluster.get("a", () =>
+    names.read("Carts", [NAME]).pipe(
+      Effect.flatMap(([record]) => names.write([{ ...record!, revision: record!.revision + 1, endedMs: 0 }])),
+      Effect.andThen(names.forget(Infinity))
+    ))
+  await carts.restart()
+  assert.strictEqual(await carts.register("a", "second"), "ok")
+  assert.strictEqual(await carts.add("a", 2), "first [1,2]")
+})
+
 describe("in a partition", () => {
   it("unregister deletes the name's current registration in the store, not the outdated one that its node knows", async () => {
     const { carts, holder, other } = await withEndedCopy()
