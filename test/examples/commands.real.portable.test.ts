@@ -81,8 +81,9 @@ const start = (example: string, args: ReadonlyArray<string> = [], endpoints = ""
 
 const assertPrints = ({ code, output, stdout = "" }: Outcome, expected: ReadonlyArray<string>): void => {
   assert.strictEqual(code, 0, output)
-  // The nodes of a cluster log their departure after the story has ended.
-  const lines = stdout.trimEnd().split("\n").filter((line) => !/ INFO .* has left the cluster(?!:)/.test(line))
+  assert.notInclude(output, "not handed over")
+  // The nodes of a cluster log their departure after the story has ended. The last node stops its processes.
+  const lines = stdout.trimEnd().split("\n").filter((line) => !/ INFO .* has left the cluster/.test(line))
   assert.deepStrictEqual(lines.filter((line) => expected.includes(line)), [...expected], output)
   assert.strictEqual(lines.at(-1), expected.at(-1), output)
 }
