@@ -1,4 +1,4 @@
-// An inbox in a cluster with nodes of 0.4.0, which has no inboxes.
+// An inbox in a cluster with nodes of the latest release, whose program has no inbox.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"

@@ -1,4 +1,4 @@
-// Projections and the index queries of clients, in a simulated cluster with nodes of 0.4.0, which has neither.
+// Projections and the index queries of clients, in a simulated cluster with nodes of the latest release.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as today from "@sworm/sworm"
@@ -6,18 +6,18 @@ import type * as Backend from "@sworm/sworm/backend"
 import * as Rows from "../../../src/model/rows/transactions.ts"
 import { billing, MemoryTable, namesOf, plainProgram } from "../../projection/billing.ts"
 import { type Library, open } from "../../projection/cluster.ts"
-import { importReleased } from "../version.ts"
+import { importReleased, latest } from "../version.ts"
 
 const same = assert.deepStrictEqual
 const { add, end, writingTo } = billing
 
-const released = await importReleased<typeof today>("27d03daf", "mod.js")
-const { Engine } = await importReleased<typeof Backend>("27d03daf", "adapters/backend/mod.js")
-const { withTransactions } = await importReleased<typeof Rows>("27d03daf", "src/model/rows/transactions.js")
+const released = await importReleased<typeof today>(latest, "mod.js")
+const { Engine } = await importReleased<typeof Backend>(latest, "adapters/backend/mod.js")
+const { withTransactions } = await importReleased<typeof Rows>(latest, "src/model/rows/transactions.js")
 const OLD: Library = { ...released, Engine, prepare: (store) => withTransactions(store, Rows.transactionsOf(store)!) }
 
 describe.each(["strict", "gossip"] as const)(
-  "with nodes of 27d03daf on the %s backend",
+  `with nodes of ${latest} on the %s backend`,
   { timeout: 180_000 },
   (backend) => {
     it("a projection's table is backfilled, and catches up after a full and a partial rollback", async () => {
@@ -40,19 +40,21 @@ describe.each(["strict", "gossip"] as const)(
       await until(() => !table.rows.has("n109"), 3000)
     })
 
-    it("a client's index query finds the only upgraded host, and says so if there is none", async () => {
-      const [old, upgraded] = [plainProgram(released), plainProgram()]
-      released.Index.of(old.Account, "byTotal", ({ total }) => [total])
-      const count = today.Index.count(
-        upgraded.Billing,
-        today.Index.of(upgraded.Account, "byTotal", ({ total }) => [total])
-      )
-      const { deploy, run } = await open(backend, old.layer, ["a", "b", "c", "d"], OLD)
+    it("a client of either version queries an index through the hosts of the other version", async () => {
+      const withIndex = (library: typeof today) => {
+        const program = plainProgram(library)
+        const byTotal = library.Index.of(program.Account, "byTotal", ({ total }) => [total])
+        return { ...program, count: library.Index.count(program.Billing, byTotal) }
+      }
+      const [old, upgraded] = [withIndex(released), withIndex(today)]
+      const { deploy, run } = await open(backend, old.layer, ["a", "b"], OLD)
       await run(add(...namesOf(10)))
-      assert.match((await run(Effect.flip(count))).message, /HostLacksIt.*Upgrade a host/)
-      await deploy(upgraded.layer, ["d"])
       await deploy(upgraded.Billing.layerClient, ["web"])
-      same(await run(count), 10)
+      same(await run(upgraded.count), 10)
+      await deploy(upgraded.layer)
+      await deploy(old.Billing.layerClient, ["client"], OLD)
+      await run(add("one more"))
+      same(await run(old.count, "client"), 11)
     })
   }
 )

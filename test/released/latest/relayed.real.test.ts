@@ -9,7 +9,7 @@ import { OlderNodes, type OlderNodesParts } from "../../../src/node/olderNodes.t
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import { forkInScope } from "../../../src/util/forkInScope.ts"
 import type { Version } from "../mixed.ts"
-import { importReleased, latest } from "../version.ts"
+import { importReleased, latest, releasesSince } from "../version.ts"
 
 const member: MemberRecord = {
   id: "a",
@@ -35,19 +35,18 @@ const abilitiesOf = Effect.fnUntraced(function* (version: Version) {
 const watchRelayed = Effect.fnUntraced(function* (version: Version) {
   const peers = new Peers(ask, options)
   peers.onAnnounced(member, yield* abilitiesOf(version))
-  const connection: { version?: number } = {}
   const requests: Array<number> = []
   const reject: RequestSender = (node, { number }) =>
     Effect.andThen(Effect.sync(() => requests.push(number)), Effect.fail(new NoResponse(node, "invalid", "Died")))
   const olderNodes = new OlderNodes({
-    transport: { versionWith: () => connection.version, peers: () => [member] },
+    transport: { versionWith: () => undefined, peers: () => [member] },
     requests: { connected: { peers }, part: { ask: reject } },
     members: () => ({ member: () => member, self: () => ({ synced: true }) }),
     fork: yield* forkInScope
   } as unknown as OlderNodesParts)
   olderNodes.watch(member)
   const verdict = Effect.map(TestClock.adjust("5 seconds"), () => olderNodes.verdictOn(member))
-  return { connection, requests, verdict }
+  return { requests, verdict }
 })
 
 it.effect.each([latest, "today"] as const)(
@@ -59,23 +58,15 @@ it.effect.each([latest, "today"] as const)(
     })
 )
 
-it.effect("[U3] a relayed node of 0.2.0 is drained", () =>
-  Effect.gen(function* () {
-    const { requests, verdict } = yield* watchRelayed("22978dd")
-    assert.strictEqual(yield* verdict, "older")
-    assert.include(requests, Method.control.number)
-  }))
-
-it.effect("[U3] a relayed node of 0.3.0 is drained once it connects directly, and stays rejected afterwards", () =>
-  Effect.gen(function* () {
-    const { connection, requests, verdict } = yield* watchRelayed("a32353db")
-    assert.strictEqual(yield* verdict, "compatible")
-    connection.version = 3
-    assert.strictEqual(yield* verdict, "older")
-    assert.include(requests, Method.control.number)
-    delete connection.version
-    assert.strictEqual(yield* verdict, "older")
-  }))
+it.effect.each(releasesSince("22978dd").slice(0, -1))(
+  "[U3] a relayed node of %s is drained",
+  (release) =>
+    Effect.gen(function* () {
+      const { requests, verdict } = yield* watchRelayed(release)
+      assert.strictEqual(yield* verdict, "older")
+      assert.include(requests, Method.control.number)
+    })
+)
 
 it.effect(`this version announces all abilities of ${latest}, and at least one more`, () =>
   Effect.gen(function* () {
