@@ -58,6 +58,9 @@ const visit = Effect.fnUntraced(
       snapshot,
       sees,
       received,
+      /** Starts collecting the signals that arrive from now on. */
+      nextSignals: (count: number) =>
+        Effect.forkScoped(Stream.runCollect(Stream.take(room.signals, count)), { startImmediately: true }),
       seesTyping: (peer: number, user: string) =>
         becomes(`${user} is typing`, Effect.map(room.value, ({ peers }) => peers[peer]), { user, isTyping: true }),
       error: Effect.flip(Fiber.join(reader)),
@@ -173,13 +176,29 @@ const signalsBesideOldServer = Effect.fnUntraced(function* () {
     yield* visit("today", "eve", old),
     yield* visit(latest, "joe", old)
   ] as const
-  const signals = yield* Effect.forkScoped(Stream.runCollect(Stream.take(pages[0].signals, 2)))
+  const readers = yield* Effect.forEach(pages, (page) => page.nextSignals(2))
   for (const text of ["one", "two"]) yield* pages[0].call.Say({ text })
   for (const page of pages) yield* page.sees("ada: one", "ada: two")
-  assert.deepStrictEqual(yield* Fiber.join(signals), ["signal of ada: one", "signal of ada: two"])
-  assert.include(pages[1].received.join(), "signal of")
+  for (const reader of readers) {
+    assert.deepStrictEqual(yield* Fiber.join(reader), ["signal of ada: one", "signal of ada: two"])
+  }
   // A server that couldn't decode its feed would reopen the feed, and report that the room is reachable again.
   for (const { received } of pages) assert.notInclude(received.join(), "reachable")
+})
+
+const deliversSignals = Effect.fnUntraced(function* (client: Version, server: Version) {
+  const node = yield* startNode(server, "server", yield* makeDatabase("sqlite"))
+  yield* node.ask("take", ROOM)
+  const pages = [yield* visit(client, "ada", node, "http"), yield* visit(client, "bob", node, "websocket")] as const
+  const readers = yield* Effect.forEach(pages, (page) => page.nextSignals(2))
+  const [ada, bob] = pages
+  yield* ada.call.Say({ text: "to bob", to: [bob.id] })
+  yield* ada.call.Say({ text: "not to bob", except: [bob.id] })
+  yield* ada.call.Say({ text: "to all" })
+  assert.deepStrictEqual(yield* Effect.forEach(readers, Fiber.join), [
+    ["signal of ada: not to bob", "signal of ada: to all"],
+    ["signal of ada: to bob", "signal of ada: to all"]
+  ])
 })
 
 // The tests run concurrently, since the reader on PostgreSQL waits until the lease of its writer has expired.
@@ -192,8 +211,16 @@ describe.concurrent("rooms", () => {
     it.live(`advance the web client of ${release} past the events for others`, () => skipsEvents(release), timeout_ms)
     it.live(`of ${release} serve the web client of this version`, () => servesClient("today", release), timeout_ms)
   }
+  for (const release of releasesSince("3fa003e5")) {
+    it.live(`send signals to the web client of ${release}`, () => deliversSignals(release, "today"), timeout_ms)
+    it.live(
+      `of ${release} send signals to the web client of this version`,
+      () => deliversSignals("today", release),
+      timeout_ms
+    )
+  }
   it.live(
-    `send signals without disturbing the pages and web servers of ${latest}`,
+    `send signals through the web servers of ${latest} and of this version`,
     () => signalsBesideOldServer(),
     timeout_ms
   )
