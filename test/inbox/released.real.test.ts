@@ -1,22 +1,26 @@
-// An inbox in a cluster with nodes of the latest release, whose program has no inbox.
+// An inbox in a cluster with nodes of the latest release.
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Layer } from "effect"
 import { readFileSync } from "node:fs"
+import type * as Inbox from "@sworm/sworm/inbox"
 import * as Transactions from "../../src/model/rows/transactions.ts"
 import { TIMEOUT_MS } from "../engine/support.ts"
 import { importWithRelease, latest } from "../released/version.ts"
 import type * as BillingModule from "./billing.ts"
-import { allHandled, deadLetters, good, inbox, openCluster, type Program, send, sendAll } from "./cluster.ts"
+import { allHandled, deadLetters, good, idsUpTo, inbox, openCluster, type Program, send, sendAll } from "./cluster.ts"
 
-const releasedProgram = async (): Promise<Program> => {
+const releasedProgram = async ({ hasInbox }: { readonly hasInbox: boolean }): Promise<Program> => {
   const files = {
     "billing.ts": readFileSync(new URL("billing.ts", import.meta.url), "utf8"),
+    "inbox.ts": 'export * from "@sworm/sworm/inbox"',
     "rows.ts": 'export * from "./node_modules/@sworm/sworm/src/model/rows/transactions.js"'
   }
   const released = await importWithRelease<typeof BillingModule>(latest, "billing.ts", files)
   const { withTransactions } = await importWithRelease<typeof Transactions>(latest, "rows.ts", files)
+  const { of } = await importWithRelease<typeof Inbox>(latest, "inbox.ts", files)
+  const { Account, Billing, accounts } = released.billingOf("good")
   return {
-    layer: released.billingOf("good").accounts,
+    layer: hasInbox ? Layer.provideMerge(of(Billing.receiver(Account)).layer, accounts) : accounts,
     backendOf: (backend, id, seeds, stores) => {
       withTransactions(stores.snapshots, Transactions.transactionsOf(stores.snapshots)!)
       return released.backendOf(backend, id, seeds, stores)
@@ -25,12 +29,12 @@ const releasedProgram = async (): Promise<Program> => {
 }
 
 it.each(["strict", "gossip"] as const)(
-  "on the %s backend, messages outlast a rollback to the last release, and reach its receivers",
+  "on the %s backend, messages outlast a rollback to a program of the last release without the inbox, and reach its receivers",
   async (backend) => {
     const { deploy, get, pass, until } = await openCluster(good, { backend })
     await get(Effect.all([sendAll("acme", ["before", "refuse1"]), send("acme", "delayed", 60_000)]))
     await until(deadLetters, ["refuse1 Failed"])
-    await deploy(await releasedProgram())
+    await deploy(await releasedProgram({ hasInbox: false }))
     await pass(90_000)
     await get(Effect.flip(send("acme", "without a host")))
     assert.deepStrictEqual(await get(allHandled), ["before"])
@@ -42,6 +46,32 @@ it.each(["strict", "gossip"] as const)(
       "refuse1 Failed",
       "refuse2 Failed"
     ]])
+  },
+  TIMEOUT_MS
+)
+
+it.each(["strict", "gossip"] as const)(
+  "on the %s backend, each message counts once during a rolling upgrade from the last release, and during its rollback",
+  async (backend) => {
+    const released = await releasedProgram({ hasInbox: true })
+    const { deploy, get, until } = await openCluster(released, { backend })
+    const [accounts, sent, refused] = [idsUpTo(8, "account"), new Array<string>(), new Array<string>()]
+    for (
+      const [step, [program, host]] of ([[good, "a"], [good, "b"], [released, "a"], [released, "b"]] as const).entries()
+    ) {
+      for (const account of accounts) {
+        const [now, later, failing] = [
+          `now ${step} ${account}`,
+          `later ${step} ${account}`,
+          `refuse ${step} ${account}`
+        ]
+        await get(Effect.all([sendAll(account, [now, failing]), send(account, later, 20_000)]))
+        sent.push(now, later)
+        refused.push(`${failing} Failed`)
+      }
+      await deploy(program, [host])
+    }
+    await until(Effect.all([allHandled, deadLetters]), [sent.sort(), refused.sort()], 120_000)
   },
   TIMEOUT_MS
 )

@@ -1,19 +1,26 @@
 // Projections and the index queries of clients, in a simulated cluster with nodes of the latest release.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { readFileSync } from "node:fs"
 import * as today from "@sworm/sworm"
 import type * as Backend from "@sworm/sworm/backend"
 import * as Rows from "../../../src/model/rows/transactions.ts"
 import { billing, MemoryTable, namesOf, plainProgram } from "../../projection/billing.ts"
 import { type Library, open } from "../../projection/cluster.ts"
-import { importReleased, latest } from "../version.ts"
+import { importWithRelease, latest } from "../version.ts"
 
 const same = assert.deepStrictEqual
 const { add, end, writingTo } = billing
 
-const released = await importReleased<typeof today>(latest, "mod.js")
-const { Engine } = await importReleased<typeof Backend>(latest, "adapters/backend/mod.js")
-const { withTransactions } = await importReleased<typeof Rows>(latest, "src/model/rows/transactions.js")
+const SOURCES = {
+  "billing.ts": readFileSync(new URL("../../projection/billing.ts", import.meta.url), "utf8"),
+  "library.ts": 'export * from "@sworm/sworm"',
+  "backend.ts": 'export * from "@sworm/sworm/backend"',
+  "rows.ts": 'export * from "./node_modules/@sworm/sworm/src/model/rows/transactions.js"'
+}
+const released = await importWithRelease<typeof today>(latest, "library.ts", SOURCES)
+const { Engine } = await importWithRelease<typeof Backend>(latest, "backend.ts", SOURCES)
+const { withTransactions } = await importWithRelease<typeof Rows>(latest, "rows.ts", SOURCES)
 const OLD: Library = { ...released, Engine, prepare: (store) => withTransactions(store, Rows.transactionsOf(store)!) }
 
 describe.each(["strict", "gossip"] as const)(
@@ -38,6 +45,18 @@ describe.each(["strict", "gossip"] as const)(
       await deploy(old.Billing.layerClient, ["client"], OLD)
       await run(old.end("n109"), "client")
       await until(() => !table.rows.has("n109"), 3000)
+    })
+
+    it("a projection's table follows the changes during a rolling upgrade, and during its rollback", async () => {
+      const table = new MemoryTable()
+      const old = (await importWithRelease<{ billing: typeof billing }>(latest, "billing.ts", SOURCES)).billing
+      const { deploy, matches, run } = await open(backend, old.writingTo(table), ["a", "b"], OLD)
+      for (const [step, host] of ["a", "b", "a", "b"].entries()) {
+        await run(Effect.all([add(...namesOf(30, 10 * step)), end(...namesOf(5, 10 * step))]))
+        await (step < 2 ? deploy(writingTo(table), [host]) : deploy(old.writingTo(table), [host], OLD))
+        await run(add(...namesOf(20, 10 * step + 5)))
+        await matches(table)
+      }
     })
 
     it("a client of either version queries an index through the hosts of the other version", async () => {
