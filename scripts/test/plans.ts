@@ -60,7 +60,7 @@ export const ciList: ReadonlyArray<string> = [
   "test/heap/",
   // an installation from the packed package
   "test/package/packed.",
-  // the stored data of all releases, and a cluster with the latest release
+  // the stored data and the web clients of all releases, and a cluster with the latest release
   "test/released/latest/",
   // a cluster on PostgreSQL in which a node is killed, and a cluster of the three runtimes
   "test/setup/processes.",

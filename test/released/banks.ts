@@ -65,18 +65,18 @@ export const failureOf = <A>(command: Effect.Effect<A, CommandFailed | NodeGone>
   )
 
 /** Waits until `look` returns the expected value. Fails with the difference if it never does. */
-export const becomes = <A, E>(
+export const becomes = <A, E, R = never>(
   what: string,
-  look: Effect.Effect<A, E>,
+  look: Effect.Effect<A, E, R>,
   expected: NoInfer<A>
-): Effect.Effect<void, E> => {
+): Effect.Effect<void, E, R> => {
   let last: A | undefined
   const isThere = Effect.map(look, (seen) => isDeepStrictEqual(last = seen, expected))
   return Effect.catchIf(
     Effect.asVoid(waitUntil(what, isThere)),
     (error): error is NeverCame => error instanceof NeverCame,
     ({ message }) => Effect.sync(() => assert.deepStrictEqual(last, expected, message))
-  ) as Effect.Effect<void, E>
+  ) as Effect.Effect<void, E, R>
 }
 
 /** What `read` returns for an account with this part of its state. */
