@@ -31,6 +31,8 @@ const ROUNDS_PER_YIELD = 1000
 export class Timeline {
   nowMs = 0
   readonly machines: Array<Machine> = []
+  /** Called before timers fire, and before each round of the machines. An error ends `pass`. @internal */
+  beforeStep: (() => void) | undefined
   readonly #random: () => number
   /** A binary heap with the earliest timer first. */
   readonly #heap: Array<ScheduledTimer> = []
@@ -74,6 +76,7 @@ export class Timeline {
       if (isDone()) return
       if (next === undefined || next.atMs > untilMs) break
       this.nowMs = next.atMs
+      this.beforeStep?.()
       for (let timer = this.#nextTimer(); timer !== undefined && timer.atMs <= this.nowMs; timer = this.#nextTimer()) {
         this.#pop()
         const { run } = timer
@@ -90,6 +93,7 @@ export class Timeline {
       while (this.#externalWork.length > 0) await this.#externalWork.shift()!()
       const runnable = this.machines.filter((machine) => machine.isRunnable)
       if (runnable.length === 0) return
+      this.beforeStep?.()
       while (runnable.length > 0) {
         const index = Math.floor(this.#random() * runnable.length)
         const [machine] = runnable.splice(index, 1)

@@ -143,9 +143,18 @@ export class World<A, E = never> {
 
   /** Kills a node, like SIGKILL. Other nodes see its connections break, if the network lets them. */
   crash(id: string): void {
+    this.#end(id, "crash")
+  }
+
+  /** Ends the program of a node whose graceful shutdown has completed. @internal */
+  exit(id: string): void {
+    this.#end(id, "exit")
+  }
+
+  #end(id: string, how: "crash" | "exit"): void {
     const node = this.nodes.get(id)
     if (node === undefined || node.machine.isDead) return
-    this.trace.note(this.timeline.nowMs, `crash ${id}`)
+    this.trace.note(this.timeline.nowMs, `${how} ${id}`)
     node.machine.die()
     this.network.stall(id, false)
     this.network.kill(id)

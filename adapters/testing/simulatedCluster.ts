@@ -1,0 +1,259 @@
+/** Implements the `Cluster` of a test on a `World`. */
+import { Cause, type Context, Duration, Effect, Layer, Logger, Option, Scheduler, Scope } from "effect"
+import { Membership } from "../../src/Membership.ts"
+import type { ProcessRef } from "../../src/SwormError.ts"
+import type { Machine } from "../../src/testing/simulation/Machine.ts"
+import type { NodeStores } from "../../src/testing/simulation/Stores.ts"
+import { World } from "../../src/testing/simulation/World.ts"
+import { EtcdMemory } from "../etcd/mod.ts"
+import { layerOfNode, timeoutsOf } from "./backends.ts"
+import { bind } from "./boundClient.ts"
+import { RunningNode } from "./runningNode.ts"
+import { summaryOf, TestRun } from "./testRun.ts"
+import type { BackendName, Cluster, NodeServices, NodeSettings, Program, StartOptions } from "./types.ts"
+
+const DATABASE = "database"
+/** The name of the node that exists only during a deploy. */
+const SPARE = "spare"
+const ETCD_LATENCY = { slow: "3 millis" } as const
+
+/** The options of a test cluster, with their defaults applied. */
+export interface ClusterPlan {
+  readonly backend: BackendName
+  readonly nodes: ReadonlyArray<string>
+  readonly hasDatabase: boolean
+  readonly settings: NodeSettings
+  readonly seed: number
+  readonly timeLimitMs: number
+}
+
+export class SimulatedCluster<Services> implements Cluster<Services> {
+  readonly world: World<Services | NodeServices, unknown>
+  readonly warnings: Array<string> = []
+  readonly #plan: ClusterPlan
+  readonly #test: TestRun
+  readonly #etcd: EtcdMemory.EtcdMemory
+  /** The latest run of each node that was ever started. */
+  readonly #nodes = new Map<string, RunningNode<Services | NodeServices>>()
+  readonly #startOptions = new Map<string, StartOptions>()
+  #program: Program<never>
+
+  constructor(program: Program<Services>, plan: ClusterPlan) {
+    this.#program = program
+    this.#plan = plan
+    this.world = new World({
+      seed: plan.seed,
+      transactions: true,
+      silenceTimeoutMs: timeoutsOf(plan.settings).silenceTimeout,
+      node: (name, _seeds, machine, stores) => this.#layerOf(name, machine, stores)
+    })
+    this.#test = new TestRun(this.world, plan.seed, plan.timeLimitMs)
+    // Etcd runs on the test's machine, so that its leases expire whichever nodes die.
+    const etcd = Effect.tap(Scope.provide(EtcdMemory.make, Scope.makeUnsafe()), ({ fault }) => fault(ETCD_LATENCY))
+    this.#etcd = Effect.runSync(Effect.provideContext(etcd, this.#test.machine.context))
+  }
+
+  /** Forms the cluster, runs the test, and kills the nodes. */
+  async runTest<A>(test: Effect.Effect<A, unknown, Scope.Scope>): Promise<A> {
+    const { backend, nodes, seed } = this.#plan
+    const form = Effect.andThen(this.#start(nodes, {}), this.#awaitOneCluster)
+    const describe = (): string => `Backend "${backend}", seed ${seed}. Running: ${this.nodes.join(", ") || "no node"}`
+    try {
+      return await this.#test.run(Effect.andThen(form, Effect.scoped(test)), describe)
+    } finally {
+      for (const machine of this.world.timeline.machines) machine.die()
+    }
+  }
+
+  #layerOf(name: string, machine: Machine, stores: NodeStores) {
+    const { id = name, program = this.#program, settings } = this.#startOptions.get(name)!
+    const node = layerOfNode({
+      ...this.#plan,
+      host: name,
+      id,
+      peers: () => this.#livingNames.filter((other) => other !== name),
+      settings: { ...this.#plan.settings, ...settings },
+      stores,
+      etcd: this.#etcd
+    })
+    const layer = Layer.suspend(() => typeof program === "function" ? program(name) : program)
+    return (layer as Layer.Layer<Services, unknown, NodeServices>).pipe(
+      Layer.provideMerge(node),
+      Layer.provideMerge(Logger.layer([this.#loggerOf(name)])),
+      Layer.provideMerge(Layer.succeed(Scheduler.Scheduler)(this.#test.schedulerOf(`node "${name}"`, machine))),
+      Layer.tapCause((cause) => Effect.sync(() => this.#nodes.get(name)!.startFailure = cause))
+    )
+  }
+
+  #loggerOf(name: string): Logger.Logger<unknown, void> {
+    return Logger.make(({ cause, logLevel, message }) => {
+      const text = (Array.isArray(message) ? message : [message]).map(String).join(" ")
+      const line = `${name}: ${text}${cause.reasons.length === 0 ? "" : ` (${summaryOf(cause)})`}`
+      if (logLevel === "Warn" || logLevel === "Error" || logLevel === "Fatal") this.warnings.push(line)
+      this.#test.note(line)
+    })
+  }
+
+  // ---- time
+
+  advance(duration: Duration.Input): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      this.#test.renewDeadline(Duration.toMillis(duration))
+      return Effect.sleep(duration)
+    })
+  }
+
+  eventually<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, never, R> {
+    return this.#test.eventually(effect)
+  }
+
+  // ---- code on nodes
+
+  get nodes(): ReadonlyArray<string> {
+    return this.#runningNodes.map(({ name }) => name)
+  }
+
+  get #runningNodes(): ReadonlyArray<RunningNode<Services | NodeServices>> {
+    return [...this.#nodes.values()].filter(({ isRunning }) => isRunning)
+  }
+
+  /** The nodes whose machines run, including the nodes that are starting or stopping. */
+  get #livingNames(): ReadonlyArray<string> {
+    return [...this.#nodes.values()].filter(({ run }) => !run.machine.isDead).map(({ name }) => name)
+  }
+
+  #running(name: string | undefined): RunningNode<Services | NodeServices> {
+    const node = name === undefined ? this.#runningNodes[0] : this.#nodes.get(name)
+    if (node?.isRunning === true) return node
+    throw new Error(name === undefined ? "No node is running" : `Node "${name}" is not running`)
+  }
+
+  on<A, E>(node: string, effect: Effect.Effect<A, E, Services | NodeServices>): Effect.Effect<A, E> {
+    return Effect.suspend(() => this.#running(node).execute("an effect", effect))
+  }
+
+  client<Id, Client>(sworm: Context.Key<Id, Client>, node?: string): Client {
+    const resolve = (): Client => this.#running(node).service(sworm)
+    return bind(resolve, sworm.key, (label, effect) => this.#running(node).execute(label, effect)) as Client
+  }
+
+  nodeOf<Id, Key>(
+    sworm: Context.Key<Id, { readonly whereis: (name: Key) => Effect.Effect<Option.Option<ProcessRef>> }>,
+    name: Key
+  ): Effect.Effect<string> {
+    // Only a node's own word counts, because other nodes may still name a node that has died.
+    const isOnNode = ({ id, run }: RunningNode<Services | NodeServices>): boolean => {
+      const whereis = Effect.flatMap(
+        Effect.serviceOption(sworm),
+        (client) => Option.isNone(client) ? Effect.succeedNone : client.value.whereis(name)
+      )
+      return !run.machine.isHeld &&
+        Option.exists(this.world.look(run, whereis) ?? Option.none(), ({ node }) => node === id)
+    }
+    const label = `a node that runs ${JSON.stringify(name)} of ${sworm.key}`
+    return this.#test.until(label, () => this.#runningNodes.find(isOnNode)?.name)
+  }
+
+  // ---- nodes
+
+  #start(names: ReadonlyArray<string>, options: StartOptions): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function* () {
+      this.#test.renewDeadline()
+      const nodes = names.map((name) => {
+        if (name === DATABASE || this.#livingNames.includes(name)) throw new Error(`The name "${name}" is in use`)
+        this.#startOptions.set(name, options)
+        const node = new RunningNode(this.#test, this.world.start(name, []), options.id ?? name)
+        this.#nodes.set(name, node)
+        return node
+      })
+      for (const node of nodes) {
+        yield* Effect.onError(node.awaitStart, (cause) => Effect.sync(() => Cause.hasDies(cause) && this.#kill(node)))
+        yield* Effect.orDie(node.execute("the join", Membership.use(({ awaitSynced }) => awaitSynced)))
+      }
+    })
+  }
+
+  readonly #awaitOneCluster: Effect.Effect<unknown> = Effect.suspend(() => {
+    const members = Membership.use(({ members }) => members)
+    const knowsAll = ({ run }: RunningNode<Services | NodeServices>): boolean => {
+      const liveMembers = this.world.look(run, members)?.filter(({ status, synced }) => status === "alive" && synced)
+      return this.#runningNodes.every(({ id }) => liveMembers?.some((member) => member.id === id))
+    }
+    return this.#test.until("all running nodes to know each other", () => this.#runningNodes.every(knowsAll))
+  })
+
+  #kill(node: RunningNode<Services | NodeServices>): void {
+    this.#test.renewDeadline()
+    if (!node.run.machine.isDead) this.world.crash(node.name)
+    node.abortEffects()
+  }
+
+  add(node: string, options: StartOptions = {}): Effect.Effect<void> {
+    return this.#start([node], options)
+  }
+
+  kill(name: string): Effect.Effect<void> {
+    // A node that is starting or stopping can be killed, too.
+    return Effect.sync(() =>
+      this.#kill(this.#livingNames.includes(name) ? this.#nodes.get(name)! : this.#running(name))
+    )
+  }
+
+  stop(name: string): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function* () {
+      const node = this.#running(name)
+      this.#test.renewDeadline()
+      const leaving = this.world.leave(name)!
+      yield* this.#test.until(`the shutdown of ${name}`, () => leaving.exit !== undefined || node.run.machine.isDead)
+      if (leaving.exit === undefined) return
+      this.#test.renewDeadline()
+      this.world.exit(name)
+      node.abortEffects()
+      yield* leaving.exit
+    })
+  }
+
+  restart(node: string, options?: StartOptions): Effect.Effect<void> {
+    return Effect.suspend(() =>
+      Effect.andThen(this.nodes.includes(node) ? this.stop(node) : Effect.void, this.add(node, options))
+    )
+  }
+
+  deploy<Next>(program: Program<Next>): Effect.Effect<Cluster<Next>> {
+    return Effect.gen({ self: this }, function* () {
+      const names = this.nodes
+      let spare = SPARE
+      while (this.#livingNames.includes(spare)) spare += "'"
+      this.#program = program
+      yield* this.add(spare)
+      for (const name of names) yield* this.restart(name, { settings: this.#startOptions.get(name)!.settings })
+      yield* this.stop(spare)
+      return this as unknown as Cluster<Next>
+    })
+  }
+
+  // ---- the network
+
+  partition(one: ReadonlyArray<string>, other: ReadonlyArray<string>): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function* () {
+      const unknownName = [...one, ...other].find((name) => name !== DATABASE && !this.#nodes.has(name))
+      if (unknownName !== undefined) throw new Error(`There is no node "${unknownName}"`)
+      this.#test.note(`partition ${one.join()} | ${other.join()}`)
+      this.#test.renewDeadline()
+      this.world.network.partition(one, other)
+      for (const node of one.includes(DATABASE) ? other : other.includes(DATABASE) ? one : []) {
+        this.world.stores.change({ away: "silent" }, { node })
+        yield* this.#etcd.fault("silent", { client: node })
+      }
+    })
+  }
+
+  readonly heal: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
+    this.#test.note("heal")
+    this.#test.renewDeadline()
+    this.world.network.heal()
+    this.world.stores.heal()
+    for (const name of this.#nodes.keys()) yield* this.#etcd.fault(undefined, { client: name })
+    yield* this.#awaitOneCluster
+  })
+}

@@ -1,0 +1,148 @@
+/**
+ * Runs a test on a simulated machine of its own, so that virtual time passes whenever the test waits. Also keeps what the
+ * report of a failed or stuck test needs.
+ */
+import { Cause, Context, Effect, Exit, Logger, Scheduler } from "effect"
+import { Machine } from "../../src/testing/simulation/Machine.ts"
+import type { Timeline } from "../../src/testing/simulation/Timeline.ts"
+import type { Trace } from "../../src/testing/simulation/Trace.ts"
+import { RealIoWatch } from "./realIo.ts"
+
+const POLL_MS = 10
+const MAX_PAUSE_MS = 500
+const HISTORY_LINES = 30
+/** The number of steps without any virtual time after which some code is taken to loop forever. */
+const MAX_STEPS_PER_INSTANT = 100_000
+
+/** Something that the test waits for. */
+interface Wait {
+  label: string
+  readonly sinceMs: number
+}
+
+const secondsOf = (millis: number): string => `${(millis / 1000).toFixed(2)} s`
+
+/** Describes the first error of a cause in one line. */
+export const summaryOf = (cause: Cause.Cause<unknown>): string =>
+  String(Cause.squash(cause)).replace(/\s+/g, " ").trim()
+
+export class TestRun {
+  readonly machine: Machine
+  readonly #timeline: Timeline
+  readonly #trace: Trace
+  readonly #limitMs: number
+  readonly #realIo = new RealIoWatch()
+  readonly #waits = new Set<Wait>()
+  #deadlineMs = 0
+  #instant = { atMs: 0, stepCount: 0 }
+
+  constructor(
+    { timeline, trace }: { readonly timeline: Timeline; readonly trace: Trace },
+    seed: number,
+    limitMs: number
+  ) {
+    this.#timeline = timeline
+    this.#trace = trace
+    this.#limitMs = limitMs
+    this.machine = new Machine("test", timeline, seed)
+    timeline.machines.push(this.machine)
+    timeline.beforeStep = () => this.#onStep()
+  }
+
+  #onStep(): void {
+    this.#realIo.onStep()
+    if (this.#instant.atMs !== this.#timeline.nowMs) this.#instant = { atMs: this.#timeline.nowMs, stepCount: 0 }
+    if (++this.#instant.stepCount < MAX_STEPS_PER_INSTANT) return
+    const busyNames = this.#timeline.machines.filter(({ isRunnable }) => isRunnable).map(({ id }) => `"${id}"`)
+    throw new Error(`Virtual time can't pass, because code on ${busyNames.join(", ")} loops without ever sleeping.`)
+  }
+
+  /** Returns the scheduler for the fibers of a machine. `subject` names the machine if its code does real I/O. */
+  schedulerOf(subject: string, { context }: Machine): Scheduler.Scheduler {
+    return this.#realIo.watch(subject, Context.get(context, Scheduler.Scheduler))
+  }
+
+  /** Runs the test. If the test fails or is stuck, the error begins with the reason, followed by `describeCluster()`. */
+  async run<A>(test: Effect.Effect<A, unknown>, describeCluster: () => string): Promise<A> {
+    const exit = await this.#runUntilDeadline(test).catch((error: unknown) => Exit.die(error))
+    const realIo = this.#realIo.message
+    if (Exit.isSuccess(exit)) {
+      if (realIo !== undefined) console.warn(`TestCluster: ${realIo}`)
+      return exit.value
+    }
+    const cause = Cause.squash(exit.cause)
+    const reason = String(cause).replace(/^Error: /, "").trimEnd()
+    throw new Error(
+      [reason, ...realIo === undefined ? [] : [realIo], describeCluster(), ...this.#report()].join("\n"),
+      {
+        cause
+      }
+    )
+  }
+
+  async #runUntilDeadline<A>(test: Effect.Effect<A, unknown>): Promise<Exit.Exit<A, unknown>> {
+    // Unlike the nodes, the test logs to the console.
+    const context = this.machine.context.pipe(
+      Context.omit(Logger.CurrentLoggers),
+      Context.add(Scheduler.Scheduler, this.schedulerOf("the test", this.machine))
+    )
+    const fiber = Effect.runForkWith(context)(Effect.andThen(Effect.yieldNow, test))
+    const hasEnded = (): boolean => fiber.pollUnsafe() !== undefined
+    this.renewDeadline()
+    while (!hasEnded() && this.#timeline.nowMs < this.#deadlineMs) await this.#timeline.pass(this.#deadlineMs, hasEnded)
+    return fiber.pollUnsafe() ?? Exit.die(
+      new Error(
+        `The test is stuck: it has not ended or changed the cluster for ${this.#limitMs / 1000} virtual seconds. ` +
+          "Use advance to let more time pass, or raise the option timeLimit. Virtual time doesn't wait for real I/O."
+      )
+    )
+  }
+
+  #report(): ReadonlyArray<string> {
+    const history = this.#trace.lines.slice(-HISTORY_LINES)
+    return [
+      ...[...this.#waits].map(({ label, sinceMs }) => `Waiting since ${secondsOf(sinceMs)}: ${label}`),
+      `History until ${secondsOf(this.#timeline.nowMs)}:`,
+      ...history.map((line) => line.replace(/^[\d.]+/, (atMs) => secondsOf(Number(atMs)).padStart(11)))
+    ]
+  }
+
+  /** Gives the test its full time again, beginning after `afterMs`. */
+  renewDeadline(afterMs = 0): void {
+    this.#deadlineMs = Math.max(this.#deadlineMs, this.#timeline.nowMs + afterMs + this.#limitMs)
+  }
+
+  /** Adds a line to the history in the report. */
+  note(text: string): void {
+    this.#trace.remark(this.#timeline.nowMs, text)
+  }
+
+  /** Lists a wait in the report for as long as its effect runs. */
+  waitingFor<A, E, R>(label: string, effect: (wait: Wait) => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    return Effect.suspend(() => {
+      const wait = { label, sinceMs: this.#timeline.nowMs }
+      this.#waits.add(wait)
+      return Effect.ensuring(effect(wait), Effect.sync(() => this.#waits.delete(wait)))
+    })
+  }
+
+  /** Waits until `find` returns something. */
+  until<A>(label: string, find: () => A | undefined | false): Effect.Effect<A> {
+    const poll: Effect.Effect<A> = Effect.suspend(() => {
+      const found = find()
+      return found === undefined || found === false ? Effect.delay(poll, POLL_MS) : Effect.succeed(found)
+    })
+    return this.waitingFor(label, () => poll)
+  }
+
+  eventually<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, never, R> {
+    return this.waitingFor("eventually", (wait) => {
+      const attempt = (pauseMs: number): Effect.Effect<A, never, R> =>
+        Effect.catchCause(effect, (cause) => {
+          wait.label = `eventually, whose last attempt failed with ${summaryOf(cause)}`
+          return Effect.delay(Effect.suspend(() => attempt(Math.min(2 * pauseMs, MAX_PAUSE_MS))), pauseMs)
+        })
+      return attempt(POLL_MS)
+    })
+  }
+}
