@@ -17,7 +17,8 @@ import {
   countPendingSends,
   type ForwardedMessage,
   type Forwarding,
-  logWarning
+  logWarning,
+  RETURNED_BY_OPERATOR
 } from "../../src/services/extensionPoints.ts"
 import type { DeclaredInbox, InboxState, InboxType, MessageFailure } from "./declaration.ts"
 import { InboxFull } from "./InboxFull.ts"
@@ -62,9 +63,13 @@ export interface HostedInbox {
 
 export const bytesOf = ({ payload, start }: ForwardedMessage): number => payload.length + (start?.length ?? 0)
 
-/** Whether another deploy may let a message pass. With `start`, `NotRegistered` means that the start has failed. */
-const mayPassLater = ({ start }: ForwardedMessage, { reason }: MessageFailure): boolean =>
-  reason === "Crashed" || reason === "Unreadable" || (reason === "NotRegistered" && start !== undefined)
+/**
+ * Whether another deploy may let a message pass. With `start`, `NotRegistered` means that the start has failed. A message
+ * that an operator has returned is not retried, since it would kill nodes again.
+ */
+const mayPassLater = ({ start }: ForwardedMessage, { detail, reason }: MessageFailure): boolean =>
+  (reason === "Crashed" && detail !== RETURNED_BY_OPERATOR) || reason === "Unreadable" ||
+  (reason === "NotRegistered" && start !== undefined)
 
 export class InboxTurn {
   readonly #parts: HostedInbox

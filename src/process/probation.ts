@@ -6,7 +6,13 @@
 import { Deferred, Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hostedSworm.ts"
 import type { Self } from "../Process.ts"
-import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../protocol/rules/sends.ts"
+import {
+  EMPTY_LEDGER,
+  isRepeated,
+  type Receipt,
+  RETURNED_BY_OPERATOR,
+  type SendBatch
+} from "../protocol/rules/sends.ts"
 import { callError, type Envelope, rejectedCall } from "./envelope.ts"
 import { selfEnvelope } from "./explicitCommits.ts"
 import type { Attachments } from "./image/image.ts"
@@ -25,9 +31,14 @@ export interface Attempt {
   readonly isEndless?: boolean
   /**
    * Runs the work, and calls `onEnded` afterwards. `hasRunNoCode` says that no user code has run, so that the attempt
-   * doesn't prove the work harmless.
+   * doesn't prove the work harmless. `isMarked` means that a death of the node would be blamed on this attempt.
    */
-  readonly begin: (onEnded: (hasRunNoCode?: boolean) => void) => void
+  readonly begin: (onEnded: (hasRunNoCode?: boolean) => void, isMarked?: boolean) => void
+  /**
+   * Called in place of `begin` to return a send to its sender unhandled. `onReturned` is called once that is stored.
+   * Only the attempts of sends have this callback.
+   */
+  readonly returnUnhandled?: ((onReturned: () => void) => void) | undefined
   /** Called if the attempt never begins, because its process has stopped serving or a retry has replaced it. */
   readonly dropped?: () => void
   /**
@@ -41,6 +52,22 @@ export interface Attempt {
   readonly isOver?: () => boolean
 }
 
+/** The result of an operator's request to return a send. `send` describes the send. */
+export type ReturnOutcome =
+  | { readonly ok: true; readonly send: string }
+  | { readonly ok: false; readonly detail: string }
+
+const SEND_LABEL = "a send from "
+
+/** Whether the label of an attempt describes the delivery of a send. */
+export const isLabelOfSend = (label: string): boolean => label.startsWith(SEND_LABEL)
+
+const labelOfDelivery = ({ from, sends: [first] }: SendBatch): string =>
+  `${SEND_LABEL}"${from.name}" of "${from.sworm}" (message "${first!.tag}", number ${first!.number})`
+
+const isReturnedByOperator = (receipt: Receipt | undefined): boolean =>
+  receipt?.obstacle?._tag === "Refused" && receipt.obstacle.refusal.detail === RETURNED_BY_OPERATOR
+
 /**
  * Monitors the timers, sends and `run` of a process after a failover, since that work may have killed the previous
  * node. See `supervisor/probations.ts`.
@@ -53,6 +80,8 @@ export interface Probation {
   readonly quarantine: string | undefined
   /** Ends the quarantine. */
   release(): void
+  /** Returns the send that has caused the quarantine when its sender next delivers it, and then ends the quarantine. */
+  returnSuspectedSend(): Effect.Effect<ReturnOutcome>
   stored(): void
   onStoppedServing(): void
   onServing(): void
@@ -71,15 +100,30 @@ export const attemptOfSend = (
   if (tag === "Deliver" && isRepeated(process.image.parts.ledger ?? EMPTY_LEDGER, payload as SendBatch)) {
     return undefined
   }
+  const admit = (admitted: unknown, onAnswered: (receipt: Receipt | undefined) => void): void => {
+    const answer: Envelope["answer"] = (exit) => {
+      envelope.answer(exit)
+      onAnswered(exit._tag === "Success" ? exit.value as Receipt : undefined)
+    }
+    receive({ ...envelope, payload: admitted, answer, forward: () => envelope.forward(), isAdmitted: true })
+  }
+  const delivery = payload as SendBatch
+  // The sender delivers the other sends again. In a batch, the first send could be blamed for a later one.
+  const firstSendOnly = (): SendBatch => ({ ...delivery, sends: delivery.sends.slice(0, 1) })
+  const work: Pick<Attempt, "begin" | "label" | "returnUnhandled"> = tag === "TakeBack"
+    ? { label: "the return of a send", begin: (onEnded) => admit(payload, () => onEnded(false)) }
+    : {
+      label: labelOfDelivery(delivery),
+      begin: (onEnded, isMarked) =>
+        admit(isMarked === true ? firstSendOnly() : delivery, (receipt) => onEnded((receipt?.handled ?? 0) === 0)),
+      returnUnhandled: (onReturned) =>
+        admit(
+          { ...firstSendOnly(), isReturnedByOperator: true },
+          (receipt) => void (isReturnedByOperator(receipt) && onReturned())
+        )
+    }
   return {
-    label: tag === "Deliver" ? `a send from "${(payload as SendBatch).from.name}"` : "the return of a send",
-    begin: (onEnded) => {
-      const answer: Envelope["answer"] = (exit) => {
-        envelope.answer(exit)
-        onEnded(tag === "Deliver" && (exit._tag !== "Success" || (exit.value as Receipt).handled === 0))
-      }
-      receive({ ...envelope, answer, forward: () => envelope.forward(), isAdmitted: true })
-    },
+    ...work,
     dropped: () => envelope.answer(rejectedCall(process, "Stopped", "Superseded")),
     quarantined: (quarantineReason) =>
       envelope.answer(callError(process, "Crashed", `it is in quarantine: ${quarantineReason}`))

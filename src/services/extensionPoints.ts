@@ -22,6 +22,7 @@ export { orUndefined } from "../util/orUndefined.ts"
 
 export { checkName } from "../node/retries.ts"
 export { hash32 } from "../protocol/rules/hash.ts"
+export { RETURNED_BY_OPERATOR } from "../protocol/rules/sends.ts"
 export { countPendingSends, type ForwardedMessage, type Forwarding, forwardingTo } from "../storage/sends/forwarding.ts"
 export { exactMs } from "../util/clocks.ts"
 export { forkLogInScope, logWarning, throttledWarnings } from "../util/log.ts"

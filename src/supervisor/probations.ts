@@ -3,10 +3,10 @@
  * `protocol/rules/quarantine.ts`: each attempt at its work (a timer, a send or `run`) is first recorded in its claim.
  * If this node dies, that record, the _mark_, tells the next node which work was running.
  */
-import { Effect } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { Attempt, Probation } from "../process/probation.ts"
+import { type Attempt, isLabelOfSend, type Probation, type ReturnOutcome } from "../process/probation.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import * as Rules from "../protocol/rules/quarantine.ts"
@@ -32,6 +32,8 @@ const HEARTBEAT_TIMEOUT_MS = 5000
  * this time after `run` began.
  */
 const ENDLESS_RUN_TRIAL_MS = 15_000
+/** How long an operator's request to return a send waits for the sender, which retries at least every 6.4 seconds. */
+export const RETURN_WITHIN_MS = 20_000
 
 /**
  * Whether the database has been unavailable since the process's last failover or recorded attempt, for a reason other
@@ -109,6 +111,8 @@ class ProcessProbation implements Probation {
   #claimStatus: "unknown" | "awaited" | "stored" = "unknown"
   #trial: ProbationTrial | undefined
   #quarantineAlarm: Alarm | undefined
+  /** The requests of operators that wait for the next delivery of the suspected send. */
+  readonly #returnRequests = new Set<Deferred.Deferred<ReturnOutcome>>()
 
   constructor(parts: ProbationParts, process: LocalProcess, suspicion: Rules.Suspicion) {
     this.#parts = parts
@@ -119,10 +123,11 @@ class ProcessProbation implements Probation {
     const { name, sworm, type } = process
     const seconds = Math.ceil((suspicion.untilMs - process.wallMs()) / 1000)
     const pause = seconds <= 60 ? `${seconds} seconds` : `${Math.ceil(seconds / 60)} minutes`
+    const returnAdvice = isLabelOfSend(suspicion.attempt) ? "sworm return gives that send back unhandled, " : ""
     const next = type.implementation?.quarantine?.instead !== undefined
       ? ""
       : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${pause}, and then go on. ` +
-        "If it is the cause, correct that; sworm restart resumes it sooner, and sworm end deletes it"
+        `If it is the cause, correct that; ${returnAdvice}sworm restart resumes it sooner, and sworm end deletes it`
     parts.core.parts.fork(
       withLogSubject(process, logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
     )
@@ -138,6 +143,10 @@ class ProcessProbation implements Probation {
   }
 
   attempt(attempt: Attempt): void {
+    // The label that 0.5.0 has stored names only the sender, and is a prefix of today's label.
+    const isToBeReturned = this.#returnRequests.size > 0 && this.#suspicion.deaths > 0 &&
+      attempt.label.startsWith(this.#suspicion.attempt)
+    if (isToBeReturned && attempt.returnUnhandled) return attempt.returnUnhandled(() => this.#onReturned(attempt))
     const why = this.quarantine
     if (why !== undefined && attempt.quarantined !== undefined) return attempt.quarantined(why, () => this.release())
     const needsTrial = this.#isWatched(attempt)
@@ -203,6 +212,33 @@ class ProcessProbation implements Probation {
     this.#retryWaiting()
   }
 
+  returnSuspectedSend(): Effect.Effect<ReturnOutcome> {
+    const { attempt } = this.#suspicion
+    if (!isLabelOfSend(attempt)) {
+      return Exit.succeed({ ok: false, detail: `it is in quarantine because of ${attempt}, which is not a send to it` })
+    }
+    const request = Deferred.makeUnsafe<ReturnOutcome>()
+    this.#returnRequests.add(request)
+    const detail = `${attempt} was not delivered again and returned within ${RETURN_WITHIN_MS / 1000} seconds. ` +
+      "Check that the sender runs and that the store works, and try again"
+    return Effect.ensuring(
+      within(this.#parts.alarms, RETURN_WITHIN_MS, Deferred.await(request), Exit.succeed({ ok: false, detail })),
+      Effect.sync(() => this.#returnRequests.delete(request))
+    )
+  }
+
+  #onReturned({ label }: Attempt): void {
+    const process = this.#process
+    const text = `"${process.name}" of "${process.sworm}" has returned ${label} unhandled, and its quarantine is over`
+    this.#parts.core.parts.fork(withLogSubject(process, logWarning(text)))
+    this.#writeSuspicion(Rules.withoutDeaths(this.#suspicion))
+    const requests = [...this.#returnRequests]
+    this.#onceStored(() =>
+      requests.forEach((request) => Deferred.doneUnsafe(request, Exit.succeed({ ok: true, send: label })))
+    )
+    this.#retryWaiting()
+  }
+
   #awaitTrial(firstAttempt: Attempt): void {
     if (this.#trial !== undefined) return
     const { core, suspectQueue } = this.#parts
@@ -237,7 +273,7 @@ class ProcessProbation implements Probation {
       const markedAttempt = this.#waitingAttempts.find((attempt) => attempt.label === label)
       this.#waitingAttempts = this.#waitingAttempts.filter((attempt) => attempt !== markedAttempt)
       if (markedAttempt === undefined) return pass(true)
-      markedAttempt.begin(pass)
+      markedAttempt.begin(pass, true)
       // A timer or a send is short, so the next attempt waits for a trial of its own. `run` may never end, so the other
       // attempts proceed concurrently with it.
       if (markedAttempt.isOver !== undefined) this.#retryWaiting()

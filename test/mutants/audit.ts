@@ -9,7 +9,7 @@ export const auditMutants: ReadonlyArray<Mutant> = [
     id: "due-work-of-lost-side",
     what: "an idle copy ignores the due work of its lost rival",
     rule: "durable names: audit",
-    edits: edit(audit, "if (dueMs < wallMs() - AUDIT_MS) return true", "void dueMs, wallMs"),
+    edits: edit(audit, "dueMs < wallMs() - AUDIT_MS) return true", "wallMs() < 0) return true"),
     test: [lostSide, "fires the timers that the lost instance has stored"]
   },
   {

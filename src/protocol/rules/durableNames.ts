@@ -6,7 +6,7 @@
  */
 import { asArray, asCount, asMillis, asText, fail } from "../wire/decoders.ts"
 import { extrasOf, nextFiringMs, withExtras } from "./claimExtras.ts"
-import { wakeAt, withMissedTicks, withNextTicks } from "./timers.ts"
+import { wakeAt, withMissedTicks, withNextTicks, withoutWakeTimer } from "./timers.ts"
 import { type Claim, type Replicas, union } from "./claims.ts"
 import { msgpack } from "../wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../wire/entries.ts"
@@ -161,6 +161,23 @@ export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim 
     replicas: replicas === undefined ? undefined : LOST_REPLICAS,
     timers: isEarlier ? [...timers, wakeAt(dueMs)] : timers
   })
+}
+
+/**
+ * The due time of a record whose process has nothing to do but to resume its `run`. Such a record is due for as long as
+ * its process is in memory, and this time lets the frequent searches for due timers skip it.
+ */
+export const RESUME_DUE_MS = 0
+
+/**
+ * Returns the stored claim of a process that must wake as soon as no node has it in memory. A process with timers, sends
+ * or a lease is due at `wallMs`, because `RESUME_DUE_MS` would hide those from the searches.
+ */
+export const claimToResume = (claim: Claim, wallMs: number): Claim => {
+  const dueMs = dueAt(claim, wallMs)
+  if (dueMs !== undefined && dueMs <= wallMs) return claim
+  const timers = [...withoutWakeTimer(extrasOf(claim).timers), wakeAt(dueMs === undefined ? RESUME_DUE_MS : wallMs)]
+  return withExtras(claim, { timers })
 }
 
 /**

@@ -26,6 +26,8 @@ const SHORT_TRIAL_MS = 15_000
 const SHORT_TRIALS = 5
 /** The longest time for which a suspected process runs under observation. */
 const MAX_TRIAL_MS = 10 * 60_000
+/** The sender of a send retries within this time, which covers the timeout of a delivery and the longest pause. */
+const RETRIED_WITHIN_MS = 20_000
 const EARLY_RETRY_MS = 5000
 const FIRST_PAUSE_MS = 5 * 60_000
 /** The longest time for which a suspected process stays in quarantine before it is tried again. */
@@ -102,6 +104,17 @@ export const suspicionAfterPassedTrial = (before: Suspicion): Suspicion => ({
 })
 
 export const needsMarks = ({ takeovers }: Suspicion): boolean => takeovers >= TAKEOVERS_BEFORE_MARKING
+
+/**
+ * Whether the suspected work may be about to run again, so that the evidence must be kept. A send comes back only with
+ * its sender's next retry, which can be seconds after a failover or after the end of a quarantine.
+ */
+export const isEvidenceNeeded = (suspicion: Suspicion | undefined, nowMs: number): boolean =>
+  suspicion !== undefined && needsMarks(suspicion) &&
+  nowMs < Math.max(suspicion.atMs, suspicion.untilMs) + RETRIED_WITHIN_MS
+
+/** Returns the evidence after an operator has removed the work that killed the nodes. */
+export const withoutDeaths = (suspicion: Suspicion): Suspicion => ({ ...suspicion, ...NO_DEATHS })
 
 export const deathCountOfAttempt = (suspicion: Suspicion, attempt: string): number =>
   attempt === suspicion.attempt ? suspicion.deaths : 0

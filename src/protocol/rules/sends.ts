@@ -353,7 +353,12 @@ export interface SendBatch {
   readonly proof: Proof | undefined
   /** Whether the first send is rejected permanently if its handler dies again. */
   readonly isLastTry: boolean
+  /** Whether the first send is rejected without running its handler. Only the receiver's own node sets this field. */
+  readonly isReturnedByOperator?: boolean | undefined
 }
+
+/** The detail of the reason `Crashed` for a send that `sworm return` has returned. Inboxes recognize this string. */
+export const RETURNED_BY_OPERATOR = "an operator has returned it unhandled, because it was suspected of killing nodes"
 
 /** Why a receiver has not handled a send. */
 export type SendObstacle =

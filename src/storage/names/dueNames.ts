@@ -9,7 +9,12 @@
  * that fails. Until then the name is pending, and is retried independently of the cursor.
  */
 import { Effect } from "effect"
-import { DELETION_RETENTION_MS, deletionOf, type DurableName } from "../../protocol/rules/durableNames.ts"
+import {
+  DELETION_RETENTION_MS,
+  deletionOf,
+  type DurableName,
+  RESUME_DUE_MS
+} from "../../protocol/rules/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import type { WakeOutcome } from "../../Registry.ts"
 import { repeatWhile } from "../../util/pollingLoops.ts"
@@ -40,6 +45,11 @@ const OVERLAP_MS = 10_000
  * past its due time, and the writing node may be gone.
  */
 const RESCAN_INTERVAL_MS = 60_000
+/**
+ * How often the scanner also starts over with the processes that only resume their `run`. Nearly all of them are in
+ * memory, except during the first search after a change of the hosts.
+ */
+const RESUME_RESCAN_INTERVAL_MS = 10 * 60_000
 /**
  * The maximum number of due names that wait for a wake or its retry. The search returns later to the names that didn't
  * fit.
@@ -76,6 +86,8 @@ interface Cursor {
  * The cursor before all records, so that a node's first search finds the names that came due while no node was running.
  */
 const INITIAL_CURSOR: Cursor = { dueMs: -1, name: "" }
+/** The cursor after the records of the processes that only resume their `run`. */
+export const AFTER_RESUMING: Cursor = { dueMs: RESUME_DUE_MS + 1, name: "" }
 
 interface PendingName {
   readonly sinceMs: number
@@ -102,13 +114,23 @@ interface DueSearch {
   readonly unstarted: Set<string>
   /** The earliest due time of a name for which `pending` or `unstarted` had no room. */
   overflowMs: number
-  /** When the cursor was last at the start. */
+  /** When the cursor was last at `AFTER_RESUMING` or earlier, and when it was last at `INITIAL_CURSOR`. */
   rewoundMs: number
+  fullyRewoundMs: number
   /**
    * The progress of the search for timers that a wrong clock has set too far in the future. The search stays at the
    * first such timer until that timer is corrected.
    */
   ahead?: { readonly after: Cursor | undefined; readonly resumeMs: number; readonly found?: string } | undefined
+}
+
+const rewindIfDue = (search: DueSearch, nowMs: number): void => {
+  if (nowMs - search.rewoundMs < RESCAN_INTERVAL_MS) return
+  search.rewoundMs = nowMs
+  if (search.wakers === undefined && nowMs - search.fullyRewoundMs >= RESUME_RESCAN_INTERVAL_MS) {
+    search.cursor = INITIAL_CURSOR
+    search.fullyRewoundMs = nowMs
+  } else if (search.cursor.dueMs > RESUME_DUE_MS) search.cursor = AFTER_RESUMING
 }
 
 /** Erases the row of a deleted process from the snapshot store. */
@@ -200,7 +222,8 @@ export class DueNames {
       pending: new Map(),
       unstarted: new Set(),
       overflowMs: Infinity,
-      rewoundMs: nowMs()
+      rewoundMs: nowMs(),
+      fullyRewoundMs: nowMs()
     }
     this.#searches.set(sworm, search)
     return search
@@ -219,7 +242,7 @@ export class DueNames {
     // If the cursor is in the future, the clock has been set back, so the search for timers that are too far ahead
     // starts over.
     if (search.cursor.dueMs > untilMs) search.ahead = undefined
-    if (nowMs - search.rewoundMs >= RESCAN_INTERVAL_MS) [search.cursor, search.rewoundMs] = [INITIAL_CURSOR, nowMs]
+    rewindIfDue(search, nowMs)
     return Effect.gen({ self: this }, function* () {
       for (let after = search.cursor, hasMore = true; hasMore;) {
         const query = { after, untilMs, limit: PAGE_SIZE }

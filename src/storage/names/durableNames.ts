@@ -9,6 +9,7 @@
 import { Deferred, Effect, Equal, Exit } from "effect"
 import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
 import type { Host } from "../../node/placement/hosts.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Claim, Extras } from "../../protocol/rules/claims.ts"
 import * as Rules from "../../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
@@ -178,13 +179,31 @@ export class DurableNames {
    * renewed, if it was.
    */
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
+    this.#putClaim(sworm, name, claim, renewedMs, false)
+  }
+
+  /**
+   * Queues the last write of a process that falls asleep. The record then wakes the process only for its timers. The
+   * suspicion of killing nodes is cleared, so that the next wake begins a new count of failovers.
+   */
+  fallingAsleep(sworm: string, name: string, claim: Claim): void {
+    this.#putClaim(sworm, name, withExtras(claim, { suspicion: undefined }), undefined, true)
+  }
+
+  #putClaim(
+    sworm: string,
+    name: string,
+    claim: Claim | undefined,
+    renewedMs: number | undefined,
+    isFallingAsleep: boolean
+  ): void {
     if (claim?.mode !== "live" || !this.storesNamesOf(sworm)) return
     this.#signalChange()
     const cursor = this.#core.parts.processes.get(sworm, name)?.snapshots?.row
     if (cursor !== undefined) cursor.recordedTimerMs = earliestMs(extrasOf(claim).timers)
     if (this.#alreadyStoredClaims.delete(claim)) return
     if (this.#processWithoutWrites?.name === name && this.#processWithoutWrites.sworm === sworm) return
-    this.#writer!.put(sworm, name, this.#writeOf(sworm, name, claim, renewedMs))
+    this.#writer!.put(sworm, name, this.#writeOf(sworm, name, claim, renewedMs, isFallingAsleep))
   }
 
   /** Whether `store` is the store that has this node's durable names. */
@@ -201,7 +220,8 @@ export class DurableNames {
    * the process's row.
    */
   lend({ name, sworm }: NamedProcess, claim: Claim, extras: Partial<Extras>): LentRecord | undefined {
-    return this.#writer!.lend(sworm, name, this.#writeOf(sworm, name, claim), withExtras(claim, extras))
+    const finalClaim = this.#withResumption(sworm, name, withExtras(claim, extras))
+    return this.#writer!.lend(sworm, name, this.#writeOf(sworm, name, claim), finalClaim)
   }
 
   /**
@@ -217,14 +237,30 @@ export class DurableNames {
     }
   }
 
-  #writeOf(sworm: string, name: string, claim: Claim, renewedMs?: number): Rules.NameWrite {
+  /**
+   * Whether a process has to start again after all nodes have ended, although no message asks for it. A strict backend
+   * does that itself, since it stores the claims of all processes in memory.
+   */
+  resumes({ options, type }: LocalProcess): boolean {
+    return type.implementation?.run !== undefined && options.idleTimeoutMs === undefined &&
+      this.#core.parts.authority === undefined
+  }
+
+  #withResumption(sworm: string, name: string, storedClaim: Claim): Claim {
+    const { processes, wallMs } = this.#core.parts
+    const process = processes.get(sworm, name)
+    return process !== undefined && this.resumes(process) ? Rules.claimToResume(storedClaim, wallMs()) : storedClaim
+  }
+
+  #writeOf(sworm: string, name: string, claim: Claim, renewedMs?: number, isFallingAsleep = false): Rules.NameWrite {
     const { directory, node, processes, wallMs } = this.#core.parts
     const snapshots = processes.get(sworm, name)?.snapshots
     const mayHaveRival = snapshots !== undefined && this.mayHaveRival(sworm, claim)
+    const storedClaim = Rules.claimToStore(claim, wallMs(), snapshots?.dueMs)
     return {
       holder: node.section,
       atMs: wallMs(),
-      claim: Rules.claimToStore(claim, wallMs(), snapshots?.dueMs),
+      claim: isFallingAsleep ? storedClaim : this.#withResumption(sworm, name, storedClaim),
       preservesMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
       deletedIds: mayHaveRival ? directory.view(sworm, name).deletedIds : undefined,
       livedMs: Math.max(stampMillis(claim.start), processes.get(sworm, name)?.image.stored?.takenMs ?? 0),

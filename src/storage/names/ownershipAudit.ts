@@ -13,10 +13,11 @@
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { applyWrite, type DurableName } from "../../protocol/rules/durableNames.ts"
+import { applyWrite, type DurableName, RESUME_DUE_MS } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { repeatWhile } from "../../util/pollingLoops.ts"
 import { inGroups } from "../../util/timeSlicing.ts"
+import { AFTER_RESUMING } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 
@@ -52,7 +53,7 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
 }
 
 const overdueNames = (core: Core, durable: DurableNames, sworm: string): Effect.Effect<ReadonlySet<string>> => {
-  const query = () => ({ after: { dueMs: -1, name: "" }, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE_SIZE })
+  const query = () => ({ after: AFTER_RESUMING, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE_SIZE })
   const readOverdue = Effect.suspend(() => durable.access.due(sworm, query()))
   return Effect.map(Effect.orElseSucceed(readOverdue, () => []), (records) => new Set(records.map(({ name }) => name)))
 }
@@ -86,6 +87,6 @@ const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed:
  */
 const isAbandoned = (core: Core, { dueMs = Infinity, holder }: DurableName): boolean => {
   const { members, wallMs } = core.parts
-  if (dueMs < wallMs() - AUDIT_MS) return true
+  if (dueMs > RESUME_DUE_MS && dueMs < wallMs() - AUDIT_MS) return true
   return members.member(nodeOf(holder)) !== undefined && isClusterWhole(members)
 }

@@ -10,6 +10,7 @@
  *   This wait is limited, since a large cluster whose nodes are often replaced always has such a section;
  * - while a member doesn't support sleeping processes (`sleepSupport.ts`);
  * - if it has a link or a lease, or a timer that is overdue or due soon;
+ * - while it is suspected of killing nodes, since sleep erases that evidence;
  * - while its state has followers, since they would wake it again;
  * - while its `stop` hook and its finalizers run, which may change the state;
  * - until it has been idle for a second, so that a node which has woken it still finds it;
@@ -17,9 +18,9 @@
  */
 import { Effect, Iterable } from "effect"
 import { expireResponses } from "../../process/idempotentCalls.ts"
-import { withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt } from "../../protocol/rules/durableNames.ts"
+import { isEvidenceNeeded } from "../../protocol/rules/quarantine.ts"
 import { earliestMs } from "../../protocol/rules/timers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
@@ -154,8 +155,8 @@ export class SleepScheduler {
     if (claim === undefined || process.waiting > 0) return false
     const isStored = process.snapshots !== undefined && this.#core.parts.hasSnapshotStore
     if (!isStored && expireResponses(process)) return false
-    if (process.probation?.quarantine !== undefined) return false
     const nowMs = this.#core.parts.wallMs()
+    if (isEvidenceNeeded(claim.extras?.suspicion, nowMs)) return false
     // The process's own timers are checked as well, because `dueAt` skips the overdue tick of a repeating timer. The
     // attempts of that tick are counted only in memory.
     const dueMs = Math.min(dueAt(claim, nowMs) ?? Infinity, earliestMs(process.image.committedTimers))
@@ -183,18 +184,18 @@ export class SleepScheduler {
       if (commitOutcome === SUPERSEDED) mustReload = !(yield* process.snapshots!.storage.isOutdated(process))
       const claim = this.#onlyClaim(process)
       if (commitOutcome !== STORED || claim === undefined) return
-      // The name's record is written with the current due time of the next timer. The suspicion of killing nodes is
-      // cleared, so that the next wake begins a new count of failovers.
-      this.#durable.claimed(sworm, name, withExtras(claim, { suspicion: undefined }))
+      this.#durable.fallingAsleep(sworm, name, claim)
       const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
-      if (outcome !== "written" || this.#onlyClaim(process) !== claim) return
-      if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return
       // The process stays in memory if it was active during these writes, because it may have changes that the writes
       // lack.
-      if (this.#passiveProcesses.get(process) !== passivePeriod) return
-      if (process.image.history.hasUnstoredChange || process.isEnding) return
-      this.#passiveProcesses.delete(process)
-      yield* this.#snapshots.finalStates.exit(process, "asleep")
+      const isUnchanged = this.#onlyClaim(process) === claim && this.#passiveProcesses.get(process) === passivePeriod &&
+        process.status === "passive" && process.waiting === 0 && !process.isFollowed &&
+        !process.image.history.hasUnstoredChange && !process.isEnding
+      if (outcome === "written" && isUnchanged) {
+        this.#passiveProcesses.delete(process)
+        return yield* this.#snapshots.finalStates.exit(process, "asleep")
+      }
+      if (this.#durable.resumes(process)) this.#durable.claimed(sworm, name, this.#core.names.claimOf(process))
     })
     // An instance whose commit was rejected commits once more after the name's lock is released, because reloading the
     // stored state needs that lock.

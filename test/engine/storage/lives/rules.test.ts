@@ -4,6 +4,7 @@ import { Effect } from "effect"
 import { DELETION_RETENTION_MS } from "../../../../src/protocol/rules/durableNames.ts"
 import { highestLifeNumber } from "../../../../src/protocol/rules/lives.ts"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
 import { backends, type Carts, LEASE_MS, NAME, openCarts } from "./carts.ts"
 import { withEndedCopy } from "./deletedInstance.ts"
@@ -46,11 +47,17 @@ describe.each(backends)("on the %s backend", (backend) => {
   it("a durable process is created in one transaction, before any node sees it", async () => {
     const carts = await openCarts({ backend })
     const registering = carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "first" }))
-    await carts.arrival(({ method }) => method === "commit" || method === "write")
+    let firstWrite: RowCommit | undefined
+    await carts.arrival(({ args, method }) => {
+      if (method === "commit" || method === "write") firstWrite = args[0] as RowCommit
+      return firstWrite !== undefined
+    })
     assert.isFalse([..."abc"].some((id) => carts.cluster.isRegistered(id, NAME)))
     assert.isUndefined(registering.exit)
+    assert.isDefined(firstWrite!.record)
+    assert.isTrue(isEmptyRow(decodeRow(firstWrite!.data)))
     await carts.restart()
-    assert.isTrue(isEmptyRow((await carts.stored()).row!))
+    assert.isDefined((await carts.stored()).row)
     assert.strictEqual(await carts.add("b", 1), "first [1]")
   })
 
