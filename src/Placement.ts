@@ -410,8 +410,8 @@ const lowestId = (ids: ReadonlyArray<string>): string => ids.reduce((a, b) => a 
 
 /**
  * During a network partition, only the side with more than half of all members keeps running. If the halves are equal,
- * the side with the lowest node id wins. Dead members count until they are evicted (`forgetAfter`) or restart. Members
- * that left gracefully don't count. On PostgreSQL and etcd, a member counts only while it has a lease.
+ * the side with the lowest node id wins. A dead member counts until a node restarts with its id or at its address, until
+ * you run `sworm forget`, or until `forgetAfter` has passed. Members that left gracefully don't count. On PostgreSQL and etcd, a member counts only while it has a lease.
  */
 export const keepMajority = (then: Placement = rendezvous): Placement =>
   withSplitPolicy("keep-majority", (side, all) => {

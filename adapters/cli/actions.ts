@@ -6,7 +6,7 @@ import type { DrainProgress } from "../../src/Handoff.ts"
 import { whyTooDeep } from "../observe/depthLimit.ts"
 import { CommandError, ExitCode, post, streamLines } from "./httpClient.ts"
 import { commonFlags, type Output, printingOutput, processArguments, swormOf, withTarget } from "./options.ts"
-import { green } from "./output.ts"
+import { green, yellow } from "./output.ts"
 import { stdout } from "./stdio.ts"
 
 const successOutput = (message: string): Output => ({ json: { done: true }, text: green(message) })
@@ -40,6 +40,24 @@ export const restart = makeAction(
   "Restarts a process as if it had crashed, resumes a paused or quarantined process, or retries its failed timers",
   "is restarted, as after a crash"
 ).pipe(Command.withShortDescription("Restarts a process as after a crash. A durable state is kept"))
+
+export const returnSend = Command.make(
+  "return",
+  { ...commonFlags, ...processArguments },
+  printingOutput(function* ({ name, sworm }) {
+    const { done: send } = yield* post<{ readonly done: string }>("/return", {
+      sworm: yield* swormOf(sworm, name),
+      name
+    })
+    return successOutput(`"${name}" has returned ${send} unhandled, and its quarantine is over`)
+  })
+).pipe(
+  Command.withDescription(
+    "Makes a quarantined process return the send or inbox message that is suspected of killing nodes, without handling " +
+      "it. The sender gets the reason Crashed, and an inbox keeps the message as a dead letter"
+  ),
+  Command.withShortDescription("Returns the message that keeps a process in quarantine")
+)
 
 const payload = Argument.String("json").pipe(
   Argument.withDescription("The message's payload as JSON, if it has one"),
@@ -138,16 +156,25 @@ const PARTITION_WARNING =
   "If the node still runs behind a partition, it later joins as a new node: states that only it has can be lost " +
   "then, and processes that were deleted in the meantime can come back"
 
+const secondInstancesWarning = (sworms: ReadonlyArray<string>): string =>
+  `This side now has a majority, and starts the processes of ${sworms.map((sworm) => `"${sworm}"`).join(", ")}. ` +
+  "If the forgotten nodes are still running behind a partition, they run second instances of those processes: " +
+  "stop those nodes now"
+
 export const forget = Command.make(
   "forget",
   { ...commonFlags, node: Argument.String("node") },
   printingOutput(function* ({ node }) {
-    yield* post("/forget", { node })
-    return successOutput(`"${node}" is forgotten. ${PARTITION_WARNING}`)
+    const { gainedQuorum } = yield* post<{ readonly gainedQuorum?: ReadonlyArray<string> }>("/forget", { node })
+    const output = successOutput(`"${node}" is forgotten. ${PARTITION_WARNING}`)
+    if (gainedQuorum === undefined) return output
+    const warning = secondInstancesWarning(gainedQuorum)
+    return { json: { done: true, gainedQuorum, warning }, text: `${output.text}\n${yellow(`Warning: ${warning}`)}` }
   })
 ).pipe(
   Command.withDescription(
-    `Evicts a dead node that will never return, so that sleeping processes can leave memory again. ${PARTITION_WARNING}`
+    "Evicts a dead node whose machine you have confirmed as stopped. The node no longer counts towards a majority, " +
+      `and sleeping processes can leave memory again. ${PARTITION_WARNING}`
   ),
-  Command.withShortDescription("Evicts a dead node that will never return. Deletes no process")
+  Command.withShortDescription("Evicts a dead node that has certainly stopped. Deletes no process")
 )

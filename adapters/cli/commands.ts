@@ -4,7 +4,7 @@
  */
 import { Argument, Command, Flag } from "effect/cli"
 import { availableParallelism } from "node:os"
-import { call, cordon, drain, end, forget, move, restart, uncordon } from "./actions.ts"
+import { call, cordon, drain, end, forget, move, restart, returnSend, uncordon } from "./actions.ts"
 import { backupStore } from "./backup.ts"
 import { copy } from "./copy.ts"
 import { discard, inboxes, retry } from "./inboxes.ts"
@@ -52,7 +52,7 @@ export const sworm = Command.make("sworm").pipe(
   Command.withSubcommands([
     { group: "Inspect the cluster", commands: [status, doctor, members, top, events] },
     { group: "Inspect processes", commands: [ls, stored, find, explain] },
-    { group: "Manage processes", commands: [call, move, restart, reset, end] },
+    { group: "Manage processes", commands: [call, move, restart, returnSend, reset, end] },
     { group: "Manage inboxes", commands: [inboxes, retry, discard] },
     { group: "Manage workflows", commands: [workflows, resume, interrupt] },
     { group: "Manage nodes", commands: [runNodes, cordon, uncordon, drain, forget] },

@@ -27,4 +27,5 @@ const coloured = (code: number) => (text: string): string => isColoured() ? `\u0
 
 export const green: (text: string) => string = coloured(32)
 export const red: (text: string) => string = coloured(31)
+export const yellow: (text: string) => string = coloured(33)
 export const faint: (text: string) => string = coloured(2)

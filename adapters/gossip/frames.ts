@@ -154,6 +154,8 @@ const decodeDelta = (input: unknown): Delta => {
 
 const STATUSES: ReadonlyArray<Status> = ["alive", "leaving", "suspect", "dead", "left"]
 const PROBE_OUTCOMES = ["answered", "refused", "silent"] as const
+/** `confirmedStopped` travels as this label, because nodes of 0.5.0 pass labels on, but would drop a new field. */
+const STOPPED_LABEL = "sworm.stopped"
 
 const encodeUpdates = (updates: ReadonlyArray<Update>): ReadonlyArray<unknown> =>
   updates.map((update) => [
@@ -163,7 +165,7 @@ const encodeUpdates = (updates: ReadonlyArray<Update>): ReadonlyArray<unknown> =
     STATUSES.indexOf(update.status),
     update.address,
     update.synced,
-    Object.entries(update.labels).flat(),
+    [...Object.entries(update.labels).flat(), ...update.confirmedStopped === true ? [STOPPED_LABEL, "true"] : []],
     update.life ?? 0,
     update.cordoned === true,
     update.goneMs ?? 0,
@@ -180,6 +182,8 @@ const decodeUpdates = (input: unknown): ReadonlyArray<Update> =>
     if (labelPairs.length % 2 !== 0) fail("pairs of labels")
     const labelValues: Record<string, string> = Object.create(null)
     for (let i = 0; i + 1 < labelPairs.length; i += 2) labelValues[labelPairs[i]!] = labelPairs[i + 1]!
+    const confirmedStopped = asFlag(forgotten) && STOPPED_LABEL in labelValues
+    if (confirmedStopped) delete labelValues[STOPPED_LABEL]
     return {
       id: asText(id),
       boot: asCount(boot),
@@ -191,7 +195,8 @@ const decodeUpdates = (input: unknown): ReadonlyArray<Update> =>
       ...(asCount(life) === 0 ? {} : { life: asCount(life) }),
       ...(asFlag(cordoned) ? { cordoned: true } : {}),
       ...(asCount(goneMs) === 0 ? {} : { goneMs: asCount(goneMs) }),
-      ...(asFlag(forgotten) ? { forgotten: true } : {})
+      ...(asFlag(forgotten) ? { forgotten: true } : {}),
+      ...(confirmedStopped ? { confirmedStopped } : {})
     }
   })
 

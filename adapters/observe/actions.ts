@@ -51,6 +51,8 @@ const respondWithOutcome = <A>(action: Effect.Effect<A, unknown>): ResponseEffec
     onSuccess: (value) => json({ done: value ?? true })
   })
 
+const unsupported = Effect.fail("this backend does not support the operation")
+
 const CallBody = Schema.Struct({ ...processFields, message: ShortText, payload: Schema.optionalKey(Schema.Unknown) })
 
 const callHandler = (nodeInternals: NodeInternals | undefined, dispatch: Dispatch) =>
@@ -93,6 +95,21 @@ const callProcess = (
   })
 }
 
+/** Evicts a dead node. The response lists the sworms that gain a quorum, since they may now run on two sides. */
+const forgetHandler = (nodeInternals: NodeInternals | undefined) =>
+  withBody(Schema.Struct({ node: ShortText }), ({ node }) => {
+    if (nodeInternals === undefined) return respondWithOutcome(unsupported)
+    const stoppedSworms = nodeInternals.swormsWithoutQuorum()
+    return Effect.match(nodeInternals.forget(node), {
+      onFailure: (error) => errorResponse(reasonOf(error), 409),
+      onSuccess: () => {
+        const stillStopped = nodeInternals.swormsWithoutQuorum()
+        const gainedQuorum = stoppedSworms.filter((sworm) => !stillStopped.includes(sworm))
+        return json({ done: true, ...gainedQuorum.length > 0 && { gainedQuorum } })
+      }
+    })
+  })
+
 const drainHandler = ({ drain: drainHandler }: Handoff) =>
   withBody(
     Schema.Struct({ node: Schema.optionalKey(ShortText), seconds: Schema.optionalKey(Schema.Finite) }),
@@ -127,8 +144,16 @@ export const actionRoutes = Layer.effectDiscard(Effect.gen(function* () {
       Schema.Struct(processFields),
       ({ name, sworm }) =>
         respondWithOutcome(
-          nodeInternals?.restart(sworm, name) ?? Effect.fail("this backend does not support the operation")
+          nodeInternals?.restart(sworm, name) ?? unsupported
         )
+    )
+  )
+  yield* add(
+    "POST",
+    "/return",
+    withBody(
+      Schema.Struct(processFields),
+      ({ name, sworm }) => respondWithOutcome(nodeInternals?.returnSend(sworm, name) ?? unsupported)
     )
   )
   yield* add(
@@ -138,15 +163,7 @@ export const actionRoutes = Layer.effectDiscard(Effect.gen(function* () {
   )
   yield* add("POST", "/cordon", withBody(NodeBody, ({ node }) => respondWithOutcome(handoff.cordon(node))))
   yield* add("POST", "/uncordon", withBody(NodeBody, ({ node }) => respondWithOutcome(handoff.uncordon(node))))
-  yield* add(
-    "POST",
-    "/forget",
-    withBody(
-      Schema.Struct({ node: ShortText }),
-      ({ node }) =>
-        respondWithOutcome(nodeInternals?.forget(node) ?? Effect.fail("this backend does not support the operation"))
-    )
-  )
+  yield* add("POST", "/forget", forgetHandler(nodeInternals))
   yield* add("POST", "/drain", drainHandler(handoff))
   yield* add("POST", "/call", callHandler(nodeInternals, dispatch))
 }))

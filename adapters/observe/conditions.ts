@@ -2,6 +2,7 @@
  * The list of conditions: what can be wrong with a cluster and needs an operator. The log, `sworm status`, `sworm doctor`, the
  * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and an entry in troubleshooting.
  */
+import { LOST_QUORUM_ADVICE } from "../../src/node/placement/lostQuorum.ts"
 import { UNKNOWN_ROWS_ADVICE } from "../../src/protocol/rules/projections.ts"
 import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
 import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"
@@ -25,6 +26,7 @@ interface ConditionRule {
 export const CONDITIONS = [
   "StoreFails",
   "LeaseLost",
+  "QuorumLost",
   "StoreOverloaded",
   "StateUnreadable",
   "ProcessesPause",
@@ -50,6 +52,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
     isCritical: true,
     advice: { "lost lease": "make sure that the store runs, and that the node reaches it. The node returns by itself" }
   },
+  QuorumLost: { of: "processes", isCritical: true, advice: LOST_QUORUM_ADVICE },
   StoreOverloaded: {
     of: "store",
     advice: {
@@ -73,7 +76,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
     advice: {
       quarantine:
         "it keeps its data, and is tried again after a growing pause. Correct the cause; then sworm restart " +
-        "resumes it, or sworm end deletes it"
+        "resumes it, or sworm end deletes it. If the cause is a send or an inbox message, sworm return gives it back"
     }
   },
   StartsFail: {
@@ -85,7 +88,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
   },
   DeadNodeAwaited: {
     of: "processes",
-    advice: { "dead member": "start it again; if it is gone for good, run sworm forget with its id" }
+    advice: { "dead member": "start it again. If you have confirmed that it has stopped, run sworm forget with its id" }
   },
   TimersFail: {
     of: "processes",
@@ -143,7 +146,12 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
  * The kinds of problems for which every node reports the same cases. Adding up the nodes' counts would overcount these
  * kinds.
  */
-const CLUSTER_WIDE_KINDS: ReadonlyArray<string> = ["unreadable state", "waiting name", "dead member"]
+const CLUSTER_WIDE_KINDS: ReadonlyArray<string> = [
+  "unreadable state",
+  "waiting name",
+  "dead member",
+  ...Object.keys(LOST_QUORUM_ADVICE)
+]
 
 /** The current obstacles that one node reports, such as a failing store or a quarantined process. */
 export interface NodeObstacles {

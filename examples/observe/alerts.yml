@@ -94,6 +94,12 @@ groups:
         annotations:
           summary: "A node has lost its lease, and runs no process"
           action: "sworm doctor says where, why, and what to do"
+      - alert: SwormQuorumLost
+        expr: max by (job) (sworm_condition{condition="QuorumLost"}) > 0
+        for: 1m
+        annotations:
+          summary: "A sworm has lost its majority or quorum, and runs no processes on some nodes"
+          action: "sworm doctor names the unreachable members. Use sworm forget only for machines that are confirmed as stopped"
       - alert: SwormStoreOverloaded
         expr: max by (job) (sworm_condition{condition="StoreOverloaded"}) > 0
         for: 5m

@@ -69,7 +69,9 @@ export class MemberViews {
 
 export const sectionOf = (member: MemberRecord): SectionId => sectionId(member.id, member.boot)
 
-export const publicMember = ({ cordoned = false, hash: _, life: _life, ...member }: MemberRecord): Member => ({
+export const publicMember = (
+  { confirmedStopped: _stopped, cordoned = false, hash: _, life: _life, ...member }: MemberRecord
+): Member => ({
   ...member,
   cordoned
 })

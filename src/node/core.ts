@@ -56,8 +56,9 @@ export class Core {
     this.closingProcesses = new ClosingProcesses(parts)
     const { node, options: { stopWithinMs } } = parts
     const self = node.id
+    const warn = (text: string, kind: string): void => this.reports.warn(text, kind)
     this.hosts = new Hosts({ ...parts, self: () => node.section })
-    this.quorum = new Quorum({ ...parts, self, stopWithinMs, hosts: this.hosts })
+    this.quorum = new Quorum({ ...parts, self, stopWithinMs, hosts: this.hosts, warn })
     const { hosts, quorum } = this
     this.nodeSelector = new NodeSelector({
       ...parts,
@@ -67,7 +68,7 @@ export class Core {
       warn: (...line) => this.reports.warnAbout(...line)
     })
     this.awaitedNames = new AwaitedNames(parts, hosts)
-    this.badDeployDetector = new BadDeployDetector(parts, (text, kind) => this.reports.warn(text, kind))
+    this.badDeployDetector = new BadDeployDetector(parts, warn)
     this.launcher = new Launcher(this)
   }
 

@@ -280,7 +280,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "minority-runs-on",
     what: "the losing side of a split counts members that it has had no contact with for long",
     rule: "H20",
-    edits: edit(fence, "if (atMs >= cutoffMs) side.add(id)", "if (atMs >= 0 * cutoffMs) side.add(id)"),
+    edits: edit("src/node/placement/voters.ts", "if (atMs >= sinceMs)", "if (atMs >= 0 * sinceMs)"),
     seeds: [108],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",

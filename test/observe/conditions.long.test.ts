@@ -1,10 +1,12 @@
 // Each condition shows in the log, `status`, `doctor`, the dashboard and the metrics of every node, and then goes away.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Scope } from "effect"
-import { Handoff } from "@sworm/sworm"
+import { Handoff, Placement } from "@sworm/sworm"
 import { type ConditionName, CONDITIONS } from "../../adapters/observe/conditions.ts"
 import { billing, MemoryTable } from "../projection/billing.ts"
 import { atOnce, inside, namesOf } from "../engine/load/plant.ts"
+import { countersOf } from "../support/counters.ts"
+import { forget } from "../support/operator.ts"
 import { TIMEOUT_MS } from "../engine/support.ts"
 import {
   add,
@@ -28,6 +30,7 @@ interface Case {
   readonly remedy?: (cluster: WatchedCluster) => unknown
 }
 
+const withMajority = countersOf({ durable: false, placement: Placement.keepMajority() })
 const bug = () => Effect.die("a bug")
 const addToAll = (count: number) => Effect.forEach(namesOf(count), (name) => Effect.exit(add(name)), atOnce)
 const restart = (cluster: WatchedCluster) => cluster.get(Effect.flatMap(inside, (node) => node.restart("Carts", "one")))
@@ -65,6 +68,20 @@ const cases: ReadonlyArray<Case> = [
     condition: "LeaseLost",
     by: "an outage of an idle cluster's database",
     cause: ({ world }) => world.stores.change({ away: "silent" })
+  },
+  {
+    condition: "QuorumLost",
+    by: "dead nodes that were not replaced",
+    backend: "gossip",
+    cause: async (cluster) => {
+      for (const id of "ab") await cluster.get(Layer.buildWithScope(withMajority.Live, Scope.makeUnsafe()), id)
+      for (const id of "cde") cluster.start(id)
+      await cluster.pass(5000)
+      for (const id of "cde") cluster.world.crash(id)
+      await cluster.pass(15_000)
+      assert.match(await cluster.read("/doctor"), /can't reach \\"c\\", \\"d\\", \\"e\\".*confirmed as stopped/)
+    },
+    remedy: (cluster) => cluster.get(Effect.forEach(["c", "d"], forget))
   },
   {
     condition: "StoreOverloaded",
@@ -135,7 +152,7 @@ const cases: ReadonlyArray<Case> = [
       await cluster.pass(15_000)
       await cluster.get(Carts.use((carts) => carts.register("one", Guest, {}, { idleTimeout: 1000 })))
     },
-    remedy: (cluster) => cluster.get(Effect.flatMap(inside, (node) => node.forget("c")))
+    remedy: (cluster) => cluster.get(forget("c"))
   },
   ...(["Plan", "Repeat"] as const).map((tag): Case => ({
     condition: "TimersFail",

@@ -35,7 +35,10 @@ export interface GossipMembers extends Members {
    * (rule R11 in protocol.md).
    */
   readonly forgetLongestDead: (minDeadMs: number) => string | undefined
-  /** Evicts a member. Returns `false` if the member is not dead, or is still connected. */
+  /**
+   * Evicts a member that an operator has confirmed as stopped. Returns `false` if the member is not dead, or is still
+   * connected.
+   */
   readonly forget: (id: string) => boolean
   /**
    * Dials every address from discovery and every unconnected member, and completes when each dial has succeeded or
@@ -265,7 +268,8 @@ export const make = Effect.fnUntraced(function* (
     forget: (memberId) => {
       const member = swim.members.get(memberId)
       if (member?.status !== "dead" || transport.peers().some((peer) => peer.id === memberId)) return false
-      applyOutputs(swim.evict(member, now()))
+      // The higher incarnation lets this update override an earlier automatic eviction.
+      applyOutputs(swim.evict({ ...member, confirmedStopped: true, incarnation: member.incarnation + 1 }, now()))
       return true
     },
     self: () => swim.self,

@@ -207,7 +207,9 @@ export class Swim {
       if (update.id !== from && !this.roster.isAccepted(from)) continue
       const isRejectedEviction = update.forgotten === true && !acceptsEvictions &&
         this.roster.living(update.id) !== undefined
-      const reportedUpdate = isRejectedEviction ? { ...update, forgotten: undefined } : update
+      const reportedUpdate = isRejectedEviction
+        ? { ...update, forgotten: undefined, confirmedStopped: undefined }
+        : update
       const allegedlyDeadMember = this.#unconfirmedDeath(from, reportedUpdate)
       if (allegedlyDeadMember !== undefined) {
         this.#investigate(from, allegedlyDeadMember, reportedUpdate.incarnation, now)

@@ -34,6 +34,11 @@ export interface MemberRecord {
    * it are ignored until it rejoins, which increases `life` (rule R11 in protocol.md).
    */
   readonly forgotten?: boolean | undefined
+  /**
+   * Whether an operator has evicted the member, and has thereby confirmed that it has stopped. `false` by default.
+   * Invariant: `confirmedStopped` implies `forgotten`.
+   */
+  readonly confirmedStopped?: boolean | undefined
   /** The hash of the id, for rendezvous hashing. Each node computes the hash locally, so it is never sent. */
   readonly hash: number
 }

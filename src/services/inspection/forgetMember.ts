@@ -1,6 +1,6 @@
 /**
  * Lets an operator evict a dead member before `forgetAfter` has passed (rule R11 in protocol.md), if the operator knows
- * that the member will never return.
+ * that the member has stopped. The member then has no vote in a quorum.
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -16,6 +16,10 @@ export const awaitedMembers = ({ parts: { convergence, members } }: Core): Reado
     ? []
     : members.everyone().filter(({ forgotten, status }) => status === "dead" && forgotten !== true)
 
+/** Returns the sworms of this node for which the live members are too few to form a quorum. */
+export const swormsWithoutQuorum = ({ parts: { processes }, quorum }: Core): ReadonlyArray<string> =>
+  [...processes.sworms()].filter((hosted) => !quorum.doLiveMembersFormQuorum(hosted)).map(({ id }) => id)
+
 export const forgetMember = ({ parts: { convergence, members } }: Core, id: string): Effect.Effect<void, Unavailable> =>
   Effect.suspend(() => {
     const reject = (detail: string) => Effect.fail(new Unavailable({ operation: `forget "${id}"`, detail }))
@@ -24,9 +28,9 @@ export const forgetMember = ({ parts: { convergence, members } }: Core, id: stri
     if (member.status !== "dead" && member.status !== "left") {
       return reject(`it is ${member.status}, and can be reached. Stop it, or wait until it counts as dead`)
     }
-    // There is nothing to evict in three cases: the backend is strict and retains nothing for a node without a lease,
-    // the member has left, or the member has already been evicted.
-    if (convergence === undefined || member.status === "left" || member.forgotten === true) return Effect.void
+    // A strict backend retains nothing for a node without a lease. A member that was evicted automatically is evicted
+    // again, because it has a vote until an operator confirms that it has stopped.
+    if (convergence === undefined || member.status === "left" || member.confirmedStopped === true) return Effect.void
     if (convergence.forget === undefined) return reject("ask a member of the cluster, not a visitor")
     return Effect.flatMap(
       convergence.forget(id),

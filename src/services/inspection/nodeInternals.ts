@@ -21,12 +21,13 @@ import { type ConditionRequests, makeConditions } from "./conditions.ts"
 import { findMessage } from "./findMessage.ts"
 import { type FindLimits, findNames, type FoundNames } from "./findNames.ts"
 import { type FindView, makeFindView } from "./findView.ts"
-import { forgetMember } from "./forgetMember.ts"
+import { forgetMember, swormsWithoutQuorum } from "./forgetMember.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
 import { type SendTotals, sendTotals } from "./pendingSends.ts"
 import { type Obstacle, obstaclesOf } from "./problems.ts"
 import { type DetailsOf, makeDetails } from "./processDetails.ts"
 import { statusOf } from "./processReports.ts"
+import { makeReturnSend, type ReturnSend } from "./returnSend.ts"
 import { makeRestart, type RestartProcess } from "./restartProcess.ts"
 import { type Correct, makeCorrect } from "./stateCorrections.ts"
 import { makeStateReading, type StateReading } from "./storedStates.ts"
@@ -66,6 +67,8 @@ export interface NodeInternals extends ConditionRequests {
   readonly setObstacles: (found: ReadonlyArray<Obstacle>) => void
   /** Evicts a dead member. */
   readonly forget: (id: string) => Effect.Effect<void, Unavailable>
+  /** Returns the sworms of this node for which the live members are too few to form a quorum. */
+  readonly swormsWithoutQuorum: () => ReadonlyArray<string>
   /** Counts the processes and states that were lost when this node left, because no other node took them over. */
   readonly ended: () => { readonly processes: number; readonly states: number }
   /**
@@ -103,6 +106,7 @@ export interface NodeInternals extends ConditionRequests {
   readonly correct: Correct
   /** Restarts a process on any node, as if it had crashed. */
   readonly restart: RestartProcess
+  readonly returnSend: ReturnSend
   /** Sets or removes the listener for calls that this node makes. */
   readonly observeCalls: (observer: CallObserver | undefined) => void
   /**
@@ -151,6 +155,7 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
     record: makeClusterRecord(core, recorder),
     details: makeDetails(engine),
     restart: makeRestart(engine),
+    returnSend: makeReturnSend(core),
     states: makeStateReading(engine),
     projections: engine.projections,
     correct: makeCorrect(engine),
@@ -160,6 +165,7 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
     obstacles: () => obstaclesOf(engine),
     setObstacles: (found) => void (core.reports.obstacles = found),
     forget: (id) => forgetMember(core, id),
+    swormsWithoutQuorum: () => swormsWithoutQuorum(core),
     ended: () => shutdownLosses,
     sworms: () => directory.sworms(),
     names: (sworm) => countRunning(directory, sworm),

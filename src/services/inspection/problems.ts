@@ -2,6 +2,7 @@
  * Collects the problems of one node that need an operator. `sworm doctor` and `sworm status` show them from any node.
  */
 import { labelOf } from "../../model/hosted/hostedSworm.ts"
+import { describeLostQuorum, type LostQuorum } from "../../node/placement/lostQuorum.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { describeProjection, describeUnknownRows } from "../../protocol/rules/projections.ts"
@@ -34,6 +35,7 @@ export type ObstacleKind =
   | "names"
   | "overloaded store"
   | "lost lease"
+  | LostQuorum["kind"]
   | "unreadable state"
   | "crashed timer"
   | "unreadable timer"
@@ -106,6 +108,7 @@ export const obstaclesOf = (
   if (synced && status === "alive" && authority?.holds() === false) {
     add("lost lease", `"${id}" has lost its lease in ${authority.store}, and runs no process`)
   }
+  for (const loss of core.quorum.losses()) add(loss.kind, describeLostQuorum(loss, id))
   for (const sworm of directory.sworms()) {
     for (const name of directory.undecodable.names(sworm)) {
       const why = directory.isClaimed(sworm, name) ? directory.whyNot(sworm, name) : undefined

@@ -1,0 +1,24 @@
+/** Describes a lost quorum for operators. The log and the condition `QuorumLost` use the same words. */
+
+/** A sworm that runs no processes on this node, because too many members are unreachable. */
+export interface LostQuorum {
+  /** Evicting a member can restore a `"lost majority"`. A `"lost quorum"` needs the members themselves. */
+  readonly kind: "lost majority" | "lost quorum"
+  readonly sworm: string
+  readonly unreachableIds: ReadonlyArray<string>
+}
+
+const MAX_NAMED_MEMBERS = 20
+
+export const LOST_QUORUM_ADVICE: Readonly<Record<LostQuorum["kind"], string>> = {
+  "lost majority": "restore the network, or start those nodes again with their ids or addresses. Run sworm forget " +
+    "only for a node whose machine you have confirmed as stopped, since the unreachable nodes may be the live majority",
+  "lost quorum": "restore the network, or start those nodes or others that host the sworm"
+}
+
+export const describeLostQuorum = ({ kind, sworm, unreachableIds }: LostQuorum, self: string): string => {
+  const named = unreachableIds.slice(0, MAX_NAMED_MEMBERS).map((id) => `"${id}"`).join(", ")
+  const unnamedCount = unreachableIds.length - MAX_NAMED_MEMBERS
+  return `"${sworm}" has lost its ${kind === "lost majority" ? "majority" : "quorum"}, and runs no process on ` +
+    `"${self}", which can't reach ${named}${unnamedCount > 0 ? ` and ${unnamedCount} more` : ""}`
+}

@@ -1,0 +1,132 @@
+/** Tests which members have a vote in a majority, and what a sworm without a majority tells its operator. */
+import { Effect } from "effect"
+import { describe, expect, it } from "vitest"
+import { Membership, Placement, type Transport } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
+import { Counter, countersOf } from "../../../support/counters.ts"
+import { forget } from "../../../support/operator.ts"
+import { steer, TIMEOUT_MS } from "../../support.ts"
+
+const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority(steer) })
+
+type Cluster = TestCluster.Cluster<InstanceType<typeof Counters>>
+
+const add = (cluster: Cluster, node: string, name: string) =>
+  cluster.client(Counters, node).ensure(Counter, name, {}).Add()
+const members = Membership.Membership.use(({ members }) => members)
+const linesOfLoss = (cluster: Cluster) => cluster.warnings.filter((line) => line.includes("has lost its majority"))
+
+describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
+  it.each([0, 2000])(
+    "keeps serving through a crash loop with new ids and pauses of %i ms",
+    (pauseMs) =>
+      TestCluster.run(Live, {}, function* (cluster) {
+        for (let crashes = 1; crashes <= 6; crashes++) {
+          yield* cluster.add("x", { id: `x-${crashes}` })
+          // A replaced member delays no start, so this name needs no wait.
+          yield* Effect.timeout(add(cluster, "a", `new-${crashes}@b`), "2 seconds")
+          yield* cluster.kill("x")
+          yield* cluster.advance(pauseMs)
+          expect(yield* add(cluster, "a", "old@b")).toBe(crashes)
+        }
+        yield* cluster.advance("20 seconds")
+        expect(yield* add(cluster, "a", "old@b")).toBe(7)
+        expect(linesOfLoss(cluster)).toEqual([])
+      })
+  )
+
+  it("names the unreachable members once, and runs again when an operator has evicted them", () =>
+    TestCluster.run(Live, {}, function* (cluster) {
+      yield* add(cluster, "c", "one@c")
+      for (const node of "ab") yield* cluster.kill(node)
+      yield* cluster.advance("1 minute")
+      expect(linesOfLoss(cluster)).toEqual([
+        expect.stringMatching(/^c: "Counters" .* can't reach "a", "b"\. .* sworm forget only .* confirmed as stopped/)
+      ])
+      for (const node of "ab") yield* cluster.on("c", forget(node))
+      expect(yield* add(cluster, "c", "one@c")).toBe(2)
+    }))
+
+  it("tells a node that joins later which members an operator has evicted, without a visible label", () =>
+    TestCluster.run(Live, { nodes: ["a", "b", "c", "d"] }, function* (cluster) {
+      for (const node of "abc") {
+        yield* Effect.andThen(cluster.kill(node), cluster.eventually(cluster.on("d", forget(node))))
+      }
+      yield* cluster.add("e")
+      expect(yield* add(cluster, "e", "one@e")).toBe(1)
+      expect((yield* cluster.on("e", members)).map(({ labels }) => labels)).toEqual([{}, {}, {}, {}, {}])
+    }))
+
+  it("counts a member that was evicted automatically, until an operator evicts it too", () =>
+    TestCluster.run(
+      Live,
+      { nodes: ["a", "b", "c"], settings: { maxTombs: 1, tombAge: "1 second" } },
+      function* (cluster) {
+        yield* cluster.kill("a")
+        for (const name of ["1", "2", "3"]) {
+          yield* Effect.andThen(add(cluster, "b", name), cluster.client(Counters).unregister(name))
+        }
+        const isEvicted = () => cluster.warnings.some((line) => line.includes('"a" was evicted before forgetAfter'))
+        yield* cluster.eventually(Effect.sync(() => expect(isEvicted()).toBe(true)))
+        yield* add(cluster, "c", "one@c")
+        yield* cluster.kill("b")
+        yield* cluster.advance("20 seconds")
+        yield* cluster.on("c", forget("b"))
+        yield* cluster.advance("10 seconds")
+        expect(linesOfLoss(cluster).at(-1)).toContain(`can't reach "a"`)
+        expect(yield* Effect.isFailure(add(cluster, "c", "one@c"))).toBe(true)
+        yield* cluster.on("c", forget("a"))
+        expect(yield* add(cluster, "c", "one@c")).toBe(2)
+      }
+    ))
+
+  it("gives a member its vote back if the member returns after an operator has evicted it", () =>
+    TestCluster.run(Live, {}, function* (cluster) {
+      yield* cluster.partition(["a"], ["b", "c"])
+      yield* cluster.eventually(cluster.on("b", forget("a")))
+      yield* cluster.heal
+      yield* cluster.partition(["b"], ["a", "c"])
+      yield* cluster.advance("40 seconds")
+      expect(yield* Effect.isFailure(add(cluster, "b", "one@b"))).toBe(true)
+      expect(yield* add(cluster, "c", "one@c")).toBe(1)
+    }))
+
+  it("stops the minority if all nodes advertise one address by mistake", () =>
+    TestCluster.run(Live, { nodes: [] }, function* (cluster) {
+      const { network } = cluster.world
+      const { attach } = network
+      const withSharedAddress = (transport: Transport.Transport) => ({
+        ...transport,
+        address: "shared",
+        learn: () => {}
+      })
+      Object.assign(network, {
+        attach: (...args: Parameters<typeof attach>) => Effect.map(attach(...args), withSharedAddress)
+      })
+      for (const node of "abc") yield* Effect.andThen(cluster.add(node), cluster.advance("3 seconds"))
+      expect((yield* cluster.on("c", members)).map(({ address }) => address)).toEqual(["shared", "shared", "shared"])
+      yield* add(cluster, "c", "one@c")
+      yield* cluster.partition(["c"], ["a", "b"])
+      yield* cluster.advance("50 seconds")
+      expect(yield* Effect.isFailure(add(cluster, "c", "one@c"))).toBe(true)
+    }))
+})
+
+describe.each(["etcd", "postgres"] as const)("a node on %s that can't reach its database", (backend) => {
+  it.each([Placement.quorum(2, steer), Placement.keepMajority(steer)])(
+    "stops nothing on the other nodes, and serves again afterwards: $name",
+    (placement) => {
+      const { Counters, Live } = countersOf({ durable: true, placement })
+      return TestCluster.run(Live, { backend }, function* (cluster) {
+        const add = (node: string, name: string) => cluster.client(Counters, node).ensure(Counter, name, {}).Add()
+        yield* add("a", "old@c")
+        yield* cluster.partition(["c"], ["database"])
+        yield* cluster.advance("20 seconds")
+        expect([yield* add("a", "old@c"), yield* add("b", "new@b")]).toEqual([2, 1])
+        yield* cluster.heal
+        expect(yield* add("c", "later@c")).toBe(1)
+      })
+    },
+    TIMEOUT_MS
+  )
+})
