@@ -6,8 +6,8 @@ import type { EtcdOptions } from "./client.ts"
 /** The options of `Etcd.layerClient`. */
 export interface BackendOptions extends StoreOptions {
   /**
-   * The largest encoded state that can move, as on every strict backend. Etcd accepts requests of up to 1.5 MiB, unless
-   * you raise its `--max-request-bytes`. Default 1 MiB.
+   * The largest encoded state that etcd holds during a move, as on every strict backend. Etcd accepts requests of up to
+   * 1.5 MiB, unless you raise its `--max-request-bytes`. Default 1 MiB.
    */
   readonly maxKeptBytes?: number | undefined
 }

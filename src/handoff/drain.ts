@@ -123,16 +123,16 @@ export class Drainer {
 
   /**
    * Returns the processes that can move now. `isWaiting` is true if other processes may become movable later, for
-   * example because they are still starting.
+   * example because they are still starting, or because placement waits for a dead member to stop.
    */
   #findMovable(drain: Drain): { readonly movable: ReadonlyArray<LocalProcess>; readonly isWaiting: boolean } {
     const movable: Array<LocalProcess> = []
     let isWaiting = false
     for (const process of this.#core.parts.processes.all()) {
       if (!process.isMovable && !process.isPaused) isWaiting = true
-      else if (this.#reasonToNeverMove(process) === undefined && this.#pickTarget(drain, process) !== undefined) {
-        movable.push(process)
-      }
+      else if (this.#reasonToNeverMove(process) !== undefined) continue
+      else if (this.#core.quorum.awaitsDeadMembers(process.hosted)) isWaiting = true
+      else if (this.#pickTarget(drain, process) !== undefined) movable.push(process)
     }
     return { movable, isWaiting }
   }

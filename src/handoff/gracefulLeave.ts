@@ -110,19 +110,21 @@ export const makeHandOffAll = (
     const remainingProcesses = (): Array<
       LocalProcess
     > => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
+    const mayMove = (process: LocalProcess): boolean => !declinedMove.has(process) && !unmovable.has(process)
     const movableProcesses = (): Array<LocalProcess> =>
-      remainingProcesses().filter((process) =>
-        !declinedMove.has(process) && !unmovable.has(process) && nextTarget(process) !== undefined
-      )
+      remainingProcesses().filter((process) => mayMove(process) && nextTarget(process) !== undefined)
         .filter((process) => !process.isPaused || !triedPausedProcesses.has(process))
         .sort((a, b) => movePriority(b) - movePriority(a))
     /**
      * Whether this node should wait for a joining node, which might take a process whose state would be lost otherwise.
      */
     const awaitsTarget = (): boolean =>
-      hasNewMember(core) &&
+      hasNewMember(core) && remainingProcesses().some((process) => mayMove(process) && wouldLoseState(process))
+    /** Whether a process has no target only because a dead member may still be running, which is known within seconds. */
+    const awaitsDeadMembers = (): boolean =>
       remainingProcesses().some((process) =>
-        !declinedMove.has(process) && !unmovable.has(process) && wouldLoseState(process)
+        mayMove(process) && core.quorum.awaitsDeadMembers(process.hosted) &&
+        core.hosts.of(process.sworm, process.type.name).length > 0
       )
     const moveInRounds = Effect.fnUntraced(function* (limitMs: number) {
       // No move begins once the shutdown's overtime is used up, because a move can't be abandoned while it waits for
@@ -137,7 +139,7 @@ export const makeHandOffAll = (
           // This node waits for instances that are still moving here (status "prepared"). Their source node is about to
           // drop its copy of the state, so they must serve before they can close.
           const awaitsSource = remainingProcesses().some(({ status }) => status === "prepared")
-          if (!awaitsSource && (nowMs() >= targetUntilMs || !awaitsTarget())) return
+          if (!awaitsSource && !awaitsDeadMembers() && (nowMs() >= targetUntilMs || !awaitsTarget())) return
           yield* Effect.sleep(RECHECK_INTERVAL_MS)
           continue
         }
@@ -166,9 +168,12 @@ export const makeHandOffAll = (
       stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
     /** Completes when no process has moved for `standstillMs`, unless another target node is worth waiting for. */
     const awaitStandstill = Effect.gen(function* () {
-      let before = { left: Infinity, members: stayingMembers(core) }
-      while (remainingProcesses().length < before.left || hasSecondTarget() || hasLostTarget(before.members)) {
-        before = { left: remainingProcesses().length, members: stayingMembers(core) }
+      let before = { left: Infinity, members: stayingMembers(core), wasWaiting: false }
+      while (
+        remainingProcesses().length < before.left || hasSecondTarget() || hasLostTarget(before.members) ||
+        before.wasWaiting || awaitsDeadMembers()
+      ) {
+        before = { left: remainingProcesses().length, members: stayingMembers(core), wasWaiting: awaitsDeadMembers() }
         yield* Effect.sleep(options.standstillMs)
       }
     })

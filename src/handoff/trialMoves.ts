@@ -66,7 +66,7 @@ export class TypeTrials {
     const { name, sworm, type } = this.#process = process
     this.#apply({ _tag: "Accepted" })
     this.#beganMs = Infinity
-    const { dispatch: { timeoutMs: callTimeoutMs = 0 }, options: { handoffTimeoutMs } } = this.#core.parts
+    const { directory, dispatch: { timeoutMs: callTimeoutMs = 0 }, options: { handoffTimeoutMs } } = this.#core.parts
     const hasAcquire = type.implementation?.acquire !== undefined
     process.incomingMove.observeStart({
       limitMs: Trials.trialLimitMs(this.#state, withinMs, hasAcquire, { callTimeoutMs, handoffTimeoutMs }),
@@ -76,7 +76,8 @@ export class TypeTrials {
       },
       onEnded: (failure) => {
         if (failure === undefined) return this.#apply({ _tag: "Succeeded" })
-        this.#apply({ _tag: "Failed", tookMs: process.nowMs() - this.#beganMs })
+        const swormSize = [...directory.loads(sworm)].reduce((sum, [, load]) => sum + load, 0)
+        this.#apply({ _tag: "Failed", tookMs: process.nowMs() - this.#beganMs, swormSize })
         this.#lastFailure = { sworm, name, detail: failure }
         const text = `"${name}" of "${sworm}" could not start on this node, so rebalancing leaves the other processes`
         const retry = `of the type "${type.name}" where they are, and tries one of them later`

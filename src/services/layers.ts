@@ -132,8 +132,9 @@ export const layerOnStore = (
     const { maxStateBytes = 0 } = options
     if (maxStateBytes > resolved.maxKeptBytes) {
       yield* warn(
-        `Option maxStateBytes (${maxStateBytes}) is not met: ${store.name} keeps a state while it moves, so none above ` +
-          `maxKeptBytes (${resolved.maxKeptBytes}) can. Raise that, too`
+        `Option maxStateBytes (${maxStateBytes}) is not met: ${store.name} keeps a state while it moves, so a state ` +
+          `above maxKeptBytes (${resolved.maxKeptBytes}) moves only if a snapshot store has it, or if its node shuts ` +
+          "down. Raise maxKeptBytes, too"
       )
     }
     const backendName = hints.nameInMark ?? store.name

@@ -19,7 +19,7 @@ const abandoned = { _tag: "Abandoned" } as const
 const later = (isSuccess: boolean) => ({ _tag: "LaterStartEnded", isSuccess }) as const
 const starting: History = [accepted, { _tag: "Began", withinMs: 10_000 }]
 const success: History = [...starting, { _tag: "Succeeded" }]
-const down = (tookMs = 0): History => [...starting, { _tag: "Failed", tookMs }]
+const down = (tookMs = 0, swormSize = 200): History => [...starting, { _tag: "Failed", tookMs, swormSize }]
 const returned = (tookMs = 0): History => [...down(tookMs), { _tag: "Recovered" }]
 const times = (count: number, history: History): History => Array.from({ length: count }, () => history).flat()
 
@@ -47,6 +47,11 @@ it.each<[string, number, History]>([
   ["a success lies between two failures", 2000, [...returned(), ...success, ...returned()]],
   ["one process stays down", 3 * MINUTE, down()],
   ["the second process stays down", 6 * MINUTE, [...returned(), ...down()]],
+  ["one of 201 processes stays down", 2000, down(0, 201)],
+  ["two of 400 processes stay down", 3 * MINUTE, times(2, down(0, 400))],
+  ["three of a million processes stay down", 2000, times(3, down(0, 1e6))],
+  ["four of a million processes stay down", 3 * MINUTE, times(4, down(0, 1e6))],
+  ["five of a million processes stay down", 6 * MINUTE, times(5, down(0, 1e6))],
   ["many processes stay down", 60 * MINUTE, times(600, down())]
 ])("if %s, the next trial move waits %i ms", (_, pauseMs, history) => {
   const decisions = [pauseMs - 1, pauseMs].map((ms) => Trials.admission(...replay([...history, ms])))
@@ -55,7 +60,7 @@ it.each<[string, number, History]>([
 
 it.each<[string, boolean, History]>([
   ["the only process has failed", false, down()],
-  ["an offer was postponed before a failure", true, [accepted, postponed, { _tag: "Failed", tookMs: 0 }]],
+  ["an offer was postponed before a failure", true, [accepted, postponed, { _tag: "Failed", tookMs: 0, swormSize: 1 }]],
   ["an offer was postponed after a failure", true, [...returned(), postponed]],
   ["the next trial is starting", true, [...returned(), postponed, ...starting]],
   ["the next trial has succeeded", false, [...returned(), postponed, ...success]],

@@ -27,8 +27,9 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
    */
   readonly evictOnSuspicion?: boolean | undefined
   /**
-   * The maximum encoded size in bytes of a state that the store holds during a move. If the state is larger, the move
-   * fails with `HandoffError` and the process keeps running where it is. Default 1 MiB.
+   * The maximum encoded size in bytes of a state that the store holds during a move. A larger state moves without that
+   * copy if the snapshot store has the state, or if its node shuts down. Otherwise the move fails with `HandoffError`, and
+   * the process keeps running where it is. Default 1 MiB.
    */
   readonly maxKeptBytes?: number | undefined
   /**

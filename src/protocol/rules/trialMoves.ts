@@ -19,12 +19,20 @@ const MOVE_BACK_RESERVE_MS = 2000
  */
 export const MIN_RECOVERY_WAIT_MS = 180_000
 const MAX_RECOVERY_WAIT_MS = 3_600_000
+/**
+ * In a large sworm, some processes are always broken, such as those of devices that are offline. Before the first long
+ * wait, trials may therefore take down one process for each `PROCESSES_PER_RISKED`, up to `MAX_RISKED`.
+ */
+const PROCESSES_PER_RISKED = 200
+const MAX_RISKED = 4
 
 interface FailedTrials {
   /** The number of consecutive failures. The other fields describe the latest failure. */
   readonly count: number
   readonly atMs: number
   readonly tookMs: number
+  /** The number of processes that the sworm had. */
+  readonly swormSize: number
   /** Whether the process runs again, on any node, or no longer has to run. */
   readonly hasRecovered: boolean
 }
@@ -45,7 +53,7 @@ export type TrialEvent =
   /** The trial's start has begun, and the source expects it to take at most `withinMs`. */
   | { readonly _tag: "Began"; readonly withinMs: number }
   | { readonly _tag: "Succeeded" }
-  | { readonly _tag: "Failed"; readonly tookMs: number }
+  | { readonly _tag: "Failed"; readonly tookMs: number; readonly swormSize: number }
   /** The trial has ended without a result, for example because its process was deleted. */
   | { readonly _tag: "Abandoned" }
   | { readonly _tag: "Recovered" }
@@ -66,7 +74,8 @@ export const afterTrialEvent = (state: TrialState, event: TrialEvent, nowMs: num
       return { provenAtMs: nowMs }
     case "Failed": {
       const count = (failed?.count ?? 0) + 1
-      return { postponedAtMs, failed: { count, atMs: nowMs, tookMs: event.tookMs, hasRecovered: false } }
+      const { swormSize, tookMs } = event
+      return { postponedAtMs, failed: { count, atMs: nowMs, tookMs, swormSize, hasRecovered: false } }
     }
     case "Abandoned":
       return { ...state, current: undefined }
@@ -83,10 +92,15 @@ export const afterTrialEvent = (state: TrialState, event: TrialEvent, nowMs: num
 const isRecent = (atMs: number | undefined, nowMs: number): boolean =>
   atMs !== undefined && nowMs - atMs < RESULT_TTL_MS
 
-const pauseAfter = ({ count, hasRecovered, tookMs }: FailedTrials): number =>
-  hasRecovered
-    ? Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_PER_START * tookMs) * PAUSE_GROWTH ** (count - 1))
-    : Math.min(MAX_RECOVERY_WAIT_MS, MIN_RECOVERY_WAIT_MS * 2 ** (count - 1))
+const pauseAfter = ({ count, hasRecovered, swormSize, tookMs }: FailedTrials): number => {
+  if (hasRecovered) {
+    return Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_PER_START * tookMs) * PAUSE_GROWTH ** (count - 1))
+  }
+  const riskedCount = Math.max(1, Math.min(MAX_RISKED, Math.ceil(swormSize / PROCESSES_PER_RISKED)))
+  return count < riskedCount
+    ? MIN_PAUSE_MS
+    : Math.min(MAX_RECOVERY_WAIT_MS, MIN_RECOVERY_WAIT_MS * 2 ** (count - riskedCount))
+}
 
 export type TrialAdmission = "accept" | "trial" | "postpone"
 

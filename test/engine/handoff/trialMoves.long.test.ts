@@ -142,6 +142,24 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     }
   )
 
+  it.each([1, 2])("in a large sworm, %i broken processes delay the new node by seconds only", async (brokenCount) => {
+    const broken = new Set<string>()
+    const load: Load = (node, name) =>
+      broken.has(name) || (broken.size < brokenCount && broken.add(name)) ? fails(node, name) : Effect.void
+    const { isReady, untilMoved } = await addNode(load, { size: 450 })
+    await untilMoved(450 - brokenCount, 15_000)
+    expect(isReady()).toBe(true)
+  })
+
+  it("in a large sworm, an outage takes down one process in 200, and a bad deploy takes down none", async () => {
+    for (const [load, expectedDown] of [[fails, 3], [onNewNode(fails), 0]] as const) {
+      const { cluster, countDown, isReady, untilUnready } = await addNode(load, { size: 450 })
+      await untilUnready()
+      await cluster.always("the node is not ready", () => isReady() === false, MINUTE)
+      expect(await countDown()).toBe(expectedDown)
+    }
+  })
+
   it("if the first move, which tests the new node, hangs and can't be interrupted, the other processes still move", async () => {
     const device = Latch.makeUnsafe()
     let trial: string | undefined

@@ -1,0 +1,56 @@
+/** Tests the handoffs of a sworm with a quorum, while placement still waits for a killed node to stop. */
+import { Clock, Effect, Stream } from "effect"
+import { describe, expect, it } from "vitest"
+import { Handoff, Placement } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
+import { Counter, countersOf } from "../../support/counters.ts"
+import { steer, TIMEOUT_MS } from "../support.ts"
+
+const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority(steer) })
+const NAME = "one@d"
+
+/** Runs `leave` two seconds after the kill of other nodes. Returns its duration, and the next count of a process of "d". */
+const leaveAfterKill = (
+  killed: string,
+  settings: TestCluster.NodeSettings,
+  leave: (cluster: TestCluster.Cluster<InstanceType<typeof Counters>>) => Effect.Effect<unknown, unknown>
+) =>
+  TestCluster.run(Live, { nodes: [..."abcde"], settings, database: false }, function* (cluster) {
+    const counter = cluster.client(Counters, "a").ensure(Counter, NAME, {})
+    yield* counter.Add()
+    for (const node of killed) yield* cluster.kill(node)
+    yield* cluster.advance("2 seconds")
+    const sinceMs = yield* Clock.currentTimeMillis
+    yield* leave(cluster)
+    const tookMs = (yield* Clock.currentTimeMillis) - sinceMs
+    return { tookMs, count: yield* Effect.orElseSucceed(counter.Add(), () => undefined) }
+  })
+
+describe("just after a crash,", { timeout: TIMEOUT_MS }, () => {
+  it.each([6000, 12_000])("a leaving node waits for a target, if `stopWithin` is %i ms", async (stopWithin) => {
+    const { count, tookMs } = await leaveAfterKill("e", { stopWithin }, (cluster) => cluster.stop("d"))
+    expect(count).toBe(2)
+    expect(tookMs).toBeLessThan(1.5 * stopWithin)
+  })
+
+  it("a leaving node waits no longer than its `shutdownTimeout`", async () => {
+    const { tookMs } = await leaveAfterKill("e", { shutdownTimeout: 1000 }, (cluster) => cluster.stop("d"))
+    expect(tookMs).toBeLessThan(1100)
+  })
+
+  it("a leaving node doesn't wait if the remaining nodes have no quorum", async () => {
+    const { tookMs } = await leaveAfterKill("bce", {}, (cluster) => cluster.stop("d"))
+    expect(tookMs).toBeLessThan(100)
+  })
+
+  it("a drain waits for a target", async () => {
+    const drain = Handoff.Handoff.use(({ drain }) => Stream.runCollect(drain({ node: "d" })))
+    const { count } = await leaveAfterKill(
+      "e",
+      {},
+      (cluster) =>
+        Effect.map(cluster.on("a", drain), (reports) => expect(reports.at(-1)).toMatchObject({ moved: 1, left: 0 }))
+    )
+    expect(count).toBe(2)
+  })
+})
