@@ -158,6 +158,8 @@ export const serveCalls = <Self>(
       const warnAbout = (name: string, text: string) => withLogSubject({ sworm: id, name, node }, warn(text))
       const warnOfAllow = (name: string, text: string) =>
         warnRarely(`allow ${exposed.type.name}`, text, undefined, { sworm: id, name, node })
+      const warnOfMessage = (tag: string, name: string, text: string) =>
+        warnRarely(`message ${exposed.type.name} ${tag}`, text, undefined, { sworm: id, name, node })
       const [turns, windows] = [new CallTurns(), new CallConcurrency(nowMs)]
       const rules = {
         ...options,
@@ -166,6 +168,7 @@ export const serveCalls = <Self>(
         services,
         warnAbout,
         warnOfAllow,
+        warnOfMessage,
         turns,
         windows
       } as CallRules

@@ -92,6 +92,7 @@ export class SettingsCheck {
   /** Schedules a round of comparisons after the members or hosts have changed. */
   scheduleRound(): void {
     this.#needsRound = true
+    this.#core.parts.dispatch.callersWithSameSchemas.clear()
     if (!this.#isEnabled || this.#isComparing) return
     this.#isComparing = true
     this.#core.parts.fork(this.#runRounds)
@@ -112,11 +113,20 @@ export class SettingsCheck {
     const outcomes = yield* Effect.forEach(otherMembers, (member) => this.#requestSettings(member), {
       concurrency: REQUEST_CONCURRENCY
     })
+    if (!this.#needsRound) this.#listEqualPrograms()
     yield* this.#logDifferences()
     if (!outcomes.includes(false)) return
     this.#needsRound = true
     yield* Effect.sleep(RETRY_MS)
   })
+
+  /** Exempts the calls of nodes with equal settings, which include the schemas, from the search for dropped fields. */
+  #listEqualPrograms(): void {
+    const { print } = this.#ownSettings()
+    for (const [section, { settings }] of this.#responses) {
+      if (settings?.print === print) this.#core.parts.dispatch.callersWithSameSchemas.add(section)
+    }
+  }
 
   #otherMembers(): ReadonlyArray<MemberRecord> {
     const { members, node } = this.#core.parts

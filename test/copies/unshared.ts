@@ -16,6 +16,8 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/workflow/valueCodecs.ts codecs",
     "src/SwormError.ts cachedSchema",
     "src/model/schemas/ambiguousUnions.ts warningOf",
+    "src/model/schemas/droppedFields.ts checkOf",
+    "src/model/schemas/droppedFields.ts checkOfPayload",
     "src/model/schemas/masking.ts mayHaveUntraceableSecret",
     "src/model/schemas/plainSchema.ts reorderUnions",
     "src/model/schemas/unionMembers.ts fieldsOf",

@@ -156,7 +156,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-refusal-unrecorded",
     what: "a refused send counts as handled when it is repeated",
     rule: "sends: return",
-    edits: edit(receiving, "refusal: obstacle?.refusal }", "refusal: undefined }"),
+    edits: edit(receiving, "send, obstacle?.refusal)", "send, undefined)"),
     test: [repeated, "rejected before the loss of all nodes"]
   },
   {

@@ -1,8 +1,9 @@
 /**
- * Holds casts in the background while their receiver is not running, so that their sender can continue. Each receiver
- * has one queue. A queued cast is either sent in order, or reported as dropped.
+ * Holds casts in the background while their receiver is not running, or its node is not connected, so that their sender
+ * can continue. Each receiver has one queue. A queued cast is either sent in order, or reported as dropped.
  */
 import { Deferred, Effect, Exit, Latch } from "effect"
+import type { SectionId } from "../../protocol/rules/ids.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { repeatWhile } from "../../util/pollingLoops.ts"
 import type { Caller } from "./caller.ts"
@@ -102,6 +103,14 @@ export class CastQueues<Cast> {
     this.#remove(queue)
   }
 
+  /** Sends the casts that have waited for a connection to this node. */
+  flushToNode(section: SectionId): void {
+    for (const { name, sworm } of [...this.#queues.values()]) {
+      const location = this.#parts.directory.find(sworm, name)
+      if (location?.section === section) this.flush(sworm, name, location)
+    }
+  }
+
   /** Whether a process has published casts that wait for a receiver which is not overdue. */
   hasCastsOf(publisher: object): boolean {
     for (const { isOverdue, publishers } of this.#queues.values()) {
@@ -139,9 +148,11 @@ export class CastQueues<Cast> {
   /** Looks for the receiver, and expires casts, until the queue has been removed. */
   readonly #serve = Effect.fnUntraced({ self: this }, function* (this: CastQueues<Cast>, queue: CastQueue<Cast>) {
     for (let failedLookups = 0; this.#find(queue.sworm, queue.name) === queue; failedLookups++) {
-      yield* queue.casts.size > 0 ? this.#sendOrWait(queue, failedLookups) : this.#rememberAbsence(queue)
-      // A local process that has just written its claim serves after one yield.
+      // A local process that has just written its claim serves after one yield. No further change announces that, so a
+      // lookup before the yield would wait for the clock.
       yield* Effect.yieldNow
+      if (this.#find(queue.sworm, queue.name) !== queue) return
+      yield* queue.casts.size > 0 ? this.#sendOrWait(queue, failedLookups) : this.#rememberAbsence(queue)
     }
   })
 

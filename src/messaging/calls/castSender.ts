@@ -2,12 +2,13 @@
 import { Deferred, Effect, type Exit } from "effect"
 import type { Publication } from "../../Dispatch.ts"
 import { type CastNumber, CastNumbers } from "../../protocol/rules/casts.ts"
-import { nodeOf } from "../../protocol/rules/ids.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { CallError } from "../../SwormError.ts"
 import { type Forwarded, MAX_HOPS, type Numbered } from "../../protocol/wire/callFrames.ts"
 import type { Caller } from "./caller.ts"
 import { CastQueues, type CastRoute } from "./castQueues.ts"
 import type { CastReceiver } from "./castReceiver.ts"
+import type { Connections } from "./connections.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import type { Location } from "./locator.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -41,6 +42,8 @@ const REMOTE_WAIT_MS = 250
  */
 export const LOCAL_WAIT_MS = 2500
 
+const describeUnreachable = (section: SectionId): string => `"${nodeOf(section)}" can't be reached`
+
 const describeFullQueue = (size: number): string => `${size} casts are already waiting for its process to start`
 
 /** A cast, as its sender makes it. */
@@ -58,6 +61,7 @@ interface EncodedCast {
 export interface CastSenderParts extends RoutingParts {
   readonly fork: (effect: Effect.Effect<void>) => void
   readonly drops: DroppedCasts
+  readonly connections: Connections
   readonly caller: Pick<Caller, "awaitChange">
   /** Receives this node's own numbered casts, if their process is here. */
   readonly receiver: CastReceiver
@@ -75,7 +79,7 @@ export class CastSender {
     this.#parts = parts
     this.queues = new CastQueues({
       ...parts,
-      routeTo: (sworm, name, location) => this.#routeTo(sworm, name, location),
+      routeTo: (sworm, name, location) => this.#routeTo(sworm, name, location, true),
       drop: ({ outgoing }, why) => this.#drop(outgoing, why)
     })
   }
@@ -102,17 +106,28 @@ export class CastSender {
 
   /** Sends a cast to the known holder, after any queued casts. Returns `undefined` if no holder can receive it now. */
   #send(location: Location | undefined, cast: EncodedCast): boolean | undefined {
-    const { name, sworm } = cast.outgoing
+    const { name, publication, sworm } = cast.outgoing
     this.queues.flush(sworm, name, location)
-    return this.#routeTo(sworm, name, location)?.(cast)
+    const needsConnection = publication !== undefined || (this.queues.statusOf(sworm, name)?.casts.size ?? 0) > 0
+    return this.#routeTo(sworm, name, location, needsConnection)?.(cast)
   }
 
-  #routeTo(sworm: string, name: string, location: Location | undefined): CastRoute<EncodedCast> | undefined {
-    const { node, nowMs, processes } = this.#parts
+  /**
+   * Returns the route to the holder, if there is one. With `needsConnection`, a node that is not connected offers no route:
+   * the claims of a killed node remain until its failover, and the casts of `publish` wait for that instead of being lost.
+   */
+  #routeTo(
+    sworm: string,
+    name: string,
+    location: Location | undefined,
+    needsConnection: boolean
+  ): CastRoute<EncodedCast> | undefined {
+    const { connections, node, nowMs, processes } = this.#parts
     const process = processes.getProcessOrAdopted(sworm, location?.name ?? name)
     const isHere = process !== undefined && isOpen(process)
     if (!isHere && location?.isAdopted === true) return () => false
     if (!isHere && (location === undefined || location.section === node.section)) return undefined
+    if (!isHere && needsConnection && !connections.checkOrDial(location!.section)) return undefined
     return ({ encoded, outgoing }) => {
       const now = nowMs()
       if (outgoing.publication !== undefined) outgoing.publication.lastSentMs = now
@@ -206,9 +221,12 @@ export class CastSender {
   })
 
   #drop({ message, name, sworm }: OutgoingCast, cause?: string): false {
-    const { directory, drops } = this.#parts
+    const { directory, drops, node } = this.#parts
+    const holder = directory.find(sworm, name)?.section
     const why = cause ?? directory.lookupError?.(sworm, name) ?? directory.whyNot?.(sworm, name) ??
-      "no node ran its process in time"
+      (holder === undefined || holder === node.section
+        ? "no node ran its process in time"
+        : describeUnreachable(holder))
     drops.add(sworm, name, message.tag, why)
     return false
   }
@@ -242,7 +260,7 @@ export class CastSender {
     const forwarded = this.#toNumberedCast(outgoing, encoded, cast)
     if (this.#parts.receiver.send(nodeOf(section), MAX_HOPS, sworm, name, forwarded)) return true
     this.numbers.releaseLast(sworm, name)
-    this.#parts.drops.add(sworm, name, outgoing.message.tag, `"${nodeOf(section)}" can't be reached`)
+    this.#parts.drops.add(sworm, name, outgoing.message.tag, describeUnreachable(section))
     return false
   }
 

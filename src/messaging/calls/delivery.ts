@@ -12,6 +12,7 @@ import { labelOf, type Message } from "../../model/hosted/hostedSworm.ts"
 import { whyUnknownMessage } from "../../model/hosted/typeMismatches.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import { warnOfDroppedFields } from "../../process/droppedFieldWarning.ts"
 import { receiveBatch } from "../../process/mailbox.ts"
 import { exitForCaller, wasCallUndelivered, wasShed } from "../../process/notRunErrors.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
@@ -72,6 +73,8 @@ export class CallDelivery {
   readonly calls = new CallTable()
   readonly streams: OutboundStreams
   readonly casts: CastReceiver
+  /** The nodes that are known to declare the same messages as this node, so that no field of theirs can be dropped. */
+  readonly callersWithSameSchemas = new Set<SectionId>()
   readonly #parts: DeliveryParts
   /** Calls that wait or run here, by caller and number. */
   readonly #runningCalls = new Map<SectionId, Map<number, RunningCall>>()
@@ -161,6 +164,7 @@ export class CallDelivery {
     }
     const decoded = message.payload.decode(payload)
     if (decoded._tag === "Failure") return this.#reject(process, forwarded, "Encoding", describe(decoded))
+    if (!this.callersWithSameSchemas.has(caller)) warnOfDroppedFields(process, message, payload)
     const envelope: Envelope = {
       message,
       payload: decoded.value,

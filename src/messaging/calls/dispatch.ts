@@ -5,7 +5,7 @@ import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { describeInvalidPayload } from "../../model/schemas/errorMessages.ts"
 import type { LoadMonitor } from "../../process/loadMonitor.ts"
 import { isUndeliveredCallError, notRun } from "../../process/notRunErrors.ts"
-import { nodeOf } from "../../protocol/rules/ids.ts"
+import { nodeOf, sectionId } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { CallError } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
@@ -14,6 +14,7 @@ import type { ClosingSworms } from "./closingSworms.ts"
 import { monotonicMs } from "../../util/clocks.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { afterForDeadlines, later } from "../../util/alarms.ts"
+import { Connections } from "./connections.ts"
 import { DroppedCasts, type OnDropped } from "./droppedCasts.ts"
 import { currentHeaders } from "./headers.ts"
 import { FollowedViews } from "../../process/views/followedViews.ts"
@@ -43,6 +44,7 @@ export interface LocalDispatch extends Dispatch {
   readonly adopt: CallDelivery["adopt"]
   /** The table of remembered responses to calls. A process's responses move with the process to its next node. */
   readonly calls: CallDelivery["calls"]
+  readonly callersWithSameSchemas: CallDelivery["callersWithSameSchemas"]
   /** How far each process has handled the casts of each sender. This progress moves with the process. */
   readonly casts: Pick<CallDelivery["casts"], "progress" | "mergeDedup" | "takeOutOfOrder">
   /** The casts of this node that wait for their receivers to start. */
@@ -91,7 +93,15 @@ export const make = Effect.fnUntraced(function* (
   const refuse = makeConnectionRejecter(nowMs, forkScoped)
   const receiver = new CallReceiver({ ...parts, drops, fork: forkScoped, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
-  const castSender: CastSender = new CastSender({ ...parts, caller, drops, fork: forkScoped, receiver: delivery.casts })
+  const connections = new Connections(transport, nowMs)
+  const castSender: CastSender = new CastSender({
+    ...parts,
+    caller,
+    connections,
+    drops,
+    fork: forkScoped,
+    receiver: delivery.casts
+  })
 
   const rejectsStream = (name: string): CallError | undefined => loadMonitor.rejectsStream(name)
   const views = new FollowedViews({
@@ -121,12 +131,16 @@ export const make = Effect.fnUntraced(function* (
   }
   let wake = (): void => {}
   const unsubscribe = transport.subscribe({
-    up: ({ boot, id }) => {
+    up: (peer) => {
+      const { boot, id } = peer
       wake()
+      connections.onUp(peer)
+      castSender.queues.flushToNode(sectionId(id, boot))
       if ((disconnectedPeers.get(id)?.boot ?? boot) !== boot) loseStreams(id)
       disconnectedPeers.delete(id)
     },
     down: (peer) => {
+      connections.onDown(peer)
       caller.onNodeLost(peer.id, { _tag: "Lost" })
       views.disconnected(peer.id)
       if (caller.streams.size + delivery.streams.size === 0) return
@@ -301,6 +315,7 @@ export const make = Effect.fnUntraced(function* (
     observe: observing.set,
     adopt: (process, forwarded) => delivery.adopt(process, forwarded),
     calls: delivery.calls,
+    callersWithSameSchemas: delivery.callersWithSameSchemas,
     mergeDedup: delivery.mergeDedup,
     casts: delivery.casts,
     castQueues: castSender.queues,

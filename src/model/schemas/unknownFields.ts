@@ -21,7 +21,7 @@ export interface UnknownFields {
 }
 
 /** The schema of a struct or record in its encoded form, prepared for finding undeclared fields. */
-interface Struct {
+export interface Struct {
   readonly types: ReadonlyMap<string, AST>
   /**
    * The struct schemas that each field's value may match. The map is computed lazily, because a struct may contain
@@ -145,7 +145,7 @@ const schemasAtIndex = ({ elements, rest }: SchemaAST.Arrays, index: number): Re
 const NO_STRUCTS: ReadonlyArray<Struct> = []
 
 /** Returns the structs that a value may match. The result is empty if the schema preserves all fields of an object. */
-const structsOf = Function.memoize((type: AST): ReadonlyArray<Struct> => {
+export const structsOf = Function.memoize((type: AST): ReadonlyArray<Struct> => {
   if (type._tag !== "Objects" && type._tag !== "Union" && type._tag !== "Suspend") return NO_STRUCTS
   const members = membersOf(type)
   const preservesAllFields = members.some((member) => OPEN_TAGS.has(member._tag) || isEmptyStruct(member))
@@ -158,7 +158,7 @@ const OPEN_TAGS: ReadonlySet<string> = new Set(["Any", "Unknown", "ObjectKeyword
 const isEmptyStruct = (type: AST): boolean =>
   type._tag === "Objects" && type.propertySignatures.length + type.indexSignatures.length === 0
 
-const membersOf = (type: AST, ancestors: ReadonlyArray<AST> = []): ReadonlyArray<AST> => {
+export const membersOf = (type: AST, ancestors: ReadonlyArray<AST> = []): ReadonlyArray<AST> => {
   if (ancestors.includes(type)) return []
   if (type._tag === "Union") return type.types.flatMap((member) => membersOf(member, [...ancestors, type]))
   return type._tag === "Suspend" ? membersOf(type.thunk(), [...ancestors, type]) : [type]
@@ -193,13 +193,16 @@ const mayMatch = (type: AST, value: unknown): boolean =>
     ? !isDiscriminator(type) || type.types.some((member) => mayMatch(member, value))
     : type._tag !== "Literal" || type.literal === value
 
+export const matchesStruct = ({ discriminators }: Struct, value: Fields): boolean => {
+  for (const { name, type } of discriminators) {
+    const field = value[String(name)]
+    if (!(field === undefined ? SchemaAST.isOptional(type) : mayMatch(type, field))) return false
+  }
+  return true
+}
+
 const matchingStructs = (structs: ReadonlyArray<Struct>, value: Fields): ReadonlyArray<Struct> =>
-  structs.length === 1 ? structs : structs.filter(({ discriminators }) =>
-    discriminators.every(({ name, type }) => {
-      const field = value[String(name)]
-      return field === undefined ? SchemaAST.isOptional(type) : mayMatch(type, field)
-    })
-  )
+  structs.length === 1 ? structs : structs.filter((struct) => matchesStruct(struct, value))
 
 const isDeclared = (structs: ReadonlyArray<Struct>, key: string): boolean =>
   structs.some(({ records, types }) => types.has(key) || records.some(({ acceptsKey }) => acceptsKey(key)))

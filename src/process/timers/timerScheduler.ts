@@ -17,6 +17,7 @@ import { timerStateOfClaim } from "../image/image.ts"
 import type { IncomingMove } from "../incomingMove.ts"
 import { mailboxLimit } from "../mailboxLimits.ts"
 import type { OwnerOf } from "../owner.ts"
+import { warnOfDroppedFields } from "../droppedFieldWarning.ts"
 import type { Probation } from "../probation.ts"
 import type { ProcessBase } from "../processBase.ts"
 import type { Writer } from "../processImage.ts"
@@ -253,6 +254,7 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
       onEnded?.()
       return this.#setAlarms()
     }
+    warnOfDroppedFields(process, message, encoded)
     process.owner.timerFired?.(process, timer)
     const envelope: Envelope = {
       message,

@@ -19,9 +19,19 @@ export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array
   return catchAsFailure(() => Exit.succeed(new Uint8Array(msgpack.encode(encoded.value))))
 }
 
-export const fromBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<unknown, unknown> =>
-  // The bytes are copied, because the decoded value may share them, and a handler may mutate that value.
-  catchAsFailure(() => codec.decode(msgpack.decode(new Uint8Array(bytes))))
+/** Decodes a stored value. `onDecoded` receives the value's encoded form if that is valid. */
+export const fromBytes = (
+  codec: PlainCodec,
+  bytes: Uint8Array,
+  onDecoded?: (encoded: unknown) => void
+): Exit.Exit<unknown, unknown> =>
+  catchAsFailure(() => {
+    // The bytes are copied, because the decoded value may share them, and a handler may mutate that value.
+    const encoded = msgpack.decode(new Uint8Array(bytes))
+    const decoded = codec.decode(encoded)
+    if (decoded._tag === "Success") onDecoded?.(encoded)
+    return decoded
+  })
 
 export const invalidSend = (detail: string): InvalidInput => new InvalidInput({ what: "send", detail })
 

@@ -4,6 +4,7 @@
  */
 import { Cause, Effect, type Exit } from "effect"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
+import { warnOfDroppedFields } from "../../process/droppedFieldWarning.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { decodeSpan, inOwnSpan } from "../../process/tracing.ts"
@@ -98,17 +99,30 @@ const obstacleForFailure = (
   return countDeath() ? { _tag: "Refused", refusal: { reason: "Crashed", detail } } : { _tag: "Died", detail }
 }
 
+/** Stores the outcome of a send in the receiver's ledger, as a part of the current turn. */
+const recordOutcome = (
+  process: LocalProcess,
+  { from, series, to }: Rules.SendBatch,
+  { number }: DeliveredSend,
+  refusal: Rules.SendRejection | undefined
+): void => {
+  const record = { sworm: from.sworm, name: from.name, series, number, to, refusal }
+  process.image.changeLedger((ledger) => Rules.withRecord(ledger, record))
+}
+
 const handleSend = (
   process: LocalProcess,
   { defectCounts, waits }: ReceiverFacts,
   envelope: Envelope,
   steps: TurnSteps,
-  { from, isLastTry, series, sends, to }: Rules.SendBatch,
+  delivery: Rules.SendBatch,
   send: DeliveredSend
 ): Effect.Effect<Rules.SendObstacle | undefined> => {
+  const { from, isLastTry, sends, series } = delivery
   const { number, tag } = send
   const message = process.type.messages.get(tag)
-  const payload = message === undefined ? undefined : fromBytes(message.payload, send.payload)
+  const payload = message &&
+    fromBytes(message.payload, send.payload, (encoded) => warnOfDroppedFields(process, message, encoded))
   if (message === undefined || payload?._tag !== "Success") {
     const reason = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
     return Effect.succeed(retryLater(`its node can't read the send: ${reason}. It is kept for a program that can`))
@@ -127,8 +141,7 @@ const handleSend = (
         `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is rolled back`
       process.warn(`${text}: ${obstacle.detail}`, `send died ${process.sworm}`)
     } else if (obstacle === undefined || obstacle._tag === "Refused") {
-      const record = { sworm: from.sworm, name: from.name, series, number, to, refusal: obstacle?.refusal }
-      process.image.changeLedger((ledger) => Rules.withRecord(ledger, record))
+      recordOutcome(process, delivery, send, obstacle?.refusal)
     }
     return obstacle
   })
@@ -160,6 +173,11 @@ export const receive = Effect.fnUntraced(function* (
   let handled = 0
   const obstacle = obstacleOf(process, facts, delivery)
   if (obstacle !== undefined) return { handled, obstacle }
+  if (delivery.isReturnedByOperator === true) {
+    const refusal = { reason: "Crashed", detail: Rules.RETURNED_BY_OPERATOR } as const
+    recordOutcome(process, delivery, delivery.sends[0]!, refusal)
+    return { handled, obstacle: { _tag: "Refused", refusal } }
+  }
   const steps = new TurnSteps(process, envelope.turn!)
   const untilMs = process.nowMs() + MAX_TURN_MS
   for (const send of delivery.sends) {

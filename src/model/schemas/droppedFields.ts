@@ -1,0 +1,106 @@
+/**
+ * Finds the fields of an encoded payload that its schema doesn't declare. Decoding drops such fields, which happens when a
+ * later version of the program has sent the message.
+ */
+import { Function, SchemaAST } from "effect"
+import type { AST } from "effect/SchemaAST"
+import type { PlainCodec } from "../hosted/hostedSworm.ts"
+import { matchesStruct, membersOf, schemasAtKey, type Struct, structsOf } from "./unknownFields.ts"
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** Returns `true` if a value certainly has no undeclared field. */
+type Check = (value: unknown) => boolean
+
+const MAX_NAMED_FIELDS = 5
+const MAX_PATH_LENGTH = 100
+
+const NONE: ReadonlyArray<string> = []
+
+const arraysOf = (type: AST): ReadonlyArray<SchemaAST.Arrays> => membersOf(type).filter(SchemaAST.isArrays)
+
+/** Whether decoding can drop a field somewhere in an object or an array of this schema. */
+const mayDropFields = (type: AST): boolean => structsOf(type).length > 0 || arraysOf(type).length > 0
+
+const checkOfStruct = ({ records, types }: Struct): Check | undefined => {
+  const checkOfField = (type: AST): Check | null => mayDropFields(type) ? lazyCheckOf(type) : null
+  if (records.length === 1 && types.size === 0) {
+    const [{ acceptsKey, type }] = records as [Struct["records"][number]]
+    const check = checkOfField(type)
+    return (value) => {
+      for (const key in value as Fields) if (!acceptsKey(key) || check?.((value as Fields)[key]) === false) return false
+      return true
+    }
+  }
+  if (records.length > 0) return undefined
+  const checks = new Map([...types].map(([key, type]) => [key, checkOfField(type)]))
+  return (value) => {
+    for (const key in value as Fields) {
+      const check = checks.get(key)
+      if (check === undefined || (check !== null && !check((value as Fields)[key]))) return false
+    }
+    return true
+  }
+}
+
+const checkOfList = (element: AST): Check => {
+  const check = lazyCheckOf(element)
+  return (value) => (value as ReadonlyArray<unknown>).every(check)
+}
+
+/** The check is created at its first use, because a schema may contain itself. */
+const lazyCheckOf = (type: AST): Check => {
+  let check: Check | undefined
+  return (value) => typeof value !== "object" || value === null || (check ??= checkOf(type))(value)
+}
+
+/**
+ * Returns the check for the objects and arrays of a schema. It runs for most sends and for many calls, so structs,
+ * records, unions and lists are checked without allocations. Other schemas fall back to the search.
+ */
+const checkOf = Function.memoize((type: AST): Check => {
+  const [structs, arrays] = [structsOf(type), arraysOf(type)]
+  const search: Check = (value) => undeclaredPaths([type], value, "").length === 0
+  const structChecks = structs.map((struct) => checkOfStruct(struct) ?? search)
+  const checkUnion: Check = (value) => {
+    for (let index = 0; index < structs.length; index++) {
+      if (matchesStruct(structs[index]!, value as Fields) && structChecks[index]!(value)) return true
+    }
+    return structs.length === 0
+  }
+  const checkObject = structs.length === 1 ? structChecks[0]! : checkUnion
+  const isList = arrays.length === 1 && arrays[0]!.elements.length === 0 && arrays[0]!.rest.length === 1
+  const hasNestedFields = arrays.some(({ elements, rest }) => [...elements, ...rest].some(mayDropFields))
+  const checkArray = !hasNestedFields ? Function.constTrue : isList ? checkOfList(arrays[0]!.rest[0]!) : search
+  return (value) => Array.isArray(value) ? checkArray(value) : checkObject(value)
+})
+
+const checkOfPayload = Function.memoize((schema: AST): Check => checkOf(SchemaAST.toEncoded(schema)))
+
+/** Returns the paths of the fields that none of the possible schemas of a value declares. */
+const undeclaredPaths = (types: ReadonlyArray<AST>, value: unknown, path: string): ReadonlyArray<string> => {
+  if (typeof value !== "object" || value === null || !types.every(mayDropFields)) return []
+  const isArray = Array.isArray(value)
+  if (!isArray && types.every((type) => structsOf(type).length === 0)) return []
+  return Object.entries(value).flatMap(([key, field]) => {
+    const fieldPath = isArray ? `${path}[]` : path === "" ? key : `${path}.${key}`
+    const schemas = schemasAtKey(types, value as Fields, key)
+    return schemas.length > 0 ? undeclaredPaths(schemas, field, fieldPath) : isArray ? [] : [fieldPath]
+  })
+}
+
+/** Returns the paths of the fields that decoding has dropped from a valid payload, such as `items[].note`. */
+export const droppedFields = ({ schema }: Pick<PlainCodec, "schema">, encoded: unknown): ReadonlyArray<string> => {
+  if (typeof encoded !== "object" || encoded === null || checkOfPayload(schema)(encoded)) return NONE
+  return [...new Set(undeclaredPaths([SchemaAST.toEncoded(schema)], encoded, ""))]
+}
+
+/** Returns the warning for dropped fields. The sender chooses their names, so the list and each name are limited. */
+export const describeDroppedFields = (type: string, tag: string, paths: ReadonlyArray<string>): string => {
+  const named = paths.slice(0, MAX_NAMED_FIELDS).map((path) => `"${path.slice(0, MAX_PATH_LENGTH)}"`).join(", ")
+  const fields = paths.length === 1
+    ? `field ${named}`
+    : `fields ${named}${paths.length > MAX_NAMED_FIELDS ? ", …" : ""}`
+  return `The message "${tag}" of "${type}" is handled without its ${fields}, which this node's program doesn't declare. ` +
+    "Deploy the handlers of a new field before its callers"
+}

@@ -1,0 +1,82 @@
+/** Tests `publish` to members whose node is not connected: the casts either arrive in order, or are reported. */
+import { Effect, Layer, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { TestClock } from "effect/testing"
+import { describe, expect, it } from "vitest"
+import { Process, Sworm } from "@sworm/sworm"
+import * as Setup from "@sworm/sworm/setup"
+import { TestCluster } from "@sworm/sworm/testing"
+import { steer, TIMEOUT_MS } from "../support.ts"
+
+const Reader = Process.make("Reader", {
+  protocol: [Rpc.make("Tell", { payload: { n: Schema.Int } }), Rpc.make("Ping")]
+})
+
+const range = (length: number) => Array.from({ length }, (_, n) => n)
+
+const newsOf = (durable = false) => {
+  class News extends Sworm.Service<News>()("News", { processes: [Reader], durable, placement: steer }) {}
+  const received: Array<number> = []
+  const handlers = News.toLayer(Reader, {
+    init: () => Effect.void,
+    handlers: { Tell: ({ n }) => Effect.sync(() => void received.push(n)), Ping: () => Effect.void }
+  })
+  const join = News.use((news) => Effect.andThen(news.register("one@c", Reader, {}), news.join("all", "one@c")))
+  const publish = (count: number) =>
+    News.use((news) =>
+      Effect.forEach(range(count), (n) => Effect.delay(news.publish(Reader, "all", "Tell", { n }), 100))
+    )
+  return { News, Live: Layer.provide(News.layer, handlers), join, publish, received }
+}
+
+describe.each(TestCluster.backends)("publish on %s", { timeout: TIMEOUT_MS }, (backend) => {
+  it("keeps the casts to a killed node until the failover, and a later cast doesn't overtake them", () => {
+    const { Live, News, join, publish, received } = newsOf()
+    return TestCluster.run(Live, { backend }, function* (cluster) {
+      yield* cluster.on("a", join)
+      yield* cluster.kill("c")
+      yield* cluster.on("a", publish(20))
+      yield* cluster.client(News, "a").cast(Reader, "one@c", "Tell", { n: 20 })
+      yield* cluster.eventually(Effect.sync(() => expect(received).toEqual(range(21))))
+    })
+  })
+
+  it("reaches a member through a relay", () => {
+    const { Live, join, publish, received } = newsOf()
+    return TestCluster.run(Live, { backend }, function* (cluster) {
+      yield* cluster.on("a", join)
+      yield* cluster.partition(["a"], ["c"])
+      yield* cluster.advance("20 seconds")
+      yield* cluster.on("a", publish(20))
+      yield* cluster.eventually(Effect.sync(() => expect(received).toEqual(range(20))))
+    })
+  })
+})
+
+it("publish reports the casts for a node that keeps its lease but stays unreachable", () => {
+  const { Live, join, publish, received } = newsOf()
+  return TestCluster.run(Live, { backend: "postgres", nodes: ["a", "c"] }, function* (cluster) {
+    yield* cluster.on("a", join)
+    yield* cluster.partition(["a"], ["c"])
+    yield* cluster.advance("20 seconds")
+    yield* cluster.on("a", publish(1))
+    yield* cluster.advance("25 seconds")
+    expect(received).toEqual([])
+    expect(cluster.warnings.join("\n")).toMatch(/"one@c".*"c" can't be reached/)
+  })
+}, TIMEOUT_MS)
+
+it("publish wakes a sleeping member without waiting for a test clock", () => {
+  const { Live, News, join, received } = newsOf(true)
+  const test = Effect.gen(function* () {
+    const news = yield* News
+    yield* join
+    yield* TestClock.adjust("10 minutes")
+    expect(yield* news.members("all")).toEqual([])
+    yield* news.publish(Reader, "all", "Tell", { n: 0 })
+    yield* news.client(Reader, "one@c").Ping()
+    expect(received).toEqual([0])
+  })
+  const node = Layer.provideMerge(Setup.layer({ database: ":memory:" }), TestClock.layer())
+  return Effect.runPromise(Effect.provide(test, Layer.provideMerge(Live, node)))
+}, TIMEOUT_MS)
