@@ -26,6 +26,7 @@ export type Stage = TestStage | SimulationStage
 export const ciList: ReadonlyArray<string> = [
   // the engine
   "test/engine/process/",
+  "test/acceptance/",
   "test/conformance/memory.",
   "test/simulation/hashes.",
   "test/simulation/programs/",
