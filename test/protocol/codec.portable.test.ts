@@ -36,6 +36,10 @@ const plain: ReadonlyArray<unknown> = [
   new Date(0),
   new Date(1_700_000_000_123),
   new Date(-5),
+  new Date(2 ** 32 * 1000 - 1),
+  new Date(2 ** 32 * 1000),
+  new Date(2 ** 34 * 1000 + 1),
+  new Date(-8.64e15),
   5n,
   -(2n ** 63n),
   2n ** 64n - 1n
@@ -121,9 +125,14 @@ describe("the binary codec", () => {
       new Uint8Array([1, 2]).buffer,
       { toJSON: () => 1 },
       /a/g,
+      new Date(NaN),
       () => 1
     ]
     for (const value of values) assert.deepStrictEqual(copy(msgpack.encode([value])), copy(older.pack([value])))
+  })
+
+  it("decodes an invalid date as an invalid date", () => {
+    assert.isNaN((sent(new Date(NaN)) as Date).getTime())
   })
 
   it("encodes a typed array or a DataView as exactly the bytes that it covers", () => {
