@@ -8,7 +8,8 @@
  */
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/signal.ts"
-import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
+import { openReadCommitted, type PgServer } from "./dialling.ts"
+import { loadPg, type PgConfig, type PgModule } from "./driver.ts"
 import { findOrphans, queryWithTimeout, retag, terminateAbandoned } from "./orphanedSessions.ts"
 import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./planCaching.ts"
 import { PostgresError } from "./PostgresError.ts"

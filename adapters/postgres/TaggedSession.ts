@@ -5,7 +5,7 @@
  */
 import { Effect, Exit, Fiber, type Queue, Scope } from "effect"
 import type { SqlError } from "effect/sql"
-import type { DriverSession } from "./dialling.ts"
+import type { DriverSession } from "./driver.ts"
 import { PlanExpiry } from "./planCaching.ts"
 
 /** A row of a query's result, by column name. */

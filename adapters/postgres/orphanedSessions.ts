@@ -1,7 +1,7 @@
 /** Finds the sessions that the server still has after a node has closed or lost their connections. */
 import { Effect } from "effect"
 import { RESPONSE_MS_MAX } from "../sql/client.ts"
-import type { DriverSession } from "./dialling.ts"
+import type { DriverSession } from "./driver.ts"
 import { PostgresError, toPostgresError } from "./PostgresError.ts"
 import { type PgRow, TAG_PREFIX } from "./TaggedSession.ts"
 

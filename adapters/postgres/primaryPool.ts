@@ -5,7 +5,8 @@
 import { Effect, RcRef, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { type SqlConnection, SqlError } from "effect/sql"
-import { closingOnError, openPrimary, type PgConfig, type PgModule, type PgServer, requirePrimary } from "./dialling.ts"
+import { closingOnError, openPrimary, type PgServer, requirePrimary } from "./dialling.ts"
+import type { PgConfig, PgModule } from "./driver.ts"
 import { probeSession, sessionOf } from "./driverInternals.ts"
 import { type PostgresError, sqlStateOf } from "./PostgresError.ts"
 
