@@ -6,7 +6,7 @@ import { root, run, runTool } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
 import { findSnippets, type Snippet } from "../../scripts/snippets.ts"
 import { compilerTime_ms, itRuns, MISTAKE_OF_RELEASED } from "../support/snippets.ts"
-import { type Folders, read, type Release, releases, unpack } from "./version.ts"
+import { type Folders, read, type Release, releases, releasesSince, unpack } from "./version.ts"
 
 const foldersOf = Object.fromEntries(releases.map((release) => [release, unpack({}, release)])) as Record<
   Release,
@@ -59,6 +59,17 @@ for (const release of releases) {
     itRuns(changed, `${release}-${currentRuntimeName}`, MISTAKE_OF_RELEASED))
 }
 
+/** Runs the type checker with a configuration whose paths are absolute, or relative to `.reports`. */
+const expectValidTypes = async (
+  name: string,
+  options: Readonly<Record<"extends" | "include" | "exclude", unknown>>
+) => {
+  const config = join(root, `.reports/${name}.json`)
+  writeFileSync(config, JSON.stringify(options))
+  const { code, output } = await runTool("ts7/bin/tsc", ["--noEmit", "--project", config], { capture: true })
+  expect(output, `exit code ${code}`).toBe("")
+}
+
 describe("[U1] the released programs", () => {
   it("pass the type checker", async () => {
     const include: Array<string> = []
@@ -67,14 +78,22 @@ describe("[U1] the released programs", () => {
       const { today } = foldersOf[release]
       for (const file of ["api.test-d.ts", "features.test-d.ts"]) allowMore(today, `test/types/${file}`)
       include.push(`${today}/**/*.ts`)
-      // the first needs a browser's types, and the second tests the engine's own
-      exclude.push(`${today}/examples/auction/page`, `${today}/test/types/requests.test-d.ts`)
+      // Pages need a browser's types, and `requests.test-d.ts` tests the engine's own types.
+      exclude.push(`${today}/examples/*/page`, `${today}/test/types/requests.test-d.ts`)
     }
-    const config = join(root, ".reports/released-types.json")
-    writeFileSync(config, JSON.stringify({ extends: "../tsconfig.json", include, exclude }))
-    const { code, output } = await runTool("ts7/bin/tsc", ["--noEmit", "--project", config], { capture: true })
-    expect(output, `exit code ${code}`).toBe("")
+    await expectValidTypes("released-types", { extends: "../tsconfig.json", include, exclude })
   }, compilerTime_ms)
+
+  it(
+    "pass the type checker with a browser's types: the page of examples/editor",
+    () =>
+      expectValidTypes("released-page-types", {
+        extends: "../examples/editor/page/tsconfig.json",
+        include: releasesSince("3fa003e5").map((release) => `${foldersOf[release].today}/examples/editor/page`),
+        exclude: []
+      }),
+    compilerTime_ms
+  )
 
   /** Last output line of each example, if it succeeds. */
   const ends = {
