@@ -2,7 +2,7 @@
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import * as today from "@sworm/sworm"
-import { TestCluster, type TestClusterOptions } from "./testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "./engineCluster.ts"
 
 export const NAMES: ReadonlyArray<string> = Array.from({ length: 9 }, (_, at) => `feed${at}`)
 
@@ -46,10 +46,14 @@ export const feedsOn = (id: string, conditions: Conditions, options: FeedOptions
 }
 
 /** Starts a cluster with all `NAMES`, each of which has counted to 1. */
-export const startFeeds = async (options: FeedOptions = {}, setup: TestClusterOptions = {}, ids = ["a", "b", "c"]) => {
+export const startFeeds = async (
+  options: FeedOptions = {},
+  setup: EngineClusterOptions = {},
+  ids = ["a", "b", "c"]
+) => {
   const conditions = new Conditions()
   const apps = new Map([..."abc"].map((id) => [id, feedsOn(id, conditions, options)]))
-  const cluster = new TestCluster<Feeds, FeedsClient>((id) => apps.get(id)!, { silenceTimeoutMs: 4000, ...setup })
+  const cluster = new EngineCluster<Feeds, FeedsClient>((id) => apps.get(id)!, { silenceTimeoutMs: 4000, ...setup })
   const each = <A>(id: string, use: (feeds: FeedsClient, name: string) => Effect.Effect<A, unknown>) =>
     cluster.get(id, (feeds) => Effect.forEach(NAMES, (name) => use(feeds, name), { concurrency: "unbounded" }))
   const register = (id: string) => each(id, (feeds, name) => feeds.register(name, Feed, {}))

@@ -1,7 +1,7 @@
 /** Clusters that forget dead nodes early, because many names end meanwhile (PROTOCOL R11). */
 import { Registry, Supervisor } from "@sworm/sworm"
 import { Context, Effect, Stream } from "effect"
-import { type NodeSettings, TestCluster } from "./testCluster.ts"
+import { EngineCluster, type NodeSettings } from "./engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, type ThingsOptions } from "./support.ts"
 
 /** Evicts dead nodes early, but none that has been dead for less than two seconds. */
@@ -11,11 +11,11 @@ export const clusterOf = (
   seed: number,
   settings: NodeSettings = small,
   options: ThingsOptions = {}
-): TestCluster<Things> =>
-  new TestCluster(thingsOf(new Stage(), { redistribution: "passive", ...options }), { seed, settings })
+): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive", ...options }), { seed, settings })
 
 /** Names come and go; each leaves a tombstone at the node that it ran on. */
-export const churn = async (cluster: TestCluster<Things>, at: string, count: number): Promise<void> => {
+export const churn = async (cluster: EngineCluster<Things>, at: string, count: number): Promise<void> => {
   for (let i = 0; i < count; i++) {
     const name = `gone ${cluster.nowMs} ${i}@${at}`
     await cluster.get(
@@ -26,7 +26,7 @@ export const churn = async (cluster: TestCluster<Things>, at: string, count: num
 }
 
 /** Collects the evictions that a node reports. */
-export const listen = (cluster: TestCluster<Things>, id: string): ReadonlyArray<string> => {
+export const listen = (cluster: EngineCluster<Things>, id: string): ReadonlyArray<string> => {
   const told: Array<string> = []
   cluster.world.run(
     id,
@@ -42,5 +42,5 @@ export const listen = (cluster: TestCluster<Things>, id: string): ReadonlyArray<
 }
 
 /** The number of tombstones that a node has. */
-export const tombs = (cluster: TestCluster<Things>, id: string): number =>
+export const tombs = (cluster: EngineCluster<Things>, id: string): number =>
   cluster.look(id, Effect.map(Effect.flatMap(Registry.Registry, ({ tables }) => tables), (all) => all.tombs), NaN)

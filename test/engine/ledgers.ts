@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { type Handoff, Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
 import { account, accounting } from "../support/account.ts"
-import { TestCluster, type TestClusterOptions } from "./testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "./engineCluster.ts"
 
 export const protocol = [
   ...account.protocol,
@@ -82,15 +82,15 @@ const appOf = ({ beginHandoff, merges = true, resolved, run, ...sworm }: LedgerO
   return { service: Service, layer }
 }
 
-export type LedgerCluster = TestCluster<Ledgers, LedgersClient>
+export type LedgerCluster = EngineCluster<Ledgers, LedgersClient>
 
 export const clusterOf = async (
   ids: ReadonlyArray<string>,
-  options: TestClusterOptions = {},
+  options: EngineClusterOptions = {},
   ledger: LedgerOptions = {}
 ): Promise<LedgerCluster> => {
   const weather = { delay: { minMs: 1, maxMs: 5 } }
-  const cluster = new TestCluster<Ledgers, LedgersClient>(appOf(ledger), { weather, ...options })
+  const cluster = new EngineCluster<Ledgers, LedgersClient>(appOf(ledger), { weather, ...options })
   await cluster.form(...ids)
   return cluster
 }

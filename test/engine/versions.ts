@@ -3,7 +3,7 @@ import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { type App, steer } from "./support.ts"
-import { TestCluster, type TestClusterOptions } from "./testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "./engineCluster.ts"
 
 const protocol = [
   Rpc.make("Visit", { success: Schema.Int }),
@@ -59,14 +59,14 @@ export const old = version(Schema.Struct({ visits: Schema.Int, notes }), { visit
 const next = version(Schema.Struct({ visits: Schema.Int, notes, plan: Schema.String }), { visits: 0, plan: "free" })
 
 export type Users = Context.Service.Shape<typeof old.service>
-export type Versions = TestCluster<typeof old.service.Identifier, Users>
+export type Versions = EngineCluster<typeof old.service.Identifier, Users>
 export type Kind = "User" | "Member" | "Guest"
 
 const bare = { ...old, layer: Layer.succeed(old.service)({} as Users) }
 
 /** Nodes named `new…` run the later version, `bare…` none. */
-export const clusterOf = (options: TestClusterOptions = {}): Versions =>
-  new TestCluster(
+export const clusterOf = (options: EngineClusterOptions = {}): Versions =>
+  new EngineCluster(
     (id: string) => (id.startsWith("new") ? next : id.startsWith("bare") ? bare : old) as typeof old,
     options
   )

@@ -8,7 +8,7 @@ import { AuctionHouse, Lots, Wallets } from "../../examples/auction/auction.ts"
 import { tokenOf } from "../../examples/auction/login.ts"
 import { Payments, Unconfirmed } from "../../examples/auction/payments.ts"
 import { Provider } from "../../examples/auction/provider.ts"
-import { failureOf, TestCluster } from "../engine/testCluster.ts"
+import { EngineCluster, failureOf } from "../engine/engineCluster.ts"
 
 const SECONDS = 5
 
@@ -17,7 +17,7 @@ class Sale {
   readonly provider = new Provider()
   /** The outcome of each request to the payment service. */
   readonly requests: Array<string> = []
-  readonly cluster: TestCluster<Lots | Wallets, Lots["Service"]>
+  readonly cluster: EngineCluster<Lots | Wallets, Lots["Service"]>
   /** Counts each write of a snapshot twice: when it is requested, and when it is made. */
   writeSteps = 0
 
@@ -37,7 +37,7 @@ class Sale {
     const put: NonNullable<typeof memory.fenced>["put"] = (...args) =>
       step.pipe(Effect.andThen(memory.fenced!.put(...args)), Effect.tap(step))
     const store = { ...memory, fenced: { ...memory.fenced!, put } }
-    this.cluster = new TestCluster<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, {
+    this.cluster = new EngineCluster<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, {
       store,
       names: NameStore.makeMemory()
     })

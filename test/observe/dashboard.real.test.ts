@@ -11,11 +11,11 @@ import {
   SAMPLE_INTERVAL_MS
 } from "../../src/services/inspection/clusterRecord.ts"
 import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
-import { TestCluster } from "../engine/testCluster.ts"
+import { EngineCluster } from "../engine/engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../engine/support.ts"
 
 const clusterOf = (...ids: ReadonlyArray<string>) => {
-  const simulated = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+  const simulated = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
   const ask = <A>(id: string, of: (record: ClusterRecord) => Effect.Effect<A>): Promise<A> =>
     simulated.get(
       id,

@@ -27,7 +27,7 @@ class Station {
  * Simulated nodes that connect as soon as possible, and lose connections as soon as they are cut. `old` ones don't
  * support relays.
  */
-class TestCluster {
+class RelayCluster {
   readonly stations: ReadonlyMap<string, Station>
   readonly old: ReadonlySet<string>
   readonly cuts = new Set<string>()
@@ -162,7 +162,7 @@ class TestCluster {
 
 describe("a relay", () => {
   it("connects two nodes that can't reach each other, until they can", () => {
-    const cluster = new TestCluster(["a", "b", "c"])
+    const cluster = new RelayCluster(["a", "b", "c"])
     cluster.cut("a", "b")
     cluster.pass(1000)
     assert.isTrue(cluster.say("a", "b", "hello"))
@@ -177,7 +177,7 @@ describe("a relay", () => {
   })
 
   it("is replaced when it is lost", () => {
-    const cluster = new TestCluster(["a", "b", "c", "d"])
+    const cluster = new RelayCluster(["a", "b", "c", "d"])
     cluster.cut("a", "b")
     cluster.pass(1000)
     const via = cluster.at("a").events.at(-1)!.slice(-1)
@@ -190,7 +190,7 @@ describe("a relay", () => {
 
   it("is used only if it and the other end support relaying: an older node gets no frame that it can't read", () => {
     for (const old of ["b", "c"]) {
-      const cluster = new TestCluster(["a", "b", "c"], [old])
+      const cluster = new RelayCluster(["a", "b", "c"], [old])
       cluster.cut("a", "b")
       cluster.pass(5000)
       assert.isFalse(cluster.at("a").relays.isRelayed("b"))
@@ -199,7 +199,7 @@ describe("a relay", () => {
   })
 
   it("is never chained: two relays in a row connect nobody", () => {
-    const cluster = new TestCluster(["a", "b", "c", "d"])
+    const cluster = new RelayCluster(["a", "b", "c", "d"])
     for (const [one, other] of [["a", "c"], ["a", "d"], ["b", "d"]] as const) cluster.cut(one, other)
     cluster.pass(5000)
     assert.isTrue(cluster.at("a").relays.isRelayed("c"))
@@ -207,7 +207,7 @@ describe("a relay", () => {
   })
 
   it("carries many frames up to the size limit in order, protocol frames first", () => {
-    const cluster = new TestCluster(["a", "b", "c"])
+    const cluster = new RelayCluster(["a", "b", "c"])
     cluster.cut("a", "b")
     cluster.pass(1000)
     const large = "x".repeat(limits.maxFrameBytes)
@@ -221,7 +221,7 @@ describe("a relay", () => {
   })
 
   it("closes a connection when more than its limit waits for it", () => {
-    const cluster = new TestCluster(["a", "b", "c"])
+    const cluster = new RelayCluster(["a", "b", "c"])
     cluster.cut("a", "b")
     cluster.pass(1000)
     const frame = "x".repeat(limits.maxFrameBytes)
@@ -233,7 +233,7 @@ describe("a relay", () => {
   })
 
   it("closes a connection whose other end breaks the protocol, and stays connected itself", () => {
-    const cluster = new TestCluster(["a", "b", "c"])
+    const cluster = new RelayCluster(["a", "b", "c"])
     cluster.cut("a", "b")
     cluster.pass(1000)
     const { relays } = cluster.at("a")
@@ -243,7 +243,7 @@ describe("a relay", () => {
   })
 
   it("replaces a direct connection that the other side has lost", () => {
-    const cluster = new TestCluster(["a", "b", "c"])
+    const cluster = new RelayCluster(["a", "b", "c"])
     cluster.pass(5000)
     // the connection falls silent: a notices it first, and can't dial b
     cluster.cut("a", "b")
@@ -255,7 +255,7 @@ describe("a relay", () => {
   it.each([0, 500, 4000, 15_000])(
     "stays in use while direct connections carry data for %d ms only, and those are tried less and less often",
     (briefMs) => {
-      const cluster = new TestCluster(["a", "b", "c"])
+      const cluster = new RelayCluster(["a", "b", "c"])
       cluster.pass(100_000)
       const isHeard = (from: string, to: string): boolean =>
         cluster.at(from).relays.isConnected(to) ? cluster.isWell(from, to) : cluster.at(from).relays.isRelayed(to)
@@ -282,7 +282,7 @@ describe("a relay", () => {
 
   it("is not used with an older node whose connections last only a moment: each new connection is used", () => {
     for (const old of ["a", "b", "c"]) {
-      const cluster = new TestCluster(["a", "b", "c"], [old])
+      const cluster = new RelayCluster(["a", "b", "c"], [old])
       for (const pair of ["a b", "b a"]) cluster.brief.set(pair, 500)
       for (const [one, other] of [["a", "b"], ["b", "a"]] as const) {
         if (one === old) continue
@@ -300,7 +300,7 @@ describe("a relay", () => {
   })
 
   it("is not used after a single lost connection: the next direct one is used immediately", () => {
-    const cluster = new TestCluster(["a", "b", "c"])
+    const cluster = new RelayCluster(["a", "b", "c"])
     cluster.pass(1000)
     cluster.cut("a", "b")
     cluster.pass(1000)
@@ -314,7 +314,7 @@ describe("a relay", () => {
       const random = seededRandom(seed)
       const pick = <A>(items: ReadonlyArray<A>): A => items[Math.floor(random() * items.length)]!
       const ids = ["a", "b", "c", "d", "e", "f"].slice(0, 3 + Math.floor(random() * 4))
-      const cluster = new TestCluster(ids, ids.filter(() => random() < 0.15))
+      const cluster = new RelayCluster(ids, ids.filter(() => random() < 0.15))
       const knowing = ids.filter((id) => !cluster.old.has(id))
       let next = 0
       for (let step = 0; step < 60; step++) {

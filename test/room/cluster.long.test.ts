@@ -7,7 +7,7 @@ import { Process, Sworm, Versions } from "@sworm/sworm"
 import * as Room from "@sworm/sworm/room"
 import * as Remote from "@sworm/sworm/remote"
 import type { ServedExtension } from "../../adapters/web/extensions.ts"
-import { TestCluster } from "../engine/testCluster.ts"
+import { EngineCluster } from "../engine/engineCluster.ts"
 
 const Lines = Schema.Array(Schema.String)
 const [V1, V2] = [Schema.Struct({ user: Schema.String }), Schema.Struct({ name: Schema.String })]
@@ -66,7 +66,7 @@ const deployment = (version: 0 | 1 | 2, closes: Array<string> = [], reminds = fa
 
 const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]) => {
   let app = first
-  const cluster = new TestCluster(() => app, { transactions: true, silenceTimeoutMs: 4000 })
+  const cluster = new EngineCluster(() => app, { transactions: true, silenceTimeoutMs: 4000 })
   await cluster.form(...ids)
   const clientOf = Effect.suspend(() => Effect.map(app.service, (talks) => talks.client(app.Talk, "r")))
   const run = async <A>(

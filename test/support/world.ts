@@ -1,4 +1,4 @@
-/** A simulated world for tests that build their nodes' layers themselves. Other tests use `TestCluster`. */
+/** A simulated world for tests that build their nodes' layers themselves. Other tests use `TestCluster` or `EngineCluster`. */
 import { Cause, type Effect, Exit } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
 

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest"
 import { Placement, Process, Sworm, View } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
-import { TestCluster } from "../engine/testCluster.ts"
+import { EngineCluster } from "../engine/engineCluster.ts"
 import { type Ask, asking } from "./routes.ts"
 
 const LARGE = new Uint8Array(800_000)
@@ -38,7 +38,7 @@ const DocLayer = Docs.toLayer(Doc, {
 
 const open = async () => {
   const usedPercent: Record<string, number> = {}
-  const cluster = new TestCluster({ service: Docs, layer: Layer.provide(Docs.layer, DocLayer) }, {
+  const cluster = new EngineCluster({ service: Docs, layer: Layer.provide(Docs.layer, DocLayer) }, {
     memory: (id) => () => [{ of: "heap", usedBytes: (usedPercent[id] ?? 10) * 1e6, limitBytes: 1e8 }]
   })
   await cluster.form("holder", "other")

@@ -12,7 +12,7 @@ import * as Web from "@sworm/sworm/web"
 import * as Yjs from "@sworm/sworm/yjs"
 import type { WebSocketLike } from "../../adapters/remote/webSocket.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import { TestCluster } from "../engine/testCluster.ts"
+import { EngineCluster } from "../engine/engineCluster.ts"
 import { serverOf, Wire } from "../web/virtual/wire.ts"
 import * as ListedPage from "./listing/doc.ts"
 import { makeProgram, type Program } from "./programs.ts"
@@ -59,7 +59,7 @@ type Docs = InstanceType<Program["service"]>
 export class Site {
   /** The program of the nodes that start from now on. */
   program: Program
-  readonly cluster: TestCluster<Docs, Program["service"]["Service"]>
+  readonly cluster: EngineCluster<Docs, Program["service"]["Service"]>
   readonly wires = new Map<string, Wire>()
   /** The tags of all messages that have reached a web server. */
   readonly tags: Array<string> = []
@@ -69,7 +69,7 @@ export class Site {
 
   private constructor(program: Program, seed: number) {
     this.program = program
-    this.cluster = new TestCluster(() => this.program, { seed, transactions: true, strict: () => ({}) })
+    this.cluster = new EngineCluster(() => this.program, { seed, transactions: true, strict: () => ({}) })
   }
 
   /** Starts the nodes `n1`, `n2` and so on, and creates the document. */

@@ -2,7 +2,7 @@
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 export const backends = ["gossip", "strict"] as const
 
@@ -76,7 +76,7 @@ export const openMeters = async (
       returned: ({ detail }) => Effect.die(detail)
     })
   ])
-  const cluster = new TestCluster({ service: Meters, layer: Layer.merge(layer, more) }, {
+  const cluster = new EngineCluster({ service: Meters, layer: Layer.merge(layer, more) }, {
     transactions: true,
     weather: { delay: { minMs: 0.01, maxMs: 0.01 } },
     strict: () => backend === "strict" ? { sleepingNames: true } : undefined

@@ -4,7 +4,7 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { backends, isWrite, namesOf } from "./meters.ts"
 
 const FEW = 5
@@ -32,7 +32,7 @@ const writesPerProcess = async (backend: string, { event, run }: typeof CASES[nu
       : ({ state }) => Effect.ensuring(Effect.never, run === "changing" ? increment(state) : Effect.void),
     handlers: { Add: (_, { state }) => increment(state) }
   })
-  const cluster = new TestCluster({ service: Tallies, layer: Layer.provide(Tallies.layer, code) }, {
+  const cluster = new EngineCluster({ service: Tallies, layer: Layer.provide(Tallies.layer, code) }, {
     transactions: true,
     settings: { callTimeout: "60 seconds" },
     strict: () => backend === "strict" ? { sleepingNames: true } : undefined

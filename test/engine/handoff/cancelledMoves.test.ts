@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement, Supervisor } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const SOURCE = "a"
@@ -12,19 +12,19 @@ const TARGET = "c"
 const OTHERS = ["d", "e"]
 
 /** Whether the node has a copy, serving or not, that it has not released. */
-const isAt = (cluster: TestCluster<Things>, id: string): boolean => {
+const isAt = (cluster: EngineCluster<Things>, id: string): boolean => {
   const which = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.which("Things", id))
   return cluster.look(id, Effect.map(which, (all) => all.length > 0), false)
 }
 
-const add = (cluster: TestCluster<Things>, by: number): Promise<number> =>
+const add = (cluster: EngineCluster<Things>, by: number): Promise<number> =>
   cluster.get(SOURCE, (things) => things.client(Thing, "one@a").Add({ by }))
 
 /**
  * Leaves a prepared copy on a node that doesn't learn that its source has resumed. `isHeard`: whether the others learn
  * it.
  */
-const takeBack = async (cluster: TestCluster<Things>, stage: Stage, isHeard: boolean): Promise<void> => {
+const takeBack = async (cluster: EngineCluster<Things>, stage: Stage, isHeard: boolean): Promise<void> => {
   const { network } = cluster.world
   const offered = cluster.moving("one@a", LATE, SOURCE)
   await cluster.until("the offer is there", () => stage.count("at init") === 1)
@@ -39,7 +39,7 @@ const takeBack = async (cluster: TestCluster<Things>, stage: Stage, isHeard: boo
 }
 
 /** Moves the process on to a node that is lost after the source has released the name, and before the target serves. */
-const loseTarget = async (cluster: TestCluster<Things>): Promise<void> => {
+const loseTarget = async (cluster: EngineCluster<Things>): Promise<void> => {
   cluster.moving("one@a", TARGET, SOURCE)
   await cluster.world.timeline.pass(cluster.nowMs + 1000, () => !isAt(cluster, SOURCE))
   assert.isTrue(isAt(cluster, TARGET))
@@ -61,7 +61,7 @@ describe.each([
     const stage = new Stage()
     const init = ({ handoff }: { readonly handoff: number | undefined }) =>
       handoff === undefined ? Effect.void : stage.pass("init")
-    const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", placement, init }), {
+    const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", placement, init }), {
       settings: { handoffTimeout: "300 millis" },
       weather: { delay: { minMs: 1, maxMs: 3 } }
     })

@@ -7,7 +7,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import type { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const protocol = [
@@ -39,7 +39,7 @@ const FEWEST = 3
 const reasons = ["Timeout", "OutcomeUnknown"]
 
 class History {
-  readonly cluster: TestCluster<Logs, Client>
+  readonly cluster: EngineCluster<Logs, Client>
   readonly #random: () => number
   /** Operations that handlers have executed on any node, by name and in order. */
   readonly #done = new Map<string, Array<string>>(NAMES.map((name) => [name, []]))
@@ -76,7 +76,7 @@ class History {
       Layer.provide(Logs.toLayer(Plain, implementation)),
       Layer.provide(Logs.toLayer(Kept, implementation))
     )
-    this.cluster = new TestCluster<Logs, Client>({ service: Logs, layer }, { seed, weather })
+    this.cluster = new EngineCluster<Logs, Client>({ service: Logs, layer }, { seed, weather })
   }
 
   below(count: number): number {

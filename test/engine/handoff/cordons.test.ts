@@ -2,26 +2,26 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { Handoff, Placement } from "@sworm/sworm"
-import { failureOf, type NodeSettings, TestCluster } from "../testCluster.ts"
+import { EngineCluster, failureOf, type NodeSettings } from "../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
 
 const clusterOf = (
   options: ThingsOptions = {},
   settings: (id: string) => NodeSettings = () => ({})
-): TestCluster<Things> => new TestCluster(thingsOf(new Stage(), options), { settings })
+): EngineCluster<Things> => new EngineCluster(thingsOf(new Stage(), options), { settings })
 
-const register = (cluster: TestCluster<Things>, asked: string, name: string): Promise<string> =>
+const register = (cluster: EngineCluster<Things>, asked: string, name: string): Promise<string> =>
   cluster.get(asked, (things) => Effect.map(things.register(name, Thing, { start: 1 }), ({ node }) => node))
 
-const isCordoned = (cluster: TestCluster<Things>, id: string): ReadonlyArray<boolean> =>
+const isCordoned = (cluster: EngineCluster<Things>, id: string): ReadonlyArray<boolean> =>
   cluster.world.ready.map((node) => cluster.members(node.id).some((member) => member.id === id && member.cordoned))
 
-const cordon = async (cluster: TestCluster<Things>, asked: string, id?: string): Promise<void> => {
+const cordon = async (cluster: EngineCluster<Things>, asked: string, id?: string): Promise<void> => {
   await cluster.get(asked, () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon(id)))
   await cluster.until("all know that it is cordoned", () => isCordoned(cluster, id ?? asked).every((known) => known))
 }
 
-const uncordon = async (cluster: TestCluster<Things>, asked: string, id?: string): Promise<void> => {
+const uncordon = async (cluster: EngineCluster<Things>, asked: string, id?: string): Promise<void> => {
   await cluster.get(asked, () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.uncordon(id)))
   await cluster.until("all know that it is not", () => !isCordoned(cluster, id ?? asked).includes(true))
 }

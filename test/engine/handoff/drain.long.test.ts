@@ -2,20 +2,20 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { Handoff, type Memory, Placement } from "@sworm/sworm"
-import { failureOf, sameNames, TestCluster } from "../testCluster.ts"
+import { EngineCluster, failureOf, sameNames } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (options: ThingsOptions = {}, stage = new Stage()): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, options))
+const clusterOf = (options: ThingsOptions = {}, stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, options))
 
-const register = (cluster: TestCluster<Things>, asked: string, name: string): Promise<unknown> =>
+const register = (cluster: EngineCluster<Things>, asked: string, name: string): Promise<unknown> =>
   cluster.get(asked, (things) => things.register(name, Thing, { start: 1 }))
 
 const drain = (options?: Handoff.DrainOptions) => () =>
   Effect.flatMap(Handoff.Handoff, (handoff) => Stream.runCollect(handoff.drain(options)))
 
 const final = async (
-  cluster: TestCluster<Things>,
+  cluster: EngineCluster<Things>,
   asked: string,
   options?: Handoff.DrainOptions
 ): Promise<Handoff.DrainProgress> => {

@@ -4,7 +4,7 @@ import { Effect, Layer, Ref, Schedule, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Worker = Process.make("Worker", {
   state: Schema.Int,
@@ -29,7 +29,7 @@ const moveToB = async (isStrict: boolean, fails: (node: string) => boolean, isSo
       init: () => Effect.succeed(1),
       handlers: { Get: (_, { state }) => Ref.get(state) }
     })
-  const cluster = new TestCluster((id) => ({ service: Workers, layer: Layer.provide(Workers.layer, workerOn(id)) }), {
+  const cluster = new EngineCluster((id) => ({ service: Workers, layer: Layer.provide(Workers.layer, workerOn(id)) }), {
     strict: () => isStrict ? {} : undefined
   })
   await cluster.form("a", "b")

@@ -4,7 +4,7 @@ import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
 
@@ -33,7 +33,7 @@ const startJobs = async (
       },
       handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
     })
-  const cluster = new TestCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLayerOn(id)) }), {
+  const cluster = new EngineCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLayerOn(id)) }), {
     // The default of the product replaces that of the test cluster.
     settings: { shutdownTimeout: undefined },
     silenceTimeoutMs,

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
-import { type NodeSettings, TestCluster } from "../testCluster.ts"
+import { EngineCluster, type NodeSettings } from "../engineCluster.ts"
 import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const names = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i}@a`)
@@ -10,7 +10,7 @@ const names = (count: number): ReadonlyArray<string> => Array.from({ length: cou
 /** Starts two nodes. One runs all processes, and needs `stopMs` to close each. */
 const clusterOf = async (count: number, stopMs: number, settings: NodeSettings = {}) => {
   const stage = new Stage()
-  const cluster = new TestCluster(thingsOf(stage, { stop: () => Effect.sleep(stopMs) }), { settings })
+  const cluster = new EngineCluster(thingsOf(stage, { stop: () => Effect.sleep(stopMs) }), { settings })
   await cluster.form("a", "b")
   await cluster.get(
     "a",
@@ -64,7 +64,7 @@ describe("a node that leaves", () => {
 
   it("first hands over the states that exist nowhere else", { timeout: TIMEOUT_MS }, async () => {
     const order: Array<string> = []
-    const cluster = new TestCluster({ service: Boxes, layer: boxesOf(order) })
+    const cluster = new EngineCluster({ service: Boxes, layer: boxesOf(order) })
     await cluster.form("a", "b")
     const all = [Kept, Saved, Only].flatMap((type) => names(100).map((name) => [type, `${type.name} ${name}`] as const))
     await cluster.get(

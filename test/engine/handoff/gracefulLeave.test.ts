@@ -1,12 +1,12 @@
 // A leave is not delayed by processes that can't move, or by the changes of other nodes.
 import { assert, describe, it } from "@effect/vitest"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 describe("a node that leaves", () => {
   it("finishes within 20 seconds although a handler never ends", { timeout: TIMEOUT_MS }, async () => {
     const stage = new Stage()
-    const cluster = new TestCluster(thingsOf(stage), { settings: { shutdownTimeout: undefined } })
+    const cluster = new EngineCluster(thingsOf(stage), { settings: { shutdownTimeout: undefined } })
     await cluster.form("a", "b")
     await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
     cluster.begin("a", (things) => things.client(Thing, "one@a").Pass({ door: "never", then: "nothing" }))
@@ -20,7 +20,7 @@ describe("a node that leaves", () => {
     "shuts down without delay although many registry updates of another node are arriving",
     { timeout: TIMEOUT_MS },
     async () => {
-      const cluster = new TestCluster(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
+      const cluster = new EngineCluster(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
       await cluster.form("a", "b")
       // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them
       const many = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}@b`, args: { start: 0 } }))

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Context, Effect, Exit, Layer } from "effect"
 import { Process, Supervisor, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { account, accounting } from "../../support/account.ts"
 
 const { protocol, state } = account
@@ -34,7 +34,7 @@ interface Journey {
 }
 
 /** Sends numbered calls one after the other. Continues when a call is answered, or when its outcome is unknown. */
-const keepCalling = (cluster: TestCluster<Journeys, Client>, id: string, type: Type, acknowledged: Array<string>) => {
+const keepCalling = (cluster: EngineCluster<Journeys, Client>, id: string, type: Type, acknowledged: Array<string>) => {
   let isDone = false
   const calls = cluster.begin(id, (journeys) =>
     Effect.gen(function* () {
@@ -52,7 +52,7 @@ const keepCalling = (cluster: TestCluster<Journeys, Client>, id: string, type: T
 }
 
 /** Whether the process runs on this node, as the node reports it. */
-const serves = (cluster: TestCluster<Journeys, Client>, id: string): boolean => {
+const serves = (cluster: EngineCluster<Journeys, Client>, id: string): boolean => {
   const explain = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Journeys", "one"))
   const runs = Effect.map(explain, ({ holder, status }) => status === "running" && holder?.node === id)
   return cluster.look(id, runs, false)
@@ -64,7 +64,7 @@ export const journey = async (
   lost: ReadonlyArray<"source" | "target">,
   afterMs: number
 ): Promise<Journey> => {
-  const cluster = new TestCluster<Journeys, Client>({ service: Journeys, layer }, {
+  const cluster = new EngineCluster<Journeys, Client>({ service: Journeys, layer }, {
     seed: 12,
     weather: { delay: { minMs: 1, maxMs: 3 } }
   })

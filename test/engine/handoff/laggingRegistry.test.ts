@@ -2,12 +2,12 @@
 import { assert, it } from "@effect/vitest"
 import { Exit } from "effect"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 it.each(["a", "c"])(
   "a move to node %s succeeds although the requesting node still sees the process on its former host",
   async (to) => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     await cluster.form("a", "b", "c")
     await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
     await cluster.until("c knows the name", () => cluster.whereis("c", "one@a") === "a")

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Placement, Process, Sworm, type SwormError } from "@sworm/sworm"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const MIB = 1024 * 1024
@@ -56,9 +56,10 @@ const layer = Layer.provide(
   })
 )
 
-type Blobbing = TestCluster<Blobs, Sworm.SwormClient<typeof Blob>>
+type Blobbing = EngineCluster<Blobs, Sworm.SwormClient<typeof Blob>>
 
-const clusterOf = (options: TestClusterOptions = {}): Blobbing => new TestCluster({ service: Blobs, layer }, options)
+const clusterOf = (options: EngineClusterOptions = {}): Blobbing =>
+  new EngineCluster({ service: Blobs, layer }, options)
 
 const NEW = sumOf("new")
 

@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Latch, Layer, Ref, Schema, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Job = Process.make("Job", {
   state: Schema.Int,
@@ -33,7 +33,7 @@ const open = async (nodes: ReadonlyArray<string>, { callTimeout, init, run, stop
       Work: (_, { state }) => work!(state)
     }
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     transactions: true,
     settings: { callTimeout, shutdownTimeout: undefined }
   })

@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
 class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable: true }) {}
@@ -29,7 +29,7 @@ it.each([false, true])(
         handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
       })
     }))
-    const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, jobs) }, {
+    const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, jobs) }, {
       transactions: true,
       strict: () => isStrict ? { sleepingNames: true } : undefined,
       settings: { shutdownTimeout: undefined }

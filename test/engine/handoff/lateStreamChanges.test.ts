@@ -4,7 +4,7 @@ import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const NAME = "counter@a"
 
@@ -40,7 +40,7 @@ const counterLayer = (beginHandoff: BeginHandoff | undefined) =>
 /** Reads a stream that adds `step` to the state before each element. */
 const beginCounting = async (isStrict: boolean, step: number, beginHandoff?: BeginHandoff) => {
   const layer = Layer.provide(Counters.layer, counterLayer(beginHandoff))
-  const cluster = new TestCluster({ service: Counters, layer }, {
+  const cluster = new EngineCluster({ service: Counters, layer }, {
     transactions: true,
     strict: () => isStrict ? { sleepingNames: true } : undefined
   })

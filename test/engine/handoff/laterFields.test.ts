@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 interface Rooms {
@@ -48,8 +48,8 @@ type Client = Context.Service.Shape<typeof earlier.service>
 const first = { title: "one", owner: { name: "ada", phone: "12" }, topic: "fish" }
 
 /** The process has come from "new" to "old1". */
-const moved = async (): Promise<TestCluster<Rooms, Client>> => {
-  const cluster = new TestCluster<Rooms, Client>((id) => (id.startsWith("new") ? later : earlier) as typeof earlier)
+const moved = async (): Promise<EngineCluster<Rooms, Client>> => {
+  const cluster = new EngineCluster<Rooms, Client>((id) => (id.startsWith("new") ? later : earlier) as typeof earlier)
   await cluster.form("new", "old1", "old2")
   await cluster.get("new", (rooms) => rooms.register("r@new", earlier.Room, { state: first }))
   await cluster.ended(cluster.moving("r@new", "old1", "new"))
@@ -57,10 +57,10 @@ const moved = async (): Promise<TestCluster<Rooms, Client>> => {
   return cluster
 }
 
-const rename = (cluster: TestCluster<Rooms, Client>, node: string, title: string) =>
+const rename = (cluster: EngineCluster<Rooms, Client>, node: string, title: string) =>
   cluster.get(node, (rooms) => rooms.client(earlier.Room, "r@new").Rename({ title }))
 
-const backOnNew = async (cluster: TestCluster<Rooms, Client>): Promise<unknown> => {
+const backOnNew = async (cluster: EngineCluster<Rooms, Client>): Promise<unknown> => {
   await cluster.ended(cluster.moving("r@new", "new", "new"))
   assert.deepStrictEqual(cluster.running(), ["r@new on new"])
   return cluster.get("new", (rooms) => rooms.client(earlier.Room, "r@new").Get())

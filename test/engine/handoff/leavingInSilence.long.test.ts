@@ -5,7 +5,7 @@ import { Layer } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
 import { counter, counting } from "../../support/counter.ts"
 import { TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Kept = Process.make("Kept", { ...counter, snapshot: "eachCall" })
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Kept], durable: true }) {}
@@ -23,7 +23,7 @@ type Silent = "peer" | "store" | "peer and store"
 
 /** Closes a node this long after the first move from "a" to "b" has begun; returns whether that move was over. */
 const closeAfter = async (afterMs: number, id: string, silent: Silent, isStrict: boolean): Promise<boolean> => {
-  const cluster = new TestCluster(app, {
+  const cluster = new EngineCluster(app, {
     settings: { shutdownTimeout: SHUTDOWN_MS },
     strict: () => isStrict ? {} : undefined,
     transactions: true,

@@ -2,17 +2,17 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement, Registry } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Names, ends and hosts that a node knows, in the sections of all. */
-const keysOn = (cluster: TestCluster<Things>, id: string): number =>
+const keysOn = (cluster: EngineCluster<Things>, id: string): number =>
   cluster.look(id, Effect.map(Effect.flatMap(Registry.Registry, ({ tables }) => tables), ({ keys }) => keys), 0)
 
 describe("the old node's registry entry for a process that has moved", () => {
   it("[H10] is kept until all nodes have the entry of the new node", { timeout: TIMEOUT_MS }, async () => {
     // slow to think anybody dead: then c's own keys are still there
-    const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+    const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
       settings: { preset: "wan" }
     })
     await cluster.form("a", "b", "c")
@@ -34,7 +34,7 @@ describe("[H20] the new instance on the target of a move", () => {
     let resumed = 0
     for (let cutMs = 1; cutMs <= 12; cutMs++) {
       const placement = Placement.keepMajority(steer)
-      const cluster = new TestCluster(thingsOf(new Stage(), { placement, redistribution: "passive" }), {
+      const cluster = new EngineCluster(thingsOf(new Stage(), { placement, redistribution: "passive" }), {
         seed: cutMs,
         settings: { stopWithin: "20 seconds", handoffTimeout: "1 second" },
         weather: { delay: { minMs: 1, maxMs: 3 } }

@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schedule } from "effect"
 import { Handoff } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { check, type Client, journey, Journeys, Kept, layer, Plain, STEPS_MS } from "./journeys.ts"
 
@@ -20,7 +20,7 @@ describe("[D6] a move under load", { timeout: TIMEOUT_MS }, () => {
 
 describe("[D6] a move whose caller is interrupted", { timeout: TIMEOUT_MS }, () => {
   it("at any step leaves one instance, which has the state and can move again", async () => {
-    const cluster = new TestCluster<Journeys, Client>({ service: Journeys, layer }, {
+    const cluster = new EngineCluster<Journeys, Client>({ service: Journeys, layer }, {
       weather: { delay: { minMs: 1, maxMs: 3 } }
     })
     await cluster.form("a", "b")

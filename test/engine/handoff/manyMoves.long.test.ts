@@ -3,13 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import type { SwormError } from "@sworm/sworm"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const namesOf = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${1000 + i}@a`)
 
 /** Registers processes on "a". Each has its own number as state, while its args say 0. */
-const filled = async (cluster: TestCluster<Things>, names: ReadonlyArray<string>): Promise<void> => {
+const filled = async (cluster: EngineCluster<Things>, names: ReadonlyArray<string>): Promise<void> => {
   await cluster.get("a", (things) =>
     Effect.forEach(
       names,
@@ -23,7 +23,7 @@ const filled = async (cluster: TestCluster<Things>, names: ReadonlyArray<string>
 }
 
 const statesOn = (
-  cluster: TestCluster<Things>,
+  cluster: EngineCluster<Things>,
   id: string,
   names: ReadonlyArray<string>
 ): Promise<ReadonlyArray<number>> =>
@@ -36,7 +36,7 @@ const errorOf = (exit: Exit.Exit<unknown, unknown>): SwormError.HandoffError | u
 
 describe("[R6] many processes that move concurrently", () => {
   it("are transferred with their states in a small number of network frames", async () => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     const names = namesOf(1000)
     await cluster.form("a", "b", "c")
     await filled(cluster, names)
@@ -56,7 +56,7 @@ describe("[R6] many processes that move concurrently", () => {
     const slow = "n1007@a"
     const init = ({ handoff, name }: { readonly handoff: number | undefined; readonly name: string }) =>
       name === slow && handoff !== undefined ? stage.pass("init") : Effect.void
-    const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", init }))
+    const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", init }))
     const names = namesOf(200)
     await cluster.form("a", "b")
     await filled(cluster, names)
@@ -77,7 +77,7 @@ describe("[R6] many processes that move concurrently", () => {
   it("continue where they are if they are rejected, each with its own reason", async () => {
     const init = ({ handoff, name }: { readonly handoff: number | undefined; readonly name: string }) =>
       name === "n1001@a" && handoff !== undefined ? Effect.die("no") : Effect.void
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", init }))
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", init }))
     const names = namesOf(4)
     await cluster.form("a", "b")
     await filled(cluster, names)
@@ -89,7 +89,7 @@ describe("[R6] many processes that move concurrently", () => {
   }, TIMEOUT_MS)
 
   it("can include the same process several times, whose moves then run in order", async () => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     const names = namesOf(1)
     await cluster.form("a", "b", "c")
     await filled(cluster, names)
@@ -100,7 +100,7 @@ describe("[R6] many processes that move concurrently", () => {
   }, TIMEOUT_MS)
 
   it.each([5, 15, 25, 35, 45])("each end up with one instance if the target dies after %i ms", async (millis) => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed: millis,
       weather: { delay: { minMs: 1, maxMs: 10 } }
     })
@@ -126,7 +126,7 @@ describe("[R6] many processes that move concurrently", () => {
   }, TIMEOUT_MS)
 
   it.each([5, 15, 25, 35, 45])("each end up with one instance if the source dies after %i ms", async (millis) => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed: millis,
       weather: { delay: { minMs: 1, maxMs: 10 } }
     })
@@ -146,7 +146,7 @@ describe("[R6] many processes that move concurrently", () => {
   it(
     "each keep one instance and their state, and most arrive, over a network that loses, repeats and reorders frames",
     async () => {
-      const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+      const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
       const names = namesOf(300)
       await cluster.form("a", "b")
       await filled(cluster, names)

@@ -4,7 +4,7 @@ import { Effect, Layer, Ref } from "effect"
 import { type Process, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { Camera, CameraRack, type Client, cluster, KeptCamera } from "../cameras.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { type App, Stage, startCluster, steer, TIMEOUT_MS, until } from "../support.ts"
 
 const handlers = {
@@ -143,7 +143,7 @@ it("moving a process whose resource opens immediately logs no warning", async ()
       init: ({ handoff }) => Effect.succeed(handoff ?? 0),
       handlers: { ...handlers, Snap: () => Effect.succeed("") }
     })
-    const cluster = new TestCluster<Roaming, Client>({
+    const cluster = new EngineCluster<Roaming, Client>({
       service: Roaming,
       layer: Layer.provide(Roaming.layer, implementation)
     }, {

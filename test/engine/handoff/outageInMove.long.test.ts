@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 interface Setup {
   readonly seed?: number
@@ -33,7 +33,7 @@ const beginMove = async (setup: Setup) => {
       resolveConflict: (mine, theirs) => mine + theirs,
       handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
     })
-  const cluster = new TestCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLiveOn(id)) }), {
+  const cluster = new EngineCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLiveOn(id)) }), {
     seed,
     transactions: durable,
     strict: () => ({ sleepingNames: durable })

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Parcel = Process.make("Parcel", { state: Schema.Int, protocol: [Rpc.make("Relabel")] })
 class Parcels extends Sworm.Service<Parcels>()("Parcels", { processes: [Parcel], durable: true }) {}
@@ -30,7 +30,7 @@ const ParcelLayer = Parcels.toLayer(Parcel, {
 })
 
 const clusterOf = async (backend: string, layer: typeof ParcelLayer) => {
-  const cluster = new TestCluster(() => ({ service: Parcels, layer: Layer.provide(Parcels.layer, layer) }), {
+  const cluster = new EngineCluster(() => ({ service: Parcels, layer: Layer.provide(Parcels.layer, layer) }), {
     transactions: true,
     strict: () => backend === "strict" ? { sleepingNames: true } : undefined
   })

@@ -2,7 +2,7 @@
 import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Schema } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const NODES = ["a", "b", "c", "d"]
 
@@ -22,7 +22,7 @@ const open = async (isStrict: boolean, quorum: number) => {
     stop: (reason) => Effect.sleep(reason === "Moved" ? 4000 : 0),
     handlers: {}
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     transactions: true,
     strict: () => isStrict ? { sleepingNames: true } : undefined,
     settings: { shutdownTimeout: undefined }

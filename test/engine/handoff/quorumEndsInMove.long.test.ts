@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const NODES = ["a", "b", "c"]
 
@@ -28,7 +28,7 @@ const open = async (isStrict: boolean, options: Setup, quorum = 2) => {
     stop: (reason) => Effect.andThen(Effect.sync(() => stops.push(reason)), Effect.sleep(300)),
     handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     transactions: true,
     strict: () => isStrict ? { sleepingNames: true } : undefined,
     settings: { shutdownTimeout: undefined }

@@ -2,20 +2,20 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Handoff, Membership, Placement } from "@sworm/sworm"
-import { failureOf, type NodeSettings, TestCluster } from "../testCluster.ts"
+import { EngineCluster, failureOf, type NodeSettings } from "../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (settings: NodeSettings = {}, options: ThingsOptions = {}): TestCluster<Things> =>
-  new TestCluster(thingsOf(new Stage(), options), { settings })
+const clusterOf = (settings: NodeSettings = {}, options: ThingsOptions = {}): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), options), { settings })
 
-const register = async (cluster: TestCluster<Things>, asked: string, names: ReadonlyArray<string>): Promise<void> => {
+const register = async (cluster: EngineCluster<Things>, asked: string, names: ReadonlyArray<string>): Promise<void> => {
   for (const name of names) await cluster.get(asked, (things) => things.register(name, Thing, { start: 1 }))
 }
 
 const numbered = (count: number, node: string): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, i) => `thing-${i}@${node}`)
 
-const handoff = (cluster: TestCluster<Things>, asked: string, what: "cordon" | "pause" | "resume", node?: string) =>
+const handoff = (cluster: EngineCluster<Things>, asked: string, what: "cordon" | "pause" | "resume", node?: string) =>
   cluster.get(asked, () => Effect.flatMap(Handoff.Handoff, (service) => service[what](node)))
 
 describe("[D17] movesPerSecond", () => {
@@ -89,7 +89,7 @@ it(
     const stage = new Stage()
     const arrives = ({ handoff }: { readonly handoff: number | undefined }) =>
       handoff === undefined ? Effect.void : stage.pass("init")
-    const cluster = new TestCluster(thingsOf(stage, { init: arrives }))
+    const cluster = new EngineCluster(thingsOf(stage, { init: arrives }))
     await cluster.form("a", "b")
     await register(cluster, "b", numbered(150, "a"))
     const leaving = cluster.world.leave("a")!
@@ -123,7 +123,7 @@ it("minResidence: a process that has just arrived moves again only after that ti
 
 it("a process that is starting when a node joins moves there as soon as it has started", async () => {
   const stage = new Stage()
-  const cluster = new TestCluster(thingsOf(stage, { init: () => stage.pass("init") }))
+  const cluster = new EngineCluster(thingsOf(stage, { init: () => stage.pass("init") }))
   await cluster.form("a")
   const registered = cluster.begin("a", (things) => things.register("thing@b", Thing, { start: 1 }))
   await cluster.until("it starts", () => stage.count("at init") === 1)
@@ -172,7 +172,7 @@ describe("a node that hosts nothing of a sworm", () => {
     let picks = 0
     const counted = Placement.make("counted", (name, candidates) => (picks++, placement.pick(name, candidates)))
     const app = thingsOf(new Stage(), { placement: counted })
-    const cluster = new TestCluster<Things>((id) => id === "web" ? { ...app, layer: app.service.layerClient } : app)
+    const cluster = new EngineCluster<Things>((id) => id === "web" ? { ...app, layer: app.service.layerClient } : app)
     await cluster.form("a", "b")
     await register(cluster, "a", numbered(20, "c"))
     await cluster.pass(1000)
@@ -180,7 +180,7 @@ describe("a node that hosts nothing of a sworm", () => {
     return { cluster, picks: () => picks }
   }
 
-  const joinWeb = async (cluster: TestCluster<Things>): Promise<void> => {
+  const joinWeb = async (cluster: EngineCluster<Things>): Promise<void> => {
     cluster.start("web")
     await cluster.until("a knows it", () => cluster.syncedOn("a").includes("web"))
     await cluster.pass(1000)
@@ -211,7 +211,7 @@ describe("a node that hosts nothing of a sworm", () => {
 })
 
 describe("changed labels of a node", () => {
-  const setLabels = (cluster: TestCluster<Things>, asked: string, labels: Readonly<Record<string, string>>) =>
+  const setLabels = (cluster: EngineCluster<Things>, asked: string, labels: Readonly<Record<string, string>>) =>
     cluster.ask(asked, () => Effect.flatMap(Membership.Membership, (membership) => membership.setLabels(labels)))
 
   it("reach every node, and processes move to where they belong then", async () => {

@@ -3,7 +3,7 @@ import { Effect, Exit, Layer, Option, Ref, Schema, Semaphore } from "effect"
 import { Rpc } from "effect/rpc"
 import { assert, describe, it } from "vitest"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer } from "../support.ts"
 
 const Worker = Process.make("Worker", { state: Schema.Int, protocol: [Rpc.make("Get", { success: Schema.Int })] })
@@ -31,7 +31,7 @@ const started = async ({ ask, atEnd = () => Effect.void, lock }: Code) => {
       Effect.onInterrupt(lock?.withPermit(Effect.never) ?? Effect.never, () => (seen.interrupted++, atEnd(state))),
     beginHandoff: (self) => Effect.suspend(() => (seen.asked++, ask(self.state)))
   })
-  const cluster = new TestCluster({ service: Workers, layer: Layer.provide(Workers.layer, layer) })
+  const cluster = new EngineCluster({ service: Workers, layer: Layer.provide(Workers.layer, layer) })
   await cluster.form("a", "b")
   await cluster.get("a", (workers) => workers.register("one@a", Worker, {}))
   const move = async () => Exit.isSuccess(await cluster.ended(cluster.moving("one@a", "b", "a")))

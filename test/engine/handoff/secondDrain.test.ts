@@ -2,14 +2,14 @@ import { expect, it } from "@effect/vitest"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Room = Process.make("Room", { state: Schema.Int, protocol: [] })
 class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], maxChildren: 1, placement: steer }) {}
 
 it("a second drain retries a node that has rejected an earlier move, while the other node is full", async () => {
   let isBroken = true
-  const cluster = new TestCluster((id) => {
+  const cluster = new EngineCluster((id) => {
     const init = () => id === "b" && isBroken ? Effect.die("no route to the service") : Effect.succeed(0)
     return { service: Rooms, layer: Layer.provide(Rooms.layer, Rooms.toLayer(Room, { init, handlers: {} })) }
   })

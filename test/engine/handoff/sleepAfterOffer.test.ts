@@ -5,7 +5,7 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Job = Process.make("Job", {
   state: Schema.Int,
@@ -28,7 +28,7 @@ const start = async (isStrict: boolean, initOnTarget: Effect.Effect<void>) => {
       stop: () => node === "b" ? record("stop") : Effect.void,
       handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
     })
-  const cluster = new TestCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobOn(id)) }), {
+  const cluster = new EngineCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobOn(id)) }), {
     transactions: true,
     strict: () => isStrict ? { sleepingNames: true, handoffTimeout: HANDOFF_MS } : undefined,
     settings: { handoffTimeout: HANDOFF_MS }

@@ -4,7 +4,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const NAME = "job@a"
 const Add = Rpc.make("Add", { payload: { id: Schema.String }, primaryKey: ({ id }) => id, success: Schema.Int })
@@ -25,7 +25,7 @@ const killInMove = async (isStartable: boolean) => {
       })
     )
   })
-  const cluster = new TestCluster(appOf, { strict: () => ({}) })
+  const cluster = new EngineCluster(appOf, { strict: () => ({}) })
   await cluster.form("a", "b", "c")
   const { strict } = cluster.world.stores.of(cluster.world.nodes.get("c")!.machine)
   const storedKeys = async (): Promise<number> => {
@@ -72,7 +72,7 @@ it("a new instance doesn't merge an outdated snapshot that was stored before an 
     handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
   })
   const app = { service: Counters, layer: Layer.provide(Counters.layer, ReplicatedLive) }
-  const cluster = new TestCluster(app, { strict: () => ({}) })
+  const cluster = new EngineCluster(app, { strict: () => ({}) })
   await cluster.form("a", "b", "c", "d", "e")
   const add = (id: string) => cluster.get("e", (counters) => counters.client(Replicated, NAME).Add({ id }))
   await cluster.get("a", (counters) => counters.register(NAME, Replicated, {}))

@@ -5,12 +5,12 @@ import { Effect, Exit } from "effect"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { type Client, layer, List, Lists, NAMES } from "./lists.ts"
 
 /** Adds to the lists in turn, and records acknowledged operations. */
-const keepAdding = (cluster: TestCluster<Lists, Client>, id: string, acknowledged: Map<string, Array<string>>) => {
+const keepAdding = (cluster: EngineCluster<Lists, Client>, id: string, acknowledged: Map<string, Array<string>>) => {
   let isOver = false
   const adding = cluster.begin(id, (lists) =>
     Effect.gen(function* () {
@@ -29,7 +29,7 @@ const keepAdding = (cluster: TestCluster<Lists, Client>, id: string, acknowledge
 
 /** Lets a leave under load, and kills `lost` this long after that began. */
 const leaving = async (lost: string | undefined, afterMs: number) => {
-  const cluster = new TestCluster<Lists, Client>({ service: Lists, layer }, {
+  const cluster = new EngineCluster<Lists, Client>({ service: Lists, layer }, {
     seed: 1 + afterMs,
     weather: { delay: { minMs: 1, maxMs: 3 } }
   })

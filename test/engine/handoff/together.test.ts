@@ -8,7 +8,7 @@ import { Method } from "../../../src/messaging/requests/table.ts"
 import { callNumberBaseAtBoot } from "../../../src/protocol/rules/callNumbers.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { type Client, layer, List, Lists, NAMES } from "./lists.ts"
 
@@ -24,7 +24,7 @@ const refusing = (refused: string, times: number) => {
 }
 
 /** Returns how the present holder treats a late copy of the nth call from "c". */
-const lateCopy = (cluster: TestCluster<Lists, Client>, name: string, nth: number) => {
+const lateCopy = (cluster: EngineCluster<Lists, Client>, name: string, nth: number) => {
   const { boot } = Context.get(cluster.world.nodes.get("c")!.services!, Node.Node)
   const holder = cluster.world.nodes.get(cluster.whereis("c", name)!)!
   const { calls } = Context.get(holder.services!, Dispatch) as LocalDispatch
@@ -33,7 +33,7 @@ const lateCopy = (cluster: TestCluster<Lists, Client>, name: string, nth: number
 
 describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
   it("[H21] moves remembered responses along, so that late duplicates of calls don't run", async () => {
-    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer })
+    const cluster = new EngineCluster<Lists, Client>({ service: Lists, layer })
     await cluster.form("a", "b", "c")
     const names = NAMES.filter((name) => name.endsWith("@a"))
     await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
@@ -50,7 +50,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
 
   it("[H21] still deduplicates calls, even if the target rejects the first process of a batch", async () => {
     const names = NAMES.filter((name) => name.endsWith("@a"))
-    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, 1) })
+    const cluster = new EngineCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, 1) })
     await cluster.form("a", "b", "c")
     await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
     for (const name of names) await cluster.get("c", (lists) => lists.client(List, name).Add({ op: "once" }))
@@ -64,7 +64,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
 
   it("immediately resumes the processes that the target node rejects, whether or not the others have moved", async () => {
     const names = NAMES.filter((name) => name.endsWith("@a"))
-    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, Infinity) })
+    const cluster = new EngineCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, Infinity) })
     await cluster.form("a", "b")
     await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
     let isCommitted = false
@@ -88,7 +88,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
         Effect.suspend(() => name === stuck && handoff !== undefined ? Effect.never : Effect.succeed([])),
       handlers: { Add: () => Effect.succeed(0), Get: (_, { state }) => Ref.get(state) }
     })
-    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, slowly) })
+    const cluster = new EngineCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, slowly) })
     await cluster.form("a", "b")
     await cluster.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
     cluster.world.leave("a")
@@ -104,7 +104,7 @@ describe("[R6] a node that joins", { timeout: TIMEOUT_MS }, () => {
       init: () => Effect.succeed([]),
       handlers: { Add: () => Effect.never, Get: (_, { state }) => Ref.get(state) }
     })
-    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) })
+    const cluster = new EngineCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) })
     await cluster.form("a")
     await cluster.get("a", (lists) => lists.registerAll(List, names.map((name) => ({ name, args: {} }))))
     for (const name of busy) {
@@ -124,7 +124,7 @@ describe("[R6] a node that joins", { timeout: TIMEOUT_MS }, () => {
       init: ({ name }) => Effect.succeed(name.endsWith("0@b") ? ["x".repeat(600_000)] : []),
       handlers: { Add: () => Effect.as(Effect.sleep(300), 0), Get: (_, { state }) => Ref.get(state) }
     })
-    const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) }, {
+    const cluster = new EngineCluster<Lists, Client>({ service: Lists, layer: Layer.provide(Lists.layer, working) }, {
       settings: { concurrentMoves: 2 }
     })
     await cluster.form("a")

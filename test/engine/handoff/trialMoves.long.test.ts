@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { MIN_RECOVERY_WAIT_MS } from "../../../src/protocol/rules/trialMoves.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Rates = Process.make("Rates", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
 class Caches extends Sworm.Service<Caches>()("Caches", { processes: [Rates], durable: false, placement: steer }) {}
@@ -52,7 +52,7 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
         : Caches.toLayer(Rates, code)
     }
     const options = { callTimeout: 20_000, ...settings }
-    const cluster = new TestCluster((id) => ({ service: Caches, layer: Layer.provide(Caches.layer, ratesOn(id)) }), {
+    const cluster = new EngineCluster((id) => ({ service: Caches, layer: Layer.provide(Caches.layer, ratesOn(id)) }), {
       strict: () => isStrict ? options : undefined,
       settings: options
     })

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 import { clientOf, clusterOf, type Kind, register, runWhile, state, type Versions } from "../versions.ts"
 
@@ -218,7 +218,7 @@ describe("[R7] two conflicting instances, one of which can't read the other's st
   })
 
   it("merge even if the surviving instance has already won an earlier conflict", async () => {
-    const cluster = new TestCluster((id) => readers[id[0] as keyof typeof readers])
+    const cluster = new EngineCluster((id) => readers[id[0] as keyof typeof readers])
     const name = "sum@a1"
     const client = (sums: SumsClient) => sums.client(Sum, name)
     await cluster.form("a1", "b1")

@@ -1,7 +1,7 @@
 // A prepared copy hears of a copy above it, but never gets the claim of its source (PROTOCOL R6).
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const NAME = "one@a"
@@ -11,7 +11,7 @@ const HOLDER = "c"
 const HANDOFF_MS = 300
 
 /** Leaves a prepared copy on a node that gets only the offer, and then the claim of the next holder. Returns its start time. */
-const leavePrepared = async (cluster: TestCluster<Things>, stage: Stage): Promise<number> => {
+const leavePrepared = async (cluster: EngineCluster<Things>, stage: Stage): Promise<number> => {
   const { network } = cluster.world
   network.partition([SOURCE, HOLDER], [LATE])
   await cluster.get(SOURCE, (things) => things.register(NAME, Thing, { start: 3 }))
@@ -33,11 +33,11 @@ const leavePrepared = async (cluster: TestCluster<Things>, stage: Stage): Promis
 }
 
 /** The start of a moved copy waits at the door "init". */
-const form = async (options: TestClusterOptions) => {
+const form = async (options: EngineClusterOptions) => {
   const stage = new Stage()
   const init = ({ handoff }: { readonly handoff: number | undefined }) =>
     handoff === undefined ? Effect.void : stage.pass("init")
-  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", init }), options)
+  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", init }), options)
   await cluster.form(SOURCE, LATE, HOLDER)
   return { cluster, stage, hasClosed: (): boolean => stage.count("stop Superseded") === 1 }
 }

@@ -2,11 +2,11 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { Placement } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (stage = new Stage()): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, { redistribution: "passive" }))
+const clusterOf = (stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { redistribution: "passive" }))
 
 it("[R6] casts that wait when their process moves are handled exactly once each", async () => {
   const stage = new Stage()
@@ -52,12 +52,12 @@ it(
 )
 
 /** Sends a call from c whose response is lost. Meanwhile `end` ends the process on a, and a new one starts on d. */
-const unheard = async (stage: Stage, end: (cluster: TestCluster<Things>) => Promise<unknown>) => {
+const unheard = async (stage: Stage, end: (cluster: EngineCluster<Things>) => Promise<unknown>) => {
   const placement = Placement.make(
     "by caller",
     (_, candidates, context) => candidates.find(({ id }) => id === (context?.caller === "d" ? "d" : "a"))
   )
-  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", placement }))
+  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", placement }))
   await cluster.form("a", "b", "c", "d")
   await cluster.get("a", (things) => things.register("one", Thing, { start: 0 }))
   await cluster.until("all know it", () => ["b", "c", "d"].every((id) => cluster.whereis(id, "one") === "a"))
@@ -113,7 +113,7 @@ it("the callers of a move don't hang if the requesting node leaves during the mo
   const stage = new Stage()
   const init = ({ handoff }: { readonly handoff: number | undefined }) =>
     handoff === undefined ? Effect.void : stage.pass("init")
-  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", init }))
+  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", init }))
   await cluster.form("a", "b", "c")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
   await cluster.until("c knows it", () => cluster.whereis("c", "one@a") === "a")
@@ -131,7 +131,7 @@ it("[R6] a move that takes longer than handoffTimeout fails, and its process con
   const init = ({ handoff }: { readonly handoff: number | undefined }) =>
     handoff === undefined ? Effect.void : stage.pass("init")
   const app = thingsOf(stage, { redistribution: "passive", init })
-  const cluster = new TestCluster<Things>(app, { settings: { handoffTimeout: "1 second" } })
+  const cluster = new EngineCluster<Things>(app, { settings: { handoffTimeout: "1 second" } })
   await cluster.form("a", "b")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
   await cluster.get("a", (things) => things.client(Thing, "one@a").Add({ by: 7 }))

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Membership, Supervisor } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { countOf, Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const names = Array.from({ length: 30 }, (_, i) => `n${i}`)
@@ -11,7 +11,7 @@ const names = Array.from({ length: 30 }, (_, i) => `n${i}`)
 const clusterOf = async () => {
   const things = thingsOf(new Stage())
   const client = { service: things.service, layer: things.service.layerClient }
-  const cluster = new TestCluster((id) => id === "a" || id === "b" ? things : client)
+  const cluster = new EngineCluster((id) => id === "a" || id === "b" ? things : client)
   await cluster.form("a")
   await cluster.get("a", (client) => Effect.forEach(names, (name) => client.register(name, Thing, { start: 7 })))
   return cluster
@@ -66,7 +66,7 @@ describe("a node that leaves while no other can take its processes", { timeout: 
   })
 
   it("doesn't warn as the last node if the sworm has durable: false", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage(), { durable: false }))
+    const cluster = new EngineCluster(thingsOf(new Stage(), { durable: false }))
     await cluster.form("a")
     await cluster.get("a", (client) => client.register("n0", Thing, { start: 7 }))
     await cluster.leave("a")

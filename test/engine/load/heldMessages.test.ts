@@ -4,7 +4,7 @@ import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const INIT_MS = 200
 const setups = ["gossip", "strict"].flatMap((backend) => [0, 1, 10].map((capacity) => [backend, capacity] as const))
@@ -23,7 +23,7 @@ describe.each(setups)("on %s, with a mailbox of %i", { timeout: TIMEOUT_MS }, (b
         run: () => Effect.andThen(note("run"), Effect.never),
         handlers: { Ring: () => note("call"), Crash: () => Effect.die("asked to") }
       })
-      const cluster = new TestCluster({ service: Bells, layer: Layer.provide(Bells.layer, code) }, {
+      const cluster = new EngineCluster({ service: Bells, layer: Layer.provide(Bells.layer, code) }, {
         transactions: true,
         strict: () => backend === "strict" ? {} : undefined
       })

@@ -1,10 +1,10 @@
 // A node on gossip dials a node on a strict backend.
 import { expect, it } from "vitest"
 import { Stage, thingsOf } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 it("two nodes with different backends warn once a minute that they are two clusters", async () => {
-  const cluster = new TestCluster(thingsOf(new Stage()), { strict: (id) => id === "new" ? {} : undefined })
+  const cluster = new EngineCluster(thingsOf(new Stage()), { strict: (id) => id === "new" ? {} : undefined })
   const warningsOf = (id: string) => cluster.world.nodes.get(id)!.machine.warnings
   await cluster.form("old")
   cluster.start("new")

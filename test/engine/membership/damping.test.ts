@@ -1,11 +1,11 @@
 // [P79] [H19] Flap damping: a node that is repeatedly declared dead runs nothing until it is stable.
 import { assert, describe, it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Stalls a node until the others declare it dead, and lets it return. */
-const flap = async <Self>(cluster: TestCluster<Self>, id: string, others: ReadonlyArray<string>) => {
+const flap = async <Self>(cluster: EngineCluster<Self>, id: string, others: ReadonlyArray<string>) => {
   cluster.world.hold(id, true)
   await cluster.until(`${id} is dead`, () => others.every((other) => cluster.status(other, id) === "dead"))
   cluster.world.hold(id, false)
@@ -16,7 +16,7 @@ describe("[P79] a node that is repeatedly declared dead and returns", () => {
   it(
     "[H19] runs nothing after its third death within a minute, until it has been stable for a while",
     async () => {
-      const cluster = new TestCluster(thingsOf(new Stage()), { seed: 3 })
+      const cluster = new EngineCluster(thingsOf(new Stage()), { seed: 3 })
       await cluster.form("a", "b", "c")
       await cluster.get("a", (things) => things.register("one@c", Thing, { start: 1 }))
       for (let times = 1; times <= 2; times++) await flap(cluster, "c", ["a", "b"])
@@ -39,7 +39,7 @@ describe("[P79] a node that is repeatedly declared dead and returns", () => {
   )
 
   it("hosts processes again early if the loss of another node costs a sworm its quorum", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage(), { placement: Placement.quorum(2, steer) }))
+    const cluster = new EngineCluster(thingsOf(new Stage(), { placement: Placement.quorum(2, steer) }))
     await cluster.form("a", "b", "c")
     await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
     for (let times = 1; times <= 3; times++) await flap(cluster, "c", ["a", "b"])
@@ -49,7 +49,7 @@ describe("[P79] a node that is repeatedly declared dead and returns", () => {
   }, TIMEOUT_MS)
 
   it("hosts processes again early if another node is unstable too, and too few nodes remain", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()))
+    const cluster = new EngineCluster(thingsOf(new Stage()))
     await cluster.form("a", "b", "c", "d")
     for (let times = 1; times <= 3; times++) {
       for (const id of ["c", "d"]) await flap(cluster, id, ["a", "b"])
@@ -61,7 +61,7 @@ describe("[P79] a node that is repeatedly declared dead and returns", () => {
   }, TIMEOUT_MS)
 
   it("stays synced in a cluster of only two nodes", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()), { seed: 4 })
+    const cluster = new EngineCluster(thingsOf(new Stage()), { seed: 4 })
     await cluster.form("a", "b")
     for (let times = 1; times <= 4; times++) await flap(cluster, "b", ["a"])
     await cluster.always("b takes part", () => cluster.syncedOn("a").includes("b"), 5000)

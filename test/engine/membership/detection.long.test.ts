@@ -3,15 +3,15 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Discovery, Membership } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { sameNames, TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions, sameNames } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, { redistribution: "passive" }), options)
+const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), options)
 
 const begun = (stage: Stage): number => stage.lines.filter((line) => line.startsWith("init")).length
 
-const fill = async (cluster: TestCluster<Things>, asked: string, names: ReadonlyArray<string>): Promise<void> => {
+const fill = async (cluster: EngineCluster<Things>, asked: string, names: ReadonlyArray<string>): Promise<void> => {
   await cluster.get(
     asked,
     (things) =>
@@ -23,7 +23,7 @@ const on = (node: string, count: number): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, i) => `n${10 + i}@${node}`)
 
 describe("a lost node", () => {
-  const detection: ReadonlyArray<readonly [string, (cluster: TestCluster<Things>) => void]> = [
+  const detection: ReadonlyArray<readonly [string, (cluster: EngineCluster<Things>) => void]> = [
     ["that crashes, and whose port refuses connections", (cluster) => cluster.world.crash("c")],
     ["that hangs", (cluster) => cluster.world.hold("c", true)],
     ["whose cable is cut", (cluster) => cluster.world.network.partition(["c"], ["a", "b", "d"])]
@@ -242,7 +242,7 @@ describe("broken network links", () => {
       const stage = new Stage()
       const app = thingsOf(stage, { redistribution: "passive" })
       // node c hosts nothing, so any process that starts does so without need
-      const cluster = new TestCluster<Things>((id) => id === "c" ? { ...app, layer: app.service.layerClient } : app, {
+      const cluster = new EngineCluster<Things>((id) => id === "c" ? { ...app, layer: app.service.layerClient } : app, {
         seed
       })
       cluster.start("a", "b", "c")

@@ -5,11 +5,11 @@ import { Rpc } from "effect/rpc"
 import { Discovery, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { failureOf, sameNames, TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions, failureOf, sameNames } from "../engineCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, { redistribution: "passive" }), options)
+const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), options)
 
 const at = VirtualNetwork.addressOf
 
@@ -172,7 +172,7 @@ describe("[P68] different sworms on three nodes", () => {
       b: both,
       c: { ...x, layer: Layer.mergeAll(y.layer, xClient(x)) }
     }
-    const cluster = new TestCluster((id) => apps[id]!)
+    const cluster = new EngineCluster((id) => apps[id]!)
     cluster.start("a", "b", "c")
     const known = (ids: ReadonlyArray<string>, hostsOfX: string, hostsOfY: string) =>
       cluster.until(
@@ -310,7 +310,7 @@ describe("the first start of a cluster", () => {
     const ids = idsOf(5)
     const random = seededRandom(seed)
     const lateMs = new Map(ids.map((id) => [id, Math.floor(random() * 3000)]))
-    const cluster: TestCluster<Things> = clusterOf({
+    const cluster: EngineCluster<Things> = clusterOf({
       seed,
       settings: { expect },
       // as a service does that names its pods late

@@ -1,10 +1,10 @@
 // [R12] Lost updates are found by comparing copies.
 import { assert, it } from "@effect/vitest"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 it("[R12] a node that has missed a registration learns of it soon, though nothing else changes", async () => {
-  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
   await cluster.form("a", "b", "c")
   cluster.world.network.partition(["a", "c"], ["b"])
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
@@ -17,7 +17,7 @@ it("[R12] a node that has missed a registration learns of it soon, though nothin
 it(
   "[R14] two nodes that consider each other dead reunite, even if their first new frames are lost",
   async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()))
+    const cluster = new EngineCluster(thingsOf(new Stage()))
     await cluster.form("a", "b")
     await cluster.part(["a"], ["b"])
     cluster.world.network.change({ loss: 1 })

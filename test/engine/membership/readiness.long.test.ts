@@ -4,7 +4,7 @@ import { Effect, Exit, Layer } from "effect"
 import { Membership, Memory } from "@sworm/sworm"
 import * as Observe from "@sworm/sworm/observe"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Delays that differ so much that updates overtake each other. */
@@ -13,7 +13,7 @@ const SLOW = { delay: { minMs: 1, maxMs: 150 } }
 const ready = Effect.flatMap(Membership.Membership, ({ awaitSynced }) => awaitSynced)
 
 /** Starts a node; time stands at the moment in which it is ready. */
-const join = async (cluster: TestCluster<Things>, id: string): Promise<void> => {
+const join = async (cluster: EngineCluster<Things>, id: string): Promise<void> => {
   cluster.start(id)
   await cluster.until("it has services", () => cluster.world.ready.some((node) => node.id === id))
   assert.deepStrictEqual(await cluster.ask(id, () => ready), Exit.void)
@@ -22,7 +22,7 @@ const join = async (cluster: TestCluster<Things>, id: string): Promise<void> => 
 describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
   it("can take processes from every other node", async () => {
     for (let seed = 1; seed <= 4; seed++) {
-      const cluster = new TestCluster(thingsOf(new Stage()), { seed, weather: SLOW })
+      const cluster = new EngineCluster(thingsOf(new Stage()), { seed, weather: SLOW })
       await cluster.form("a", "b", "c")
       await join(cluster, "d")
       for (const id of ["a", "b", "c"]) {
@@ -32,7 +32,7 @@ describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("has waited 2 s at most for an unresponsive member, and not for a dead one", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
+    const cluster = new EngineCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
     await cluster.form("a", "b")
     cluster.world.hold("b", true)
     const since = cluster.nowMs
@@ -47,7 +47,7 @@ describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("passes health checks from then on, and not earlier", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()), { weather: SLOW })
+    const cluster = new EngineCluster(thingsOf(new Stage()), { weather: SLOW })
     await cluster.form("a", "b")
     cluster.start("c")
     const isReady = () => cluster.look("c", Effect.map(Observe.ready, ({ isWell }) => isWell), false)
@@ -60,8 +60,8 @@ describe("the first readiness check of a healthy node", { timeout: TIMEOUT_MS },
   const isReady = Effect.map(Observe.ready, ({ isWell }) => isWell)
 
   /** Node c rejoins after the others have evicted it. */
-  const afterReturn = async (app: ReturnType<typeof thingsOf>): Promise<TestCluster<Things>> => {
-    const cluster = new TestCluster(app, { settings: { forgetAfter: "5 seconds", tombAge: "2 seconds" } })
+  const afterReturn = async (app: ReturnType<typeof thingsOf>): Promise<EngineCluster<Things>> => {
+    const cluster = new EngineCluster(app, { settings: { forgetAfter: "5 seconds", tombAge: "2 seconds" } })
     await cluster.form("a", "b", "c")
     cluster.world.network.partition(["a", "b"], ["c"])
     await cluster.until(
@@ -96,7 +96,7 @@ describe("a node that is stopped as soon as its successor is ready", { timeout: 
   const names = Array.from({ length: 20 }, (_, i) => `n${i}`)
   it.each([1, 3])("hands over all its processes, in a cluster of %i nodes", async (count) => {
     for (let seed = 1; seed <= 2; seed++) {
-      const cluster = new TestCluster(thingsOf(new Stage()), { seed, weather: SLOW })
+      const cluster = new EngineCluster(thingsOf(new Stage()), { seed, weather: SLOW })
       const nodes = Array.from({ length: count }, (_, i) => `old${i}`)
       await cluster.form(...nodes)
       await cluster.get(
@@ -123,7 +123,7 @@ describe("a node that is stopped as soon as its successor is ready", { timeout: 
 
   it("hands over all its processes even if all old nodes stop together", async () => {
     for (let seed = 1; seed <= 2; seed++) {
-      const cluster = new TestCluster(thingsOf(new Stage()), { seed, weather: SLOW })
+      const cluster = new EngineCluster(thingsOf(new Stage()), { seed, weather: SLOW })
       const [old, next] = [["old0", "old1", "old2"], ["new0", "new1", "new2"]] as const
       await cluster.form(...old)
       await cluster.get("old0", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const SILENCE_MS = 4000
@@ -48,7 +48,7 @@ const ways: ReadonlyArray<readonly [string, ReadonlyArray<Way>]> = [
   ["in the other direction", [["b", "a"]]]
 ]
 
-const clusterOf = () => new TestCluster(appOf(), { silenceTimeoutMs: SILENCE_MS })
+const clusterOf = () => new EngineCluster(appOf(), { silenceTimeoutMs: SILENCE_MS })
 
 describe("two nodes that can only connect through a relay", () => {
   it.each(ways)(

@@ -1,31 +1,31 @@
 // Two runs of one node id: one takes part, and the other waits until that one has ended.
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Hosts `a`, `a2`, `a3` run a node with the id `a` each. */
-const clusterOf = (options: TestClusterOptions = {}): TestCluster<Things> =>
-  new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+const clusterOf = (options: EngineClusterOptions = {}): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
     idOn: (host) => host.slice(0, 1),
     ...options
   })
 
-const isSynced = (cluster: TestCluster<Things>, host: string): boolean =>
+const isSynced = (cluster: EngineCluster<Things>, host: string): boolean =>
   cluster.members(host).some(({ id, synced }) => id === host.slice(0, 1) && synced)
 
 /** The boot of `a` that a node believes, and its status. */
-const seenBy = (cluster: TestCluster<Things>, host: string): string => {
+const seenBy = (cluster: EngineCluster<Things>, host: string): string => {
   const a = cluster.members(host).find(({ id }) => id === "a")
   return `${a?.address} ${a?.status}`
 }
 
-const warningsOf = (cluster: TestCluster<Things>, host: string): ReadonlyArray<string> =>
+const warningsOf = (cluster: EngineCluster<Things>, host: string): ReadonlyArray<string> =>
   cluster.world.nodes.get(host)!.machine.warnings.filter((line) => line.includes("stays outside"))
 
 const names = ["one@a", "two@a", "three@a"]
 
-const add = (cluster: TestCluster<Things>, from: string, name: string): Promise<number> =>
+const add = (cluster: EngineCluster<Things>, from: string, name: string): Promise<number> =>
   cluster.get(from, (things) => things.client(Thing, name).Add({ by: 1 }))
 
 describe("a second node with the id of a running one", () => {

@@ -1,11 +1,11 @@
 // Nodes that join, make a request and leave at once, such as commands, jobs and tests.
 import { assert, describe, it } from "@effect/vitest"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 describe("a node that joins for a moment", () => {
   it("gets prompt responses, whatever earlier short-lived nodes have left behind", async () => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     await cluster.form("a", "b")
     const took: Array<number> = []
     for (let n = 0; n < 60; n++) {

@@ -6,7 +6,7 @@ import { VirtualNetwork } from "@sworm/sworm/testing"
 import { diagnose } from "../../../adapters/observe/doctor.ts"
 import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { Stage, thingsOf } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const ADDRESS = VirtualNetwork.addressOf("b")
 
@@ -26,7 +26,7 @@ describe.each(["gossip", "strict"])("on %s", (backend) => {
     "a node whose address can't be reached is reported in the log (%s)",
     async (_, ids) => {
       const strict = () => backend === "strict" ? {} : undefined
-      const cluster = new TestCluster(thingsOf(new Stage()), { strict, silenceTimeoutMs: 4000 })
+      const cluster = new EngineCluster(thingsOf(new Stage()), { strict, silenceTimeoutMs: 4000 })
       await cluster.form(...ids)
       const lines = () => cluster.world.nodes.get("a")!.machine.warnings.filter((line) => line.includes(ADDRESS))
       cluster.world.network.partition(["a"], ["b"])

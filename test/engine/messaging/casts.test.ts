@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { REORDER_WAIT_MS } from "../../../src/protocol/rules/casts.ts"
 import { dropped, lost } from "../../../src/messaging/calls/droppedCasts.ts"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Stage, steer, TIMEOUT_MS } from "../support.ts"
 
 /** Records the messages that it gets, in order. */
@@ -28,13 +28,13 @@ type Client = Sworm.SwormClient<typeof Diary>
 const NAME = "one@a"
 
 /** A cluster whose processes report what they handle, on any node. */
-class DiaryCluster extends TestCluster<Diaries, Client> {
+class DiaryCluster extends EngineCluster<Diaries, Client> {
   readonly stage: Stage
   endsSlowly = false
   readonly #lostBefore = countOf(lost)
   readonly #droppedBefore = countOf(dropped)
 
-  constructor(options: TestClusterOptions = {}, mailboxCapacity = 1024) {
+  constructor(options: EngineClusterOptions = {}, mailboxCapacity = 1024) {
     const stage = new Stage()
     class Service extends Sworm.Service<Diaries>()("Diaries", {
       processes: [Diary],
@@ -61,7 +61,7 @@ class DiaryCluster extends TestCluster<Diaries, Client> {
   /** Nodes that all know where the process is: on `a`. */
   static async of(
     ids: ReadonlyArray<string>,
-    options?: TestClusterOptions,
+    options?: EngineClusterOptions,
     mailboxCapacity?: number
   ): Promise<DiaryCluster> {
     const cluster = new DiaryCluster(options, mailboxCapacity)

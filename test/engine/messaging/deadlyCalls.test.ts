@@ -4,7 +4,7 @@ import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Report = Process.make("Report", { state: Schema.Int, protocol: [Rpc.make("Slow"), Rpc.make("Deadly")] })
 class Reports extends Sworm.Service<Reports>()("Reports", {
@@ -33,7 +33,7 @@ it.each([
     const implementation = Reports.toLayer(Report, { init: () => Effect.succeed(0), handlers })
     return { service: Reports, layer: Layer.provide(Reports.layer, implementation) }
   }
-  const cluster = new TestCluster(appOf, { transactions: true, strict: () => backend === "strict" ? {} : undefined })
+  const cluster = new EngineCluster(appOf, { transactions: true, strict: () => backend === "strict" ? {} : undefined })
   await cluster.form(...ids)
   const { node: source } = await cluster.get("a", (reports) => reports.register("r", Report, {}))
   const target = ids.find((id) => id !== source)!

@@ -2,7 +2,7 @@
 // happens to the new node.
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const client = { timeout: "20 seconds" } as const
@@ -10,7 +10,7 @@ const client = { timeout: "20 seconds" } as const
 /** Starts a call that waited at a when its process moved to b, where it is being handled. */
 const forwarded = async (asked: string) => {
   const stage = new Stage()
-  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive" }))
+  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive" }))
   await cluster.form("a", "b", "c")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 1 }))
   await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, "one@a") === "a"))
@@ -69,7 +69,7 @@ it(
 it.each([1, 2, 3, 4, 5, 6])(
   "calls that are made while a conflict is resolved either succeed or fail with OutcomeUnknown (seed %i)",
   async (seed) => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed,
       weather: { delay: { minMs: 5, maxMs: 40 } }
     })

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
 import { Simulation } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const Box = Process.make("Box", {
@@ -30,7 +30,7 @@ const ids = ["a", "b", "c"]
 const isKept = (seed: number): boolean => seed % 3 === 0
 
 /** Starts a cluster that records executed messages. */
-const clusterOf = async (seed: number, executed: Array<number>): Promise<TestCluster<Boxes, Client>> => {
+const clusterOf = async (seed: number, executed: Array<number>): Promise<EngineCluster<Boxes, Client>> => {
   class Service extends Sworm.Service<Boxes>()("Boxes", {
     processes: [Box],
     placement: steer,
@@ -47,7 +47,7 @@ const clusterOf = async (seed: number, executed: Array<number>): Promise<TestClu
       Watch: ({ everyMs }) => everyMs === 0 ? Stream.never : Stream.tick(everyMs).pipe(Stream.as(1))
     }
   })
-  const cluster = new TestCluster<Boxes, Client>({
+  const cluster = new EngineCluster<Boxes, Client>({
     service: Service,
     layer: Layer.provide(Service.layer, implementation)
   }, {
@@ -60,7 +60,7 @@ const clusterOf = async (seed: number, executed: Array<number>): Promise<TestClu
 }
 
 /** Records that each node keeps of calls, casts, streams and requests. */
-const kept = (cluster: TestCluster<Boxes, Client>): ReadonlyArray<string> =>
+const kept = (cluster: EngineCluster<Boxes, Client>): ReadonlyArray<string> =>
   cluster.world.ready.map(({ id }) => {
     const tables = cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)
     return `${id}: ${tables?.calls} calls, ${tables?.casts} casts, ${tables?.streams} streams, ${tables?.questions} questions`
@@ -117,7 +117,7 @@ describe("many interrupted and timed-out calls", () => {
 
 it("[H21] a late duplicate of a call that was abandoned in the queue isn't executed", async () => {
   const stage = new Stage()
-  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive" }))
+  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive" }))
   const frames = (millis: number, reordering: number): void =>
     cluster.world.network.change({ delay: { minMs: millis, maxMs: millis }, reordering })
   await cluster.form("a", "b")

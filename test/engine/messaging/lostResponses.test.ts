@@ -1,7 +1,7 @@
 // A lost response is requested again, and its node remembers it, whatever has happened to the process.
 import { assert, it } from "@effect/vitest"
 import { Exit, Option } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const client = { timeout: "20 seconds" } as const
@@ -9,7 +9,7 @@ const client = { timeout: "20 seconds" } as const
 it(
   "a caller whose response was lost still learns that the process has crashed, even if it has restarted by then",
   async () => {
-    const cluster = new TestCluster<Things>(thingsOf(new Stage()))
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage()))
     await cluster.form("a", "b")
     await cluster.get("a", (things) => things.register("one@a", Thing, { start: 1 }))
     await cluster.until("b knows it", () => cluster.whereis("b", "one@a") === "a")

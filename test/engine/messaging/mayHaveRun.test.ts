@@ -4,7 +4,7 @@ import { Effect, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm, SwormError } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const name = "one@a"
 const error = SwormError.CallError
@@ -36,7 +36,7 @@ const RelayLayer = Relays.toLayer(Relay, {
 })
 
 const start = async (node: string) => {
-  const cluster = new TestCluster({ service: Relays, layer: Layer.provide(Relays.layer, RelayLayer) })
+  const cluster = new EngineCluster({ service: Relays, layer: Layer.provide(Relays.layer, RelayLayer) })
   await cluster.form("a", "b")
   await cluster.get("a", (relays) => relays.register(name, Relay, {}))
   await cluster.until("b knows the name", () => cluster.whereis("b", name) === "a")

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const name = "one@a"
 const Desk = Process.make("Desk", {
@@ -25,7 +25,7 @@ it("a resent call that is rejected after its process has moved away and back fai
     }
   })
   const app = { service: Desks, layer: Layer.provide(Desks.layer, DeskLayer) }
-  const cluster = new TestCluster(app, { transactions: true })
+  const cluster = new EngineCluster(app, { transactions: true })
   const lost = { callsOfC: false, claimsForC: false }
   const { attach } = cluster.world.network
   const lossy: typeof attach = (node, host) =>

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm, type SwormError } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Worker = Process.make("Worker", {
@@ -38,7 +38,7 @@ const crowd = (seed: number, takesMs: number, timeout: number, waits: (id: numbe
       }
     })
   )
-  const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>({ service: Workers, layer }, { seed })
+  const cluster = new EngineCluster<Workers, Sworm.SwormClient<typeof Worker>>({ service: Workers, layer }, { seed })
   const calls: Array<Simulation.Running<void, SwormError.CallError>> = []
   /** Whether the node is lost or leaving: its own callers may get no response then. */
   const isGone = (id: string): boolean => {

@@ -4,7 +4,7 @@ import { Effect, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Reader = Process.make("Reader", {
   state: Schema.Int,
@@ -45,7 +45,7 @@ const groupOn = async (
       Close: (_, self) => self.stop
     }
   })
-  const cluster = new TestCluster({ service: News, layer: Layer.provide(News.layer, implementation) }, {
+  const cluster = new EngineCluster({ service: News, layer: Layer.provide(News.layer, implementation) }, {
     strict: () => isStrict ? { leaseTtl: 3000, sleepingNames: true } : undefined,
     transactions: durable,
     settings: { shutdownTimeout: "8 seconds" }

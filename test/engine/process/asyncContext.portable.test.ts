@@ -6,7 +6,7 @@ import { AsyncLocalStorage } from "node:async_hooks"
 import { Collection, Handoff, Process, Sends, Sworm } from "@sworm/sworm"
 import { captureContext } from "../../../src/util/asyncContext.ts"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const user = new AsyncLocalStorage<string>()
 const LAYER = "the layer"
@@ -82,7 +82,7 @@ const openPages = async (backend: string) => {
   })
   const guestLayer = Pages.toLayer(Guest, { init: () => Effect.void, handlers: { Note: note } })
   const layer = Layer.effectContext(as(LAYER, Layer.build(Layer.provide(Pages.layer, [pageLayer, guestLayer]))))
-  const cluster = new TestCluster({ service: Pages, layer }, {
+  const cluster = new EngineCluster({ service: Pages, layer }, {
     transactions: true,
     strict: () => backend === "strict" ? {} : undefined
   })

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Option } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { nodeOf, Stage, startCluster, Thing, type Things, thingsOf, TIMEOUT_MS, until, within } from "../support.ts"
 
 describe("a process that closes", () => {
@@ -57,7 +57,7 @@ describe("a process that closes", () => {
     async () => {
       const stage = new Stage()
       const stop = (reason: string) => reason === "Crashed" ? stage.pass("closing") : Effect.void
-      const cluster = new TestCluster<Things>(
+      const cluster = new EngineCluster<Things>(
         thingsOf(stage, { stop, shutdownTimeout: "20 seconds", redistribution: "passive" })
       )
       await cluster.form("a", "b")

@@ -4,7 +4,7 @@ import { Effect, Exit, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Tellers from "../storage/sends/tellers.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Account, AccountCluster, Plain } from "./turns/accounts.ts"
 
 const loops = <E>(callers: number, rounds: number, call: (caller: number) => Effect.Effect<unknown, E>) =>
@@ -59,7 +59,7 @@ describe("callers that call one process in a loop", () => {
   const handlers = { Slow: () => Effect.sleep(5), Quick: () => Effect.void }
   const layer = Layer.provide(Desks.layer, Desks.toLayer(Desk, { init: () => Effect.void, handlers }))
   const open = async () => {
-    const cluster = new TestCluster<Desks, Desks["Service"]>({ service: Desks, layer })
+    const cluster = new EngineCluster<Desks, Desks["Service"]>({ service: Desks, layer })
     await cluster.form("a")
     const desk = await cluster.get(
       "a",

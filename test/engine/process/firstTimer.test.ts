@@ -4,7 +4,7 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, type SnapshotStore, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 
 const DELAY_MS = 10_000
 const NAME = "order@c"
@@ -15,7 +15,7 @@ const Order = Process.make("Order", {
 
 type Storage = Pick<Sworm.SwormOptions<[]>, "durable" | "snapshot">
 
-const shopOn = async (storage: Storage, options: TestClusterOptions) => {
+const shopOn = async (storage: Storage, options: EngineClusterOptions) => {
   const facts = { badDeployDetector: 0, crashesLeft: 0 }
   class Shop extends Sworm.Service<Shop>()("Shop", { processes: [Order], placement: steer, ...storage }) {}
   const implementation = Shop.toLayer(Order, {
@@ -30,7 +30,7 @@ const shopOn = async (storage: Storage, options: TestClusterOptions) => {
       Charges: (_, { state }) => Ref.get(state)
     }
   })
-  const cluster = new TestCluster({ service: Shop, layer: Layer.provide(Shop.layer, implementation) }, options)
+  const cluster = new EngineCluster({ service: Shop, layer: Layer.provide(Shop.layer, implementation) }, options)
   await cluster.form("a", "b", "c")
   const register = (name = NAME) => cluster.get("a", (shop) => shop.register(name, Order, {}))
   const finalCharges = async (): Promise<number> => {
@@ -41,7 +41,7 @@ const shopOn = async (storage: Storage, options: TestClusterOptions) => {
 }
 
 const strict = () => ({ leaseTtl: 3000, sleepingNames: true })
-const DURABLE: ReadonlyArray<readonly [string, Storage, TestClusterOptions]> = [
+const DURABLE: ReadonlyArray<readonly [string, Storage, EngineClusterOptions]> = [
   ["durable, strict", { durable: true }, { transactions: true, strict }],
   ["durable, gossip", { durable: true }, { transactions: true }]
 ]

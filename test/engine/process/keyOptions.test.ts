@@ -6,7 +6,7 @@ import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/swo
 import { ineffectiveDeclarations } from "../../../src/process/annotations.ts"
 import { checkOptions, resolveOptions } from "../../../src/process/options.ts"
 import { lastWarnings } from "../../../src/util/log.ts"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { type App, steer, TIMEOUT_MS } from "../support.ts"
 
 class User extends Context.Service<User, string>()("User") {}
@@ -61,8 +61,8 @@ const appOf = (type: typeof Account, names?: "durable"): App<Books, Client> => {
 const ONE = "one@a"
 const MINUTE_MS = 60_000
 
-const form = async (typeOn: (id: string) => typeof Account = () => Account, options: TestClusterOptions = {}) => {
-  const cluster = new TestCluster<Books, Client>((id) => appOf(typeOn(id), options.names && "durable"), options)
+const form = async (typeOn: (id: string) => typeof Account = () => Account, options: EngineClusterOptions = {}) => {
+  const cluster = new EngineCluster<Books, Client>((id) => appOf(typeOn(id), options.names && "durable"), options)
   await cluster.form("a", "b")
   await cluster.get("b", (books) => books.register(ONE, typeOn("b"), {}))
   const client = (books: Client, on: string) => books.client(typeOn(on), ONE, { timeout: "20 seconds" })

@@ -5,7 +5,7 @@ import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Account = Process.make("Account", {
@@ -39,7 +39,7 @@ describe("a message with an idempotency key that is retried until it succeeds", 
   it.each(Array.from({ length: 12 }, (_, n) => n + 1))("runs once despite random faults (seed %i)", async (seed) => {
     const random = seededRandom(seed)
     const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
-    const cluster = new TestCluster<Accounts, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 5 } } })
+    const cluster = new EngineCluster<Accounts, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 5 } } })
     await cluster.form(...IDS)
     await cluster.get("a", (accounts) => accounts.register("ada@a", Account, {}))
     const up = () => cluster.world.ready.map(({ id }) => id)

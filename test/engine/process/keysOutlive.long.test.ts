@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { type App, steer, TIMEOUT_MS } from "../support.ts"
 
 const state = Schema.Array(Schema.String)
@@ -63,9 +63,9 @@ const ONE = "one@a"
 type Type = typeof Kept | typeof Lost | typeof Merged | typeof Gate | typeof Forgetful
 
 /** A cluster with one process. */
-const form = async (type: Type, options: TestClusterOptions = {}) => {
+const form = async (type: Type, options: EngineClusterOptions = {}) => {
   till.length = 0
-  const cluster = new TestCluster<Books, Client>(appOf(options.names === undefined ? Books : DurableBooks), options)
+  const cluster = new EngineCluster<Books, Client>(appOf(options.names === undefined ? Books : DurableBooks), options)
   await cluster.form("a", "b", "c")
   await cluster.get("b", (books) => books.register(ONE, type as typeof Kept, {}))
   const client = (books: Client) => books.client(type as typeof Kept, ONE, { timeout: "20 seconds" })

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm, Tally } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 const Visits = Process.make("Visits", {
@@ -29,7 +29,7 @@ const layer = Layer.provide(Pages.layer, PagesLayer)
 it(
   "a mergeable counter (tally) keeps one entry per node however often its process moves, and starts anew after a crash without snapshots",
   async () => {
-    const cluster = new TestCluster<Pages, Context.Service.Shape<typeof Pages>>({ service: Pages, layer })
+    const cluster = new EngineCluster<Pages, Context.Service.Shape<typeof Pages>>({ service: Pages, layer })
     await cluster.form("a", "b")
     const count = () => cluster.get("a", (pages) => pages.ensure(Visits, "home", {}).Count())
     const entries = async () => Object.values(await cluster.get("a", (pages) => pages.client(Visits, "home").Get()))
@@ -58,7 +58,7 @@ it("a mergeable counter (tally) counts each increment once after a partition wit
       Crash: () => Effect.die("asked to")
     }
   })
-  const cluster = new TestCluster<KeptPages, Context.Service.Shape<typeof KeptPages>>({
+  const cluster = new EngineCluster<KeptPages, Context.Service.Shape<typeof KeptPages>>({
     service: KeptPages,
     layer: Layer.provide(KeptPages.layer, KeptLayer)
   })

@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { expect, it } from "vitest"
 import { Process, Sworm, SwormError } from "@sworm/sworm"
 import { steer } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Clock = Process.make("Clock", { state: Schema.Int, protocol: [Rpc.make("Run"), Rpc.make("Ring")] })
 class Clocks extends Sworm.Service<Clocks>()("Clocks", { processes: [Clock], durable: true, placement: steer }) {}
@@ -22,7 +22,7 @@ const open = async () => {
     }
   })
   const app = { service: Clocks, layer: Layer.provide(Clocks.layer, ClockLayer) }
-  const cluster = new TestCluster(app, { transactions: true, strict: () => ({}) })
+  const cluster = new EngineCluster(app, { transactions: true, strict: () => ({}) })
   await cluster.form("a", "b")
   const run = async (next: Code): Promise<Exit.Exit<unknown>> => {
     code = next

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import type { Timer } from "../../../src/protocol/rules/claims.ts"
 import { busySince, halfDoneMark, onePerId, wakeAt, withTimer } from "../../../src/protocol/rules/timers.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const same = assert.deepStrictEqual
 const NEW_YEAR = Cron.parseUnsafe("0 0 1 1 *", "Europe/Amsterdam")
@@ -49,7 +49,7 @@ const open = async (durable: boolean) => {
       Ring: (_, self) => look("Ring", self)
     }
   })
-  const cluster = new TestCluster({ service: Alarms, layer: Layer.provide(Alarms.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Alarms, layer: Layer.provide(Alarms.layer, layer) }, {
     transactions: true
   })
   await cluster.form("a")

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, steer, TIMEOUT_MS } from "../support.ts"
 
 const Poller = Process.make("Poller", {
@@ -48,7 +48,7 @@ const clusterOf = async (initMs = 0, idleTimeout?: number) => {
       Ping: () => Effect.void
     }
   })
-  const cluster = new TestCluster<Pollers, Client>({
+  const cluster = new EngineCluster<Pollers, Client>({
     service: Service,
     layer: Layer.provide(Service.layer, implementation)
   })

@@ -8,7 +8,7 @@ import { Timings } from "../../../src/process/callLatency.ts"
 import { nodeTimesOf, receivedTimes } from "../../../src/services/inspection/callTimes.ts"
 import * as Reports from "../../../src/messaging/requests/messages/reports.ts"
 import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const messageOf = (tag: string): Message => ({ type: "Room", tag, untimed: 0, timedEvery: 1 }) as Message
@@ -198,7 +198,7 @@ it("call timings include the messages of timers", async () => {
       handlers: { Settle: () => Effect.sleep("500 millis") }
     })
   )
-  const cluster = new TestCluster<Auctions, Sworm.SwormClient<typeof Auction>>({ service: Auctions, layer })
+  const cluster = new EngineCluster<Auctions, Sworm.SwormClient<typeof Auction>>({ service: Auctions, layer })
   await cluster.form("a")
   await cluster.get("a", (auctions) => auctions.register("one", Auction, {}))
   await cluster.pass(10_900)
@@ -232,7 +232,7 @@ it("call timings are divided into waiting, handler, replicas and store", async (
       }
     })
   )
-  const cluster = new TestCluster<Rooms, Sworm.SwormClient<typeof Room>>({ service: Rooms, layer }, {
+  const cluster = new EngineCluster<Rooms, Sworm.SwormClient<typeof Room>>({ service: Rooms, layer }, {
     store,
     weather: { delay: { minMs: 15, maxMs: 15 } }
   })

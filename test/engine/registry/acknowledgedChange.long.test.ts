@@ -1,11 +1,11 @@
 // An acknowledged change is stored on a second node, however many changes there are.
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf } from "../support.ts"
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged metadata change survives its node (seed %i)", async (seed) => {
-  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
+  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
   await cluster.form("a", "b", "c")
   await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
   await cluster.pass(5000)
@@ -24,7 +24,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged metadata change survives its 
 
 it("many large registrations over a slow link all succeed, and send less than three times their size", async () => {
   const weather = { delay: { minMs: 300, maxMs: 300 } }
-  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
     weather,
     settings: { preset: "wan" }
   })

@@ -2,16 +2,16 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement } from "@sworm/sworm"
-import { failureOf, TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, { redistribution: "passive" }), options)
+const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), options)
 
 const seeds = [1, 2, 3, 4, 5, 6] as const
 const FAR = { delay: { minMs: 1, maxMs: 40 } }
 
-const valueOf = (cluster: TestCluster<Things>, asked: string, name: string) =>
+const valueOf = (cluster: EngineCluster<Things>, asked: string, name: string) =>
   cluster.ask(asked, (things) => things.client(Thing, name, { timeout: "20 seconds" }).Get())
 
 describe("an acknowledged request", () => {
@@ -276,7 +276,7 @@ describe("[H7] a move whose network frames are lost", () => {
 
 it("[H14] exactly one of two concurrent registrations succeeds, even if placement picks different nodes", async () => {
   const init = () => Effect.sleep("100 millis")
-  const cluster = new TestCluster(
+  const cluster = new EngineCluster(
     thingsOf(new Stage(), { redistribution: "passive", placement: Placement.preferLocal(), init })
   )
   await cluster.form("a", "b", "c")
@@ -328,7 +328,7 @@ describe("[H15] registrations while nodes join and leave", () => {
         placement: Placement.rendezvous,
         init: () => stage.pass("the door")
       })
-      const cluster = new TestCluster<Things>(app, { seed })
+      const cluster = new EngineCluster<Things>(app, { seed })
       await cluster.form("a", "b")
       const names = Array.from({ length: 24 }, (_, i) => `n${i}`)
       const register = (id: string) =>
@@ -357,9 +357,9 @@ describe("[H26] a process that ends permanently", () => {
   type Ending = readonly [
     what: string,
     restart: "transient" | "temporary",
-    end: (cluster: TestCluster<Things>) => Promise<unknown>
+    end: (cluster: EngineCluster<Things>) => Promise<unknown>
   ]
-  const call = (cluster: TestCluster<Things>, tag: "stop" | "crash") =>
+  const call = (cluster: EngineCluster<Things>, tag: "stop" | "crash") =>
     cluster.ask("a", (things) => {
       const thing = things.client(Thing, "one@a")
       return tag === "stop" ? thing.Pass({ door: "open", then: "stop" }) : Effect.asVoid(thing.Crash({ bytes: 1 }))
@@ -380,7 +380,7 @@ describe("[H26] a process that ends permanently", () => {
     await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, "one@a") === "a"))
     return cluster
   }
-  const isGone = (cluster: TestCluster<Things>) => (): boolean =>
+  const isGone = (cluster: EngineCluster<Things>) => (): boolean =>
     cluster.running().length === 0 && cluster.names("b").length === 0
 
   it.each(endings)("[H26] isn't started again when its node dies (%s)", async (_, restart, end) => {

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Schema, Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Supervisor, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { type App, TIMEOUT_MS } from "../support.ts"
 
 const Socket = Process.make("Socket", { protocol: [Rpc.make("Greet", { success: Schema.String })] })
@@ -16,7 +16,7 @@ const app: App<Sockets, Sworm.SwormClient<typeof Socket>> = {
   service: Sockets,
   layer: Layer.provide(Sockets.layer, SocketLayer)
 }
-type SocketCluster = TestCluster<Sockets, Sworm.SwormClient<typeof Socket>>
+type SocketCluster = EngineCluster<Sockets, Sworm.SwormClient<typeof Socket>>
 
 const adopt = (cluster: SocketCluster, id: string, scope: Scope.Scope) =>
   cluster.get(id, (sockets) =>
@@ -30,7 +30,7 @@ const greet = (cluster: SocketCluster, id: string) =>
 
 /** "ada" is adopted on a, which is cut off until the others think it dead, and its name is free there. */
 const away = async (settings = {}) => {
-  const cluster: SocketCluster = new TestCluster(app, { settings })
+  const cluster: SocketCluster = new EngineCluster(app, { settings })
   await cluster.form("a", "b", "c")
   const scope = Scope.makeUnsafe()
   await adopt(cluster, "a", scope)

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import { TIMEOUT_MS } from "../support.ts"
-import { failureOf } from "../testCluster.ts"
+import { failureOf } from "../engineCluster.ts"
 import { Device, FORGETFUL, type GatewayOptions, type Gateways, socketOf, startGateways, who } from "./devices.ts"
 
 const connect = async (cluster: Gateways, id: string, name: string, label: string) => {

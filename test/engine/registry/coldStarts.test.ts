@@ -1,11 +1,11 @@
 // A node with many names writes the claims of new processes straight to cold storage. Nobody may notice.
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const formed = async (): Promise<TestCluster<Things>> => {
-  const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), { coolFrom: 0 })
+const formed = async (): Promise<EngineCluster<Things>> => {
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), { coolFrom: 0 })
   await cluster.form("a", "b", "c")
   return cluster
 }
@@ -14,7 +14,7 @@ const register = (name: string) => (things: ThingsClient) => things.register(nam
 
 /** Collects the elements of a stream on a node. */
 const collect = async <A>(
-  cluster: TestCluster<Things>,
+  cluster: EngineCluster<Things>,
   id: string,
   stream: (things: ThingsClient) => Stream.Stream<A>
 ): Promise<ReadonlyArray<A>> => {
@@ -25,7 +25,7 @@ const collect = async <A>(
 }
 
 /** Looks a name up often enough for its holder to be cached. */
-const cached = (cluster: TestCluster<Things>, id: string, name: string): string | undefined =>
+const cached = (cluster: EngineCluster<Things>, id: string, name: string): string | undefined =>
   Array.from({ length: 10 }, () => cluster.whereis(id, name)).at(-1)
 
 it("every node finds, counts and calls a new process, and treats its name as taken", async () => {

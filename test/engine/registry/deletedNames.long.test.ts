@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Registry } from "@sworm/sworm"
 import { Effect } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 import { assertNoGrowth, counting } from "./growth.ts"
 
@@ -17,11 +17,11 @@ describe("[D14] the registry's data", () => {
 })
 
 describe("[D14] a single name that is registered and unregistered for ever", () => {
-  const comeAndGo = (cluster: TestCluster<Things>, name: string) =>
+  const comeAndGo = (cluster: EngineCluster<Things>, name: string) =>
     cluster.get("a", (things) => Effect.andThen(things.register(name, Thing, { start: 0 }), things.unregister(name)))
 
   it("leaves deletion records that are dropped one after the other", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+    const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
       settings: { tombAge: "1 minute", syncInterval: "5 seconds" }
     })
     await cluster.form("a", "b", "c")
@@ -41,7 +41,7 @@ describe("[D14] a single name that is registered and unregistered for ever", () 
 
 it("[D14] the deletion record of a name is dropped, however long it takes to reach all nodes", async () => {
   // as in a cluster of a hundred, where each is asked every hundred seconds
-  const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
     settings: { tombAge: "1 second", syncInterval: "35 seconds" }
   })
   await cluster.form("a", "b", "c")

@@ -4,11 +4,11 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm, SwormError } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { failureOf, TestCluster } from "../testCluster.ts"
+import { EngineCluster, failureOf } from "../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (stage: Stage, options: ThingsOptions = {}): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, options))
+const clusterOf = (stage: Stage, options: ThingsOptions = {}): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, options))
 
 const start = (things: Sworm.SwormClient<typeof Thing>) => things.register("one@a", Thing, { start: 0 })
 
@@ -173,7 +173,7 @@ describe("a process that saves its state and ends when it is idle", () => {
           if (reason === "Idle") yield* stop
         })
     })))
-    const cluster = new TestCluster<Pages, Sworm.SwormClient<typeof Page>>({ service: Pages, layer })
+    const cluster = new EngineCluster<Pages, Sworm.SwormClient<typeof Page>>({ service: Pages, layer })
     await cluster.form("a", "b")
     for (let visit = 1; visit <= 40; visit++) {
       const id = "ab"[visit % 2]!
@@ -189,7 +189,7 @@ describe("a process that saves its state and ends when it is idle", () => {
 describe("a call through `ensure` whose process ends before handling it", () => {
   it("starts the process again: each call is executed once, though each handler ends the process", async () => {
     const done: Array<number> = []
-    const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>(workersOf(done).app)
+    const cluster = new EngineCluster<Workers, Sworm.SwormClient<typeof Worker>>(workersOf(done).app)
     await cluster.form("a", "b", "c")
     const jobs = Array.from({ length: 30 }, (_, job) => job)
     const calls = jobs.map((job) =>
@@ -201,7 +201,7 @@ describe("a call through `ensure` whose process ends before handling it", () => 
 
   it("fails in time, after few starts, if the process ends itself each time", async () => {
     const workers = workersOf([], true)
-    const cluster = new TestCluster<Workers, Sworm.SwormClient<typeof Worker>>(workers.app)
+    const cluster = new EngineCluster<Workers, Sworm.SwormClient<typeof Worker>>(workers.app)
     await cluster.form("a", "b")
     const sinceMs = cluster.nowMs
     const exit = await cluster.ask(
@@ -234,7 +234,7 @@ describe("a call through `ensure` whose process ends before handling it", () => 
       })),
       Layer.provide(workersOf([]).app.layer)
     )
-    const cluster = new TestCluster<Fronts, Sworm.SwormClient<typeof Front>>({ service: Fronts, layer })
+    const cluster = new EngineCluster<Fronts, Sworm.SwormClient<typeof Front>>({ service: Fronts, layer })
     await cluster.form("a", "b")
     for (const id of ["a", "a", "b", "b"]) {
       const exit = await cluster.ask(id, (fronts) => fronts.ensure(Front, "one@a", {}).Ask())

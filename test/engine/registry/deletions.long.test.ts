@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { NameStore, Process, Sends, SnapshotStore, Sworm } from "@sworm/sworm"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
-import { failureOf, TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 
 const Cart = Process.make("Cart", {
   state: Schema.Int,
@@ -20,7 +20,7 @@ const separateStores = () => ({ store: SnapshotStore.makeMemory(), names: NameSt
 interface Setup {
   readonly setup: string
   readonly durable: boolean
-  readonly options: () => TestClusterOptions
+  readonly options: () => EngineClusterOptions
 }
 
 const SETUPS: ReadonlyArray<Setup> = [
@@ -98,7 +98,7 @@ const cartsOn = async ({ durable, options }: Setup, hookMs: number) => {
     }
   })
   const app = { service: Carts, layer: Layer.provide(Carts.layer, implementation) }
-  const cluster = new TestCluster<Carts, CartsClient>(app, { weather, ...options() })
+  const cluster = new EngineCluster<Carts, CartsClient>(app, { weather, ...options() })
   cluster.world.stores.change(weather)
   await cluster.form("a", "b", "c")
   cluster.begin(
@@ -204,7 +204,7 @@ describe.each(SETUPS.slice(2, 4))("on $setup", { timeout: TIMEOUT_MS }, ({ optio
         }
       })
     ])
-    const cluster = new TestCluster({ service: Shop, layer }, options())
+    const cluster = new EngineCluster({ service: Shop, layer }, options())
     await cluster.form("a", "b", "c")
     await cluster.get("a", (shop) => shop.ensure(Cart, "cart@c", {}).Stop())
     assert.deepStrictEqual([await cluster.get("a", (shop) => shop.exists("cart@c")), payments], [false, 0])

@@ -2,7 +2,7 @@
 import { Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { type NodeSettings, TestCluster } from "../testCluster.ts"
+import { EngineCluster, type NodeSettings } from "../engineCluster.ts"
 
 export const Device = Process.make("Device", {
   state: Schema.String,
@@ -27,7 +27,7 @@ export const startGateways = async ({ backend, durable = true, ids = ["a", "b", 
     init: () => Effect.succeed("a process"),
     handlers: { Who: (_, { state }) => Ref.get(state), Label: ({ label }, { state }) => Ref.set(state, label) }
   })
-  const cluster = new TestCluster<Devices, DevicesClient>(
+  const cluster = new EngineCluster<Devices, DevicesClient>(
     { service: Devices, layer: Layer.provide(Devices.layer, DeviceLayer) },
     // the options of `Setup` on PostgreSQL
     {

@@ -1,11 +1,11 @@
 // Once `unregister` has returned, the registrar of the name knows of its end, so that any node can register it again.
 import { assert, it } from "@effect/vitest"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf } from "../support.ts"
 
 /** A name that runs on b and has its registrar on c, which is suspended while a unregisters it. */
 const ending = async () => {
-  const cluster = new TestCluster<Things>(thingsOf(new Stage()))
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage()))
   await cluster.form("a", "b", "c")
   const name = cluster.nameAt("c", (n) => `n${n}@b`)
   await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))

@@ -2,13 +2,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const NAMES = ["one@a", "two@a", "three@a"]
 
 const withMembers = async (isStrict: boolean, options: ThingsOptions = {}) => {
   const strict = () => isStrict ? { leaseTtl: 10_000 } : undefined
-  const cluster = new TestCluster(thingsOf(new Stage(), options), { strict })
+  const cluster = new EngineCluster(thingsOf(new Stage(), options), { strict })
   await cluster.form("a")
   for (const name of NAMES) {
     await cluster.get(
@@ -43,7 +43,7 @@ describe("a message to a group that is not durable", { timeout: TIMEOUT_MS }, ()
       calls.push({ tookMs: cluster.nowMs - sinceMs, exits: results.map(({ exit }) => String(exit)) })
     })
     const app = thingsOf(new Stage(), { init: (): Effect.Effect<void> => greet })
-    const cluster = new TestCluster(app, { strict: () => ({ leaseTtl: 5000 }) })
+    const cluster = new EngineCluster(app, { strict: () => ({ leaseTtl: 5000 }) })
     await cluster.form("a", "b")
     await cluster.get(
       "a",

@@ -1,13 +1,13 @@
 // Stored and sent data don't grow with a cluster's history, and nodes get only what they lack.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 import { assertNoGrowth, counting, type Doing, names } from "./growth.ts"
 
 describe("[D14] the registry's data", () => {
   const each = (
-    cluster: TestCluster<Things>,
+    cluster: EngineCluster<Things>,
     asked: string,
     ask: (things: ThingsClient, name: string) => Effect.Effect<unknown, unknown>
   ) =>
@@ -40,7 +40,7 @@ describe("[D14] the registry's data", () => {
 
 describe("[D14] a single name that is registered and unregistered for ever", () => {
   it("is replicated in frames of bounded size, even if its deletions come faster than they expire", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+    const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
     await cluster.form("a", "b")
     const counted = counting(cluster, "a")
     await cluster.get("a", (things) => {
@@ -55,11 +55,11 @@ describe("[D15] the registry data that is sent", () => {
   const many = Array.from({ length: 500 }, (_, i) => `m${i}@a`)
   const big = "x".repeat(1000)
 
-  const clientsOn = (options: TestClusterOptions = {}) => {
+  const clientsOn = (options: EngineClusterOptions = {}) => {
     const app = thingsOf(new Stage(), { redistribution: "passive" })
-    return new TestCluster<Things>((id) => id === "c" ? { ...app, layer: app.service.layerClient } : app, options)
+    return new EngineCluster<Things>((id) => id === "c" ? { ...app, layer: app.service.layerClient } : app, options)
   }
-  const fill = (cluster: TestCluster<Things>) =>
+  const fill = (cluster: EngineCluster<Things>) =>
     cluster.get(
       "a",
       (things) =>
@@ -68,7 +68,7 @@ describe("[D15] the registry data that is sent", () => {
           discard: true
         })
     )
-  const knows = (cluster: TestCluster<Things>, count: number) =>
+  const knows = (cluster: EngineCluster<Things>, count: number) =>
     cluster.until(`c knows ${count}`, () => cluster.names("c").length === count)
 
   it("[D15] to a new node is complete, in frames of limited size", async () => {

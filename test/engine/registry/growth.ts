@@ -2,11 +2,11 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf } from "../support.ts"
 
 /** Counts the bytes of replication that arrive at a node. */
-export const counting = (cluster: TestCluster<Things>, at: string) => {
+export const counting = (cluster: EngineCluster<Things>, at: string) => {
   const counted = { bytes: 0, largest: 0, frames: 0 }
   cluster.world.network.trace(({ body, channel, to }) => {
     if (channel !== Channel.sync || to !== at) return
@@ -20,7 +20,7 @@ export const counting = (cluster: TestCluster<Things>, at: string) => {
 /**
  * Size of the largest frame that a new node gets, in bytes: the whole state fits into one, however often that is sent.
  */
-const told = async (cluster: TestCluster<Things>, id: string): Promise<number> => {
+const told = async (cluster: EngineCluster<Things>, id: string): Promise<number> => {
   const counted = counting(cluster, id)
   await cluster.form(id)
   const { largest } = counted
@@ -31,16 +31,16 @@ const told = async (cluster: TestCluster<Things>, id: string): Promise<number> =
 
 export const names = Array.from({ length: 20 }, (_, i) => `n${10 + i}@a`)
 
-const rested = (cluster: TestCluster<Things>) =>
+const rested = (cluster: EngineCluster<Things>) =>
   cluster.until("all is as before", () => cluster.isAgreed() && cluster.running().length === names.length)
 
-export type Doing = (cluster: TestCluster<Things>, round: number) => Promise<unknown>
+export type Doing = (cluster: EngineCluster<Things>, round: number) => Promise<unknown>
 
 /** Asserts that a new node gets hardly more data after 20 rounds than after two. */
 export const assertNoGrowth = async (churn: Doing, restMinutes: number): Promise<void> => {
   const stage = new Stage()
   const app = thingsOf(stage, { redistribution: "passive", restartLimit: { max: 1e6, within: "1 second" } })
-  const cluster = new TestCluster(app, {
+  const cluster = new EngineCluster(app, {
     settings: { forgetAfter: "1 minute", syncInterval: "5 seconds", redialInterval: "1 minute" }
   })
   await cluster.form("a", "b")

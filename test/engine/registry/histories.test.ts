@@ -3,9 +3,9 @@ import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 import { Supervisor } from "@sworm/sworm"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
-const clusterOf = (): TestCluster<Things> => new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+const clusterOf = (): EngineCluster<Things> => new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
 
 describe("the `explain` method of a sworm", () => {
   it("shows where a process has run and since when, on any node", async () => {

@@ -1,7 +1,7 @@
 // A node dies with changes that no other node has stored yet.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const NAMES = Array.from({ length: 8 }, (_, n) => `${n}@a`)
@@ -14,7 +14,7 @@ const all = <A, E>(ask: (name: string) => Effect.Effect<A, E>) =>
   Effect.forEach(NAMES, (name) => Effect.exit(ask(name)), { concurrency: "unbounded" })
 
 const clusterOf = async () => {
-  const cluster = new TestCluster(thingsOf(new Stage()), { weather: { delay: { minMs: 10, maxMs: 12 } } })
+  const cluster = new EngineCluster(thingsOf(new Stage()), { weather: { delay: { minMs: 10, maxMs: 12 } } })
   await cluster.form("a", "b", "c")
   return cluster
 }

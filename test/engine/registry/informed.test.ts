@@ -5,7 +5,7 @@ import { Membership, Placement } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import {
   nodeOf,
   Stage,
@@ -207,7 +207,7 @@ describe("a node that has just joined", () => {
       )
       // registers before the node knows any other
       const eager = Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(registering)), layer)
-      const cluster = new TestCluster((id) => ({ service, layer: id === "c" ? eager : service.layerClient }), {
+      const cluster = new EngineCluster((id) => ({ service, layer: id === "c" ? eager : service.layerClient }), {
         weather
       })
       cluster.start("a", "b")
@@ -221,7 +221,7 @@ describe("a node that has just joined", () => {
 
 describe("a node that has no connection to another yet", () => {
   it("moves a process there at the request of a node that is connected to both", async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
+    const cluster = new EngineCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
     await cluster.form("a", "b")
     await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
     cluster.world.network.partition(["b"], ["c"])

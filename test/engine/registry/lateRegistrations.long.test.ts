@@ -2,15 +2,15 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement } from "@sworm/sworm"
-import { failureOf, TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const clusterOf = (
-  options: TestClusterOptions = {},
+  options: EngineClusterOptions = {},
   stage = new Stage(),
   placement?: Placement.Placement
-): TestCluster<Things> =>
-  new TestCluster(
+): EngineCluster<Things> =>
+  new EngineCluster(
     thingsOf(stage, { redistribution: "passive", ...(placement === undefined ? {} : { placement }) }),
     options
   )
@@ -18,7 +18,7 @@ const clusterOf = (
 describe("[H12] a resent registration request", () => {
   it("[H12] fails with Unregistered if the process was deleted meanwhile, and doesn't start it again", async () => {
     const stage = new Stage()
-    const cluster = new TestCluster<Things>(
+    const cluster = new EngineCluster<Things>(
       thingsOf(stage, { redistribution: "passive", init: () => stage.pass("the door") }),
       { weather: { delay: { minMs: 1, maxMs: 3 } } }
     )
@@ -55,7 +55,7 @@ describe("[H15] a node that no longer coordinates the registrations of a name", 
         (_, candidates, context) => candidates.find(({ id }) => id === (context?.caller === "c" ? "b" : "a"))
       )
       const app = thingsOf(stage, { redistribution: "passive", placement, init: () => stage.pass("the door") })
-      const cluster = new TestCluster<Things>(app, { seed })
+      const cluster = new EngineCluster<Things>(app, { seed })
       await cluster.form("a", "b", "c")
       // c can send to all nodes, and receives nothing
       for (const id of ["a", "b", "d"]) cluster.world.network.cut(id, "c")

@@ -6,24 +6,24 @@ import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../../../src/protocol/rules/claimExtras.ts"
 import { Leases } from "../../../src/registry/leases.ts"
 import { claim } from "../../protocol/support.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Where a name was taken over it stays. */
-const clusterOf = (): TestCluster<Things> => new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+const clusterOf = (): EngineCluster<Things> => new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
 
 /** Registers it on a, with a lease, and gives it a state that its start has not. */
-const leased = async (cluster: TestCluster<Things>, leaseMs: number): Promise<void> => {
+const leased = async (cluster: EngineCluster<Things>, leaseMs: number): Promise<void> => {
   await cluster.form("a", "b", "c")
   await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: leaseMs }))
   await cluster.get("b", (things) => things.client(Thing, "one@a").Add({ by: 5 }))
 }
 
 /** Renews the name on this node until that fails. */
-const renewing = (cluster: TestCluster<Things>, id: string): Simulation.Running<never, unknown> =>
+const renewing = (cluster: EngineCluster<Things>, id: string): Simulation.Running<never, unknown> =>
   cluster.begin(id, (things) => Effect.forever(Effect.andThen(things.renew("one@a"), Effect.sleep(300))))
 
-const state = (cluster: TestCluster<Things>, id: string): Promise<number> =>
+const state = (cluster: EngineCluster<Things>, id: string): Promise<number> =>
   cluster.get(id, (things) => things.client(Thing, "one@a").Get())
 
 describe("the expiry of a name's lease", () => {

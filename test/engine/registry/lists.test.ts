@@ -6,7 +6,7 @@ import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { beginEach } from "../../../src/util/beginEach.ts"
 import { countProcess } from "../../../src/util/effectInternals.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const NAMES = Array.from({ length: 60 }, (_, i) => `${i}@${i % 2 === 0 ? "b" : "c"}`)
@@ -21,7 +21,7 @@ const ABOUT_NAMES: ReadonlySet<number> = new Set([
 ])
 
 const clusterOf = async () => {
-  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
   await cluster.form("a", "b", "c")
   let asked: Array<number> = []
   cluster.world.network.trace(({ body, channel, from }) => {

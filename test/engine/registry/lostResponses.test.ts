@@ -1,9 +1,9 @@
 /** Registrations whose response was lost may have succeeded, and later responses must not deny that. */
 import { assert, describe, it } from "@effect/vitest"
-import { failureOf, TestCluster } from "../testCluster.ts"
+import { EngineCluster, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (seed: number) => new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
+const clusterOf = (seed: number) => new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
 
 /** Starts three nodes. Frames from b to a, and from a to c, are lost. */
 const deaf = async (seed: number) => {

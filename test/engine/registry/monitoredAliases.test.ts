@@ -4,7 +4,7 @@ import { Effect, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Placement, Process, type Registry, Sworm } from "@sworm/sworm"
 import { makeWorld } from "../../support/world.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Session = Process.make("Session", { protocol: [Rpc.make("Ping")] })
 class Sessions extends Sworm.Service<Sessions>()("Sessions", { processes: [Session] }) {}
@@ -38,7 +38,7 @@ it("a monitor that has found an alias in the store reports the process as soon a
   const placement = Placement.where("on-a", ({ id }) => id === "a")
   class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Account], durable: true, placement }) {}
   const layer = Layer.provide(Stored.layer, Stored.toLayer(Account, { init: () => Effect.succeed(0), handlers }))
-  const cluster = new TestCluster({ service: Stored, layer }, { transactions: true })
+  const cluster = new EngineCluster({ service: Stored, layer }, { transactions: true })
   await cluster.form("a", "b")
   await cluster.get("a", (accounts) => accounts.register("p", Account, {}))
   await cluster.until("both nodes know the process", () => cluster.whereis("b", "p") !== undefined)

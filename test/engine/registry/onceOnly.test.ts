@@ -4,18 +4,18 @@ import { Context, Effect, Exit, References } from "effect"
 import { Node, Placement, Registry } from "@sworm/sworm"
 import { Dispatch } from "../../../src/Dispatch.ts"
 import type { LocalDispatch } from "../../../src/messaging/calls/dispatch.ts"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, { redistribution: "passive" }), options)
+const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), options)
 
 const names = Array.from({ length: 20 }, (_, i) => `n${i}`)
 
 it("[R4] each process of a lost node is restarted by only one of the other nodes", async () => {
   const stage = new Stage()
   const placement = Placement.rendezvous
-  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", placement }))
+  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", placement }))
   await cluster.form("a", "b", "c", "d")
   await cluster.get("b", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))
   await cluster.until("all know all", () => cluster.isAgreed())
@@ -49,7 +49,7 @@ it("[R4] a restarted process has its new epoch from the start, and `init` sees t
   const epochs: Array<number> = []
   const init = (context: { readonly name: string; readonly epoch?: number }) =>
     Effect.sync(() => void epochs.push(context.epoch!))
-  const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", init }))
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", init }))
   await cluster.form("a", "b", "c")
   await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))
   cluster.world.crash("a")

@@ -4,11 +4,11 @@ import { Effect } from "effect"
 import type { VirtualNetwork } from "@sworm/sworm/testing"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { registerTimeoutMillis } from "../../../src/registry/limits.ts"
-import { failureOf, TestCluster } from "../testCluster.ts"
+import { EngineCluster, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 it("a registration times out if the node that coordinates it is alive but never responds", async () => {
-  const cluster = new TestCluster<Things>(thingsOf(new Stage()))
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage()))
   const { attach } = cluster.world.network
   const withoutRequests: VirtualNetwork.VirtualNetwork["attach"] = (node, host) =>
     Effect.map(attach(node, host), (transport) => ({

@@ -8,13 +8,13 @@ import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { decodeSync, encodeSync } from "../../../adapters/gossip/frames.ts"
 import type { Peer, Transport } from "../../../src/Transport.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (): TestCluster<Things> =>
-  new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), { settings: { tombAge: "1 second" } })
+const clusterOf = (): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { settings: { tombAge: "1 second" } })
 
-const tombsAt = (cluster: TestCluster<Things>, id: string) =>
+const tombsAt = (cluster: EngineCluster<Things>, id: string) =>
   cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)?.tombs
 
 describe("the deletion record (tombstone) of a name", () => {

@@ -3,11 +3,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Registry } from "@sworm/sworm"
 import { Effect } from "effect"
 import { SLICE_SIZE } from "../../../src/util/timeSlicing.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (seed: number): TestCluster<Things> =>
-  new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed, settings: { tombAge: "2 seconds" } })
+const clusterOf = (seed: number): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed, settings: { tombAge: "2 seconds" } })
 
 const NOTHING = {
   sections: 0,
@@ -24,13 +24,13 @@ const NOTHING = {
   questions: 0
 }
 
-const tables = (cluster: TestCluster<Things>, id: string): Registry.RegistryTables =>
+const tables = (cluster: EngineCluster<Things>, id: string): Registry.RegistryTables =>
   cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), NOTHING)
 
-const tombs = (cluster: TestCluster<Things>): number =>
+const tombs = (cluster: EngineCluster<Things>): number =>
   cluster.world.ready.reduce((sum, { id }) => sum + tables(cluster, id).tombs, 0)
 
-const ended = async (cluster: TestCluster<Things>, name: string) => {
+const ended = async (cluster: EngineCluster<Things>, name: string) => {
   await cluster.get("b", (things) => things.register(name, Thing, { start: 1 }))
   await cluster.get("b", (things) => things.unregister(name))
 }
@@ -126,7 +126,7 @@ describe("the registry data of a dead node with many processes", () => {
     const last = `${2 * SLICE_SIZE}@a`
     const init = ({ name }: { readonly name: string }) =>
       name === last && stage.count(`init ${name}`) > 0 ? stage.pass("door") : Effect.void
-    const cluster = new TestCluster(thingsOf(stage, { init }), { seed: 9, settings: { tombAge: "2 seconds" } })
+    const cluster = new EngineCluster(thingsOf(stage, { init }), { seed: 9, settings: { tombAge: "2 seconds" } })
     await cluster.form("a", "b", "c")
     const names = Array.from({ length: 2 * SLICE_SIZE + 10 }, (_, i) => ({ name: `${i}@a`, args: { start: i } }))
     await cluster.get("b", (things) => things.registerAll(Thing, names))

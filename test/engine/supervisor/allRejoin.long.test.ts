@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Supervisor } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const ids = ["a", "b", "c"]
@@ -11,7 +11,7 @@ const names = ids.map((id) => `one@${id}`)
 /** Returns the names that run in the end, and the nodes that have rejoined. */
 const history = async (seed: number) => {
   const settings = { maxTombs: 1, tombAge: "1 second", onReturn: "stop" } as const
-  const cluster = new TestCluster<Things>(thingsOf(new Stage()), { seed, settings })
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage()), { seed, settings })
   const returned = new Set<string>()
   /** Ends names, whose tombstones make a node evict dead ones. */
   const churn = (id: string) =>

@@ -7,7 +7,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
-import { sameNames, TestCluster } from "../testCluster.ts"
+import { EngineCluster, sameNames } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const List = Process.make("List", {
@@ -41,7 +41,7 @@ const NAMES = Array.from({ length: 60 }, (_, i) => `list-${i}@${i % 2 === 0 ? "a
 
 /** Splits a cluster so that both sides run all names; returns what each side has acknowledged. */
 const parted = async (seed: number) => {
-  const cluster = new TestCluster<Lists, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 3 } } })
+  const cluster = new EngineCluster<Lists, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 3 } } })
   await cluster.form("a", "b", "c")
   await cluster.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
   await cluster.part(["a"], ["b", "c"])
@@ -73,7 +73,7 @@ const parted = async (seed: number) => {
   return { cluster, acknowledged, asked }
 }
 
-const isSettled = (cluster: TestCluster<Lists, Client>) => (): boolean =>
+const isSettled = (cluster: EngineCluster<Lists, Client>) => (): boolean =>
   cluster.running().length === NAMES.length && new Set(
       cluster.running().map((one) => one.split(" on ")[0])
     ).size === 60 &&

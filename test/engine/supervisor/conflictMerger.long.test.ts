@@ -3,13 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
-import { sameNames, TestCluster } from "../testCluster.ts"
+import { EngineCluster, sameNames } from "../engineCluster.ts"
 import { countOf, Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-type ThingsCluster = TestCluster<Things>
+type ThingsCluster = EngineCluster<Things>
 
 const clusterOf = (stage: Stage, seed = 1): ThingsCluster =>
-  new TestCluster(thingsOf(stage, { redistribution: "passive" }), { seed })
+  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), { seed })
 
 const once = (cluster: ThingsCluster, names: ReadonlyArray<string>) => (): boolean =>
   cluster.running().map((copy) => copy.split(" on ")[0]).join() === [...names].sort().join() && cluster.isAgreed()
@@ -263,7 +263,7 @@ describe("[P59] [D7] with resolveConflict, when two instances meet after a parti
     "[P59] [D7] one continues with the resulting state, and the other ends (%s)",
     async (_, resolve, expected) => {
       const told: Array<string> = []
-      const cluster = new TestCluster(ledgersOf(resolve, told))
+      const cluster = new EngineCluster(ledgersOf(resolve, told))
       await cluster.form("a", "b")
       await cluster.get("a", (ledgers) => ledgers.register("one@a", Ledger, { start: 10 }))
       await cluster.part(["a"], ["b"])

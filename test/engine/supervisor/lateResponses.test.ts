@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"
 import { Deferred, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 it.each([undefined, { every: 100 }, "eachCall"] as const)(
   "a handler that finishes after its process has failed doesn't acknowledge its call (snapshot: %j)",
@@ -25,7 +25,7 @@ it.each([undefined, { every: 100 }, "eachCall"] as const)(
       }
     })
     const app = { service: Counters, layer: Layer.provide(Counters.layer, CounterLive) }
-    const cluster = new TestCluster(app, { transactions: true })
+    const cluster = new EngineCluster(app, { transactions: true })
     await cluster.form("a")
     for (const name of ["x", "y"]) await cluster.get("a", (counters) => counters.register(name, Counter, {}))
     await cluster.get("a", (counters) => counters.link({ strategy: "one_for_all", names: ["x", "y"] }))

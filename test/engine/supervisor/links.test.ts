@@ -1,16 +1,19 @@
 // When linked processes restart, and when they don't.
 import { assert, describe, it } from "@effect/vitest"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const names = ["one@a", "two@b"]
 
-const link = (cluster: TestCluster<Things>, asked: string, strategy: "one_for_all" | "rest_for_one" = "one_for_all") =>
-  cluster.get(asked, (things) => things.link({ strategy, names }))
+const link = (
+  cluster: EngineCluster<Things>,
+  asked: string,
+  strategy: "one_for_all" | "rest_for_one" = "one_for_all"
+) => cluster.get(asked, (things) => things.link({ strategy, names }))
 
 /** Three nodes, and two processes with a state that their start has not. */
-const formed = async (): Promise<TestCluster<Things>> => {
-  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+const formed = async (): Promise<EngineCluster<Things>> => {
+  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
   await cluster.form("a", "b", "c")
   for (const name of names) {
     await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))
@@ -19,7 +22,7 @@ const formed = async (): Promise<TestCluster<Things>> => {
   return cluster
 }
 
-const states = async (cluster: TestCluster<Things>): Promise<ReadonlyArray<number>> => [
+const states = async (cluster: EngineCluster<Things>): Promise<ReadonlyArray<number>> => [
   await cluster.get("c", (things) => things.client(Thing, "one@a").Get()),
   await cluster.get("c", (things) => things.client(Thing, "two@b").Get())
 ]

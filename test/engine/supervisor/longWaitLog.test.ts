@@ -2,19 +2,19 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Placement } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const linesOf = (cluster: TestCluster<Things>, id: string): ReadonlyArray<string> =>
+const linesOf = (cluster: EngineCluster<Things>, id: string): ReadonlyArray<string> =>
   cluster.world.nodes.get(id)!.machine.warnings.filter((line) => line.includes("not run for more than a minute"))
 
-const register = (cluster: TestCluster<Things>, names: ReadonlyArray<string>) =>
+const register = (cluster: EngineCluster<Things>, names: ReadonlyArray<string>) =>
   cluster.get("a", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))
 
 describe("processes that can't start", { timeout: TIMEOUT_MS }, () => {
   it.each([undefined, 1])("without a quorum are counted in the log every five minutes (coolFrom: %s)", async (cold) => {
     const app = thingsOf(new Stage(), { placement: Placement.quorum(2) })
-    const cluster = new TestCluster<Things>(app, cold === undefined ? {} : { coolFrom: cold })
+    const cluster = new EngineCluster<Things>(app, cold === undefined ? {} : { coolFrom: cold })
     await cluster.form("a", "b")
     await register(cluster, Array.from({ length: 12 }, (_, at) => `n${at}`))
     cluster.world.crash("b")
@@ -30,7 +30,7 @@ describe("processes that can't start", { timeout: TIMEOUT_MS }, () => {
   it("because of an error are reported on all nodes until they run", async () => {
     let isBroken = false
     const init = () => Effect.suspend(() => isBroken ? Effect.die(new Error("no database")) : Effect.void)
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { init }))
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { init }))
     await cluster.form("a", "b", "c")
     await register(cluster, ["one@c"])
     isBroken = true

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Supervisor, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
 /** A process with a state of any given size. */
@@ -32,7 +32,7 @@ const layer = Layer.provide(
 
 /** Two sides that each have the name, with a state of its own. */
 const twice = async (seed: number) => {
-  const cluster = new TestCluster({ service: Blobs, layer }, {
+  const cluster = new EngineCluster({ service: Blobs, layer }, {
     seed,
     settings: { settleTimeout: "3 seconds", maxStateBytes: 1024 * 1024 }
   })

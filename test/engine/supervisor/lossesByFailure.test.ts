@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 interface Setup {
   readonly snapshot?: "eachCall" | { readonly every: number }
@@ -41,7 +41,7 @@ const reportsOf = async (
       Crash: (_, { state }) => Effect.andThen(Ref.set(state, -1), Effect.die("boom"))
     }
   })
-  const cluster = new TestCluster({ service: Counters, layer: Layer.provide(Counters.layer, CounterLive) })
+  const cluster = new EngineCluster({ service: Counters, layer: Layer.provide(Counters.layer, CounterLive) })
   await cluster.form("a")
   const events: Array<string> = []
   cluster.begin(

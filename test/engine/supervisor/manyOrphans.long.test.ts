@@ -1,11 +1,11 @@
 // Thousands of names lose their node at once (PROTOCOL R4).
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 it("all processes of a dead node start elsewhere, even if there are many", async () => {
-  const cluster = new TestCluster<Things>(thingsOf(new Stage()))
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage()))
   const names = Array.from({ length: 3000 }, (_, i) => `n${i}@a`)
   await cluster.form("a", "b", "c")
   await cluster.get(

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Ledger = Process.make("Ledger", {
@@ -31,7 +31,7 @@ it("[R7] [H18] a state whose merge is requested again after a lost response is m
     handlers: { Get: (_, { state }) => Ref.get(state) }
   })
   const app = { service: Ledgers, layer: Layer.provide(Ledgers.layer, implementation) }
-  const cluster: TestCluster<Ledgers, Sworm.SwormClient<typeof Ledger>> = new TestCluster(app, {
+  const cluster: EngineCluster<Ledgers, Sworm.SwormClient<typeof Ledger>> = new EngineCluster(app, {
     settings: { handoffTimeout: "500 millis" }
   })
   for (const id of ["a", "b", "c"]) cluster.ids.add(id)

@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Job = Process.make("Job", {
   state: Schema.Int,
@@ -22,7 +22,7 @@ const JobLive = Jobs.toLayer(Job, {
 })
 
 const crashOffline = async (...nodes: ReadonlyArray<string>) => {
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
     transactions: true,
     strict: () => ({ sleepingNames: true })
   })

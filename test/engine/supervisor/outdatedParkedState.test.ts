@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from "vitest"
 import { Process, Sworm } from "@sworm/sworm"
 import { FinalStates } from "../../../src/storage/snapshots/finalStates.ts"
 import { counter, counting } from "../../support/counter.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Counter = Process.make("Counter", counter)
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
@@ -14,7 +14,7 @@ it("a state that a node kept through an outage isn't mistaken for that of a late
   const take = vi.spyOn(FinalStates.prototype, "take")
   onTestFinished(() => take.mockRestore())
   const layer = Layer.provide(Counters.layer, Counters.toLayer(Counter, counting))
-  const cluster = new TestCluster({ service: Counters, layer }, { strict: () => ({}) })
+  const cluster = new EngineCluster({ service: Counters, layer }, { strict: () => ({}) })
   const add = () => cluster.get("a", (counters) => counters.ensure(Counter, "one", {}).Add())
   await cluster.form("a")
   await add()

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 
 const Balances = Schema.Struct({ from: Schema.Int, to: Schema.Int })
 const payload = { id: Schema.String, pauseMs: Schema.Int }
@@ -61,9 +61,9 @@ const AccountLive = Accounts.toLayer(Account, {
 const strict = () => ({})
 
 /** Starts accounts that have each made one transfer. */
-const open = async (ids: ReadonlyArray<string>, count: number, options: TestClusterOptions = {}) => {
+const open = async (ids: ReadonlyArray<string>, count: number, options: EngineClusterOptions = {}) => {
   const app = { service: Accounts, layer: Layer.provide(Accounts.layer, [AccountLive, FeedLive]) }
-  const cluster = new TestCluster(app, { silenceTimeoutMs: 4000, ...options })
+  const cluster = new EngineCluster(app, { silenceTimeoutMs: 4000, ...options })
   await cluster.form(...ids)
   await cluster.pass(5000)
   const names = Array.from({ length: count }, (_, at) => `account${at}`)

@@ -2,14 +2,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Stream } from "effect"
 import { Placement, Supervisor } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const settings = { forgetAfter: "5 seconds", tombAge: "2 seconds" } as const
 
 /** c holds three names and is cut off; the others take them over, and unregister one, long before c is back. */
 const away = async (onReturn: "register" | "stop", seed: number) => {
-  const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
     seed,
     settings: { ...settings, onReturn }
   })
@@ -70,7 +70,7 @@ it.each([1, 2, 3])(
   async (seed) => {
     const settingsOf = (id: string) => ({ ...settings, labels: { role: id.startsWith("w") ? "worker" : "asker" } })
     const app = thingsOf(new Stage(), { placement: Placement.labels({ role: "worker" }) })
-    const cluster = new TestCluster(app, { seed, settings: settingsOf })
+    const cluster = new EngineCluster(app, { seed, settings: settingsOf })
     await cluster.form("a", "b", "w1")
     for (const name of ["one", "two"]) await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
     cluster.world.crash("w1")

@@ -2,7 +2,7 @@
 import { it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
 import { churn, listen } from "../forgetful.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 it(
@@ -13,7 +13,7 @@ it(
       "c or b",
       (_, all) => all.find(({ id }) => id === "c") ?? all.find(({ id }) => id === "b")
     )
-    const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", placement }), {
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", placement }), {
       settings: { onReturn: "stop", forgetAfter: "5 seconds", tombAge: "1 second" }
     })
     const there = ["b", "d"]
@@ -46,7 +46,7 @@ it.each(
   async (_, settings) => {
     for (let seed = 1; seed <= 6; seed++) {
       const things = thingsOf(new Stage(), { placement: Placement.quorum(2) })
-      const cluster = new TestCluster<Things>(things, { seed, settings: { ...settings, onReturn: "stop" } })
+      const cluster = new EngineCluster<Things>(things, { seed, settings: { ...settings, onReturn: "stop" } })
       await cluster.form("a", "b")
       const names = ["one", "two", "three", "four", "five", "six"]
       for (const name of names) await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))

@@ -2,7 +2,7 @@
 // meanwhile.
 import { assert, it } from "@effect/vitest"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const early = { maxTombs: 4, tombAge: "1 second" } as const
@@ -15,7 +15,7 @@ const history = async (seed: number): Promise<void> => {
   const ids = ["a", "b", "c", "x", "y"].slice(0, 3 + Math.floor(random() * 3))
   const app = thingsOf(new Stage(), { redistribution: random() < 0.5 ? "active" : "passive" })
   const settings = random() < 0.5 ? early : late
-  const cluster = new TestCluster<Things>(app, { seed, settings, weather: { delay: { minMs: 5, maxMs: 40 } } })
+  const cluster = new EngineCluster<Things>(app, { seed, settings, weather: { delay: { minMs: 5, maxMs: 40 } } })
   const registered = new Set<string>()
   const unregistered = new Set<string>()
   const register = async (name: string, at: string): Promise<void> => {

@@ -3,7 +3,7 @@ import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { assert, describe, it } from "vitest"
 import { Handoff, NameStore, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { countOf, steer } from "../support.ts"
 
 const protocol = [Rpc.make("Add"), Rpc.make("Crash"), Rpc.make("Close"), Rpc.make("Plan")] as const
@@ -37,7 +37,7 @@ const formed = async (names?: "durable") => {
     names: Effect.runSync(Effect.provide(Effect.service(NameStore.NameStore), NameStore.layerMemory)),
     store: Effect.runSync(Effect.provide(Effect.service(SnapshotStore.SnapshotStore), SnapshotStore.layerMemory))
   }
-  const cluster = new TestCluster({ service: Lots, layer }, stores)
+  const cluster = new EngineCluster({ service: Lots, layer }, stores)
   await cluster.form("a", "b")
   const events: Array<Supervisor.SupervisorEvent> = []
   const listen = Effect.flatMap(

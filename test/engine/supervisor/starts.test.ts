@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Sends, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 
 const Room = Process.make("Room", { state: Schema.Int, protocol: [Rpc.make("Pair"), Rpc.make("Begin")] })
 class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], durable: true }) {}
@@ -20,7 +20,7 @@ const RoomsLayer = Layer.provide(
 )
 
 it("a Started event is emitted for a process that a send has started", async () => {
-  const cluster = new TestCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
+  const cluster = new EngineCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
   await cluster.form("a")
   const started = cluster.begin("a", ({ events }) =>
     events.pipe(
@@ -34,7 +34,7 @@ it("a Started event is emitted for a process that a send has started", async () 
 })
 
 it("all singletons run on the same node, whereas daemons with a size of 1 are spread over several nodes", async () => {
-  const cluster = new TestCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
+  const cluster = new EngineCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
   await cluster.form("a", "b", "c")
   const names = ["janitor", "billing", "mail", "reports", "imports", "exports"]
   const layers = names.flatMap((

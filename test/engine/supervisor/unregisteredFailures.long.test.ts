@@ -4,7 +4,7 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Placement, Process, Registry, Sworm } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../support.ts"
-import { failureOf, TestCluster } from "../testCluster.ts"
+import { EngineCluster, failureOf } from "../engineCluster.ts"
 
 const same = assert.deepStrictEqual
 const TOMB_AGE_MS = 2000
@@ -33,7 +33,7 @@ describe.each(["strict", "gossip"] as const)(
   (backend) => {
     /** The process has failed on node c. */
     const withFailure = async () => {
-      const cluster = new TestCluster({ service: Feeds, layer }, {
+      const cluster = new EngineCluster({ service: Feeds, layer }, {
         transactions: true,
         settings: { tombAge: TOMB_AGE_MS, syncInterval: 1000 },
         strict: () => backend === "strict" ? { leaseTtl: 5000, tombAge: TOMB_AGE_MS } : undefined

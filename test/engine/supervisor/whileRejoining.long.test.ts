@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
 import { Effect } from "effect"
 import { churn, clusterOf, listen, small } from "../forgetful.ts"
-import { TestCluster } from "../testCluster.ts"
+import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const slow = { delay: { minMs: 20, maxMs: 40 } } as const
@@ -15,9 +15,9 @@ const slow = { delay: { minMs: 20, maxMs: 40 } } as const
 const beginning = async (
   names: ReadonlyArray<string>,
   stage = new Stage(),
-  before: (cluster: TestCluster<Things>) => void = () => {}
-): Promise<TestCluster<Things>> => {
-  const cluster = new TestCluster(thingsOf(stage, { redistribution: "passive" }), { settings: small, weather: slow })
+  before: (cluster: EngineCluster<Things>) => void = () => {}
+): Promise<EngineCluster<Things>> => {
+  const cluster = new EngineCluster(thingsOf(stage, { redistribution: "passive" }), { settings: small, weather: slow })
   await cluster.form("a", "b", "c", "x")
   await cluster.part(["a", "b", "c"], ["x"])
   const told = listen(cluster, "a")
@@ -34,7 +34,7 @@ const namesAt = (id: string, count: number): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, i) => `made${i}@${id}`)
 
 /** Names that don't answer. */
-const mute = async (cluster: TestCluster<Things>, names: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {
+const mute = async (cluster: EngineCluster<Things>, names: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {
   const asked = names.map((name) => cluster.ask("a", (things) => things.client(Thing, name).Get()))
   const answers = await Promise.all(asked)
   return names.filter((_, i) => answers[i]!._tag === "Failure")
@@ -95,7 +95,7 @@ describe("[R11] while a node rejoins after it was evicted", () => {
 
   it.each([1, 2])("no process is lost that moves between two such nodes (seed %i)", async (seed) => {
     const settings = { forgetAfter: "10 seconds", tombAge: "1 second" } as const
-    const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+    const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed,
       settings,
       weather: slow
@@ -139,7 +139,7 @@ describe("[R11] on the smaller side of a partition that rejoins", () => {
   it("a process that waits for a host gets one", async () => {
     const settings = (id: string) => ({ ...small, labels: { role: id === "x" ? "asker" : "worker" } })
     const app = thingsOf(new Stage(), { redistribution: "passive", placement: Placement.labels({ role: "worker" }) })
-    const cluster = new TestCluster(app, { settings })
+    const cluster = new EngineCluster(app, { settings })
     await cluster.form("a", "b", "c", "x", "y")
     await cluster.part(["a", "b", "c"], ["x", "y"])
     const told = listen(cluster, "a")

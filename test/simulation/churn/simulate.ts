@@ -6,7 +6,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
 import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../../engine/testCluster.ts"
+import { EngineCluster } from "../../engine/engineCluster.ts"
 import { diceOf } from "../../linearizability/support.ts"
 import { type Answer, BoxModel, boxOf, type Kind, LEASE_MS, lives, type Operation } from "../../released/boxModel.ts"
 
@@ -59,7 +59,7 @@ const answerOf = (exit: Exit.Exit<Answer, Failure> | undefined): Answer => {
 }
 
 interface Stage {
-  readonly cluster: TestCluster<Boxes, BoxesClient>
+  readonly cluster: EngineCluster<Boxes, BoxesClient>
   readonly dice: Simulation.Dice
   /** The nodes that accept new operations. */
   readonly callers: Set<string>
@@ -122,12 +122,15 @@ class Client {
 /** Runs one seed, and throws if a client gets a wrong answer or makes no progress. */
 export const simulateChurn = async (seed: number): Promise<void> => {
   const dice = diceOf(seed)
-  const cluster = new TestCluster<Boxes, BoxesClient>({ service: Boxes, layer: Layer.provide(Boxes.layer, BoxLive) }, {
-    seed,
-    transactions: true,
-    strict: () => ({ sleepingNames: true }),
-    weather: { delay: { minMs: 1, maxMs: dice.pick([5, 30, 100]) } }
-  })
+  const cluster = new EngineCluster<Boxes, BoxesClient>(
+    { service: Boxes, layer: Layer.provide(Boxes.layer, BoxLive) },
+    {
+      seed,
+      transactions: true,
+      strict: () => ({ sleepingNames: true }),
+      weather: { delay: { minMs: 1, maxMs: dice.pick([5, 30, 100]) } }
+    }
+  )
   const { world } = cluster
   world.stores.change({ delay: { minMs: 1, maxMs: dice.pick([20, 50, 100, 200]) } })
   await cluster.form("a", "b")

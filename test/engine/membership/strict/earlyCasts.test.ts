@@ -4,7 +4,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Schema, Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Note", { payload: { n: Schema.Int } })] })
 class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], placement: steer }) {}
@@ -25,7 +25,9 @@ const open = async (start: "registration" | "adoption" | "failover", extraMs: nu
       }),
     handlers
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, { strict: () => ({}) })
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
+    strict: () => ({})
+  })
   await cluster.form("sender", "b", "c")
   await cluster.pass(6000)
   cluster.begin(

@@ -4,7 +4,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Slow = Process.make("Slow", {
   args: { initMs: Schema.Int },
@@ -20,7 +20,7 @@ const SlowLive = Slows.toLayer(Slow, {
 
 const clusterOf = async (...ids: ReadonlyArray<string>) => {
   const app = { service: Slows, layer: Layer.provide(Slows.layer, SlowLive) }
-  const cluster = new TestCluster(app, { transactions: true, strict: () => ({ sleepingNames: true }) })
+  const cluster = new EngineCluster(app, { transactions: true, strict: () => ({ sleepingNames: true }) })
   await cluster.form(...ids)
   return cluster
 }

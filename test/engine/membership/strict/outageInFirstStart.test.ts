@@ -4,7 +4,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const NAME = "job@a"
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
@@ -21,7 +21,7 @@ it.each([1, 2])("a process handles no message until the store has its first regi
     handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
   })
   const app = { service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }
-  const cluster = new TestCluster(app, { seed, strict: () => ({}) })
+  const cluster = new EngineCluster(app, { seed, strict: () => ({}) })
   const increment = () => cluster.ask("a", (jobs) => jobs.client(Job, NAME).Increment())
   await cluster.form("a", "b")
   await cluster.pass(6000)
@@ -44,7 +44,9 @@ it("a local call to a process whose registry entry isn't stored yet is answered 
     init: () => Effect.succeed(0),
     handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, { strict: () => ({}) })
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
+    strict: () => ({})
+  })
   await cluster.form("a")
   await cluster.pass(6000)
   const ended = (effect: Effect.Effect<unknown, unknown>) => Effect.map(effect, () => cluster.nowMs)

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Stream } from "effect"
 import { SLICE_SIZE } from "../../../../src/util/timeSlicing.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const registerAll = (names: ReadonlyArray<string>) => (things: ThingsClient) =>
   things.registerAll(Thing, names.map((name) => ({ name, args: { start: 0 } })))
@@ -13,7 +13,7 @@ const listed = (things: ThingsClient) => Stream.runCollect(Stream.map(things.lis
 it(
   "listing processes includes the names that any node has registered into cold storage since the previous listing",
   async () => {
-    const cluster = new TestCluster(thingsOf(new Stage()), { coolFrom: 0 })
+    const cluster = new EngineCluster(thingsOf(new Stage()), { coolFrom: 0 })
     await cluster.form("a", "b")
     const names: Array<string> = []
     for (const more of [Array.from({ length: SLICE_SIZE + 1 }, (_, at) => `${at}@a`), ["new@a", "new@b"]]) {

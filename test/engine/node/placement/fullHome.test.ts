@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Lamp = Process.make("Lamp", {
   state: Schema.Int,
@@ -25,7 +25,7 @@ describe.each(["gossip", "strict"])("a process whose home is out of memory: %s",
   /** Starts three nodes, and calls the process once. Its home is "b", and after that "a". */
   const open = async () => {
     const fullNodes = new Set<string>()
-    const cluster = new TestCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, [code, postCode]) }, {
+    const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, [code, postCode]) }, {
       transactions: true,
       settings: { callTimeout: "30 seconds" },
       strict: () => backend === "strict" ? { sleepingNames: true } : undefined,

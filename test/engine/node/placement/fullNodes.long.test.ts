@@ -3,24 +3,24 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { Handoff, Placement, Supervisor } from "@sworm/sworm"
 import { hash32 } from "../../../../src/protocol/rules/hash.ts"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../../support.ts"
 
 const weather = { delay: { minMs: 1, maxMs: 20 } }
 
 /** Starts nodes with room for these numbers of processes. */
-const clusterOf = (rooms: Readonly<Record<string, number>>, options: ThingsOptions = {}): TestCluster<Things> => {
+const clusterOf = (rooms: Readonly<Record<string, number>>, options: ThingsOptions = {}): EngineCluster<Things> => {
   const stage = new Stage()
   const apps = new Map(
     Object.entries(rooms).map(([id, maxChildren]) => [id, thingsOf(stage, { ...options, maxChildren })])
   )
-  return new TestCluster((id) => apps.get(id)!, { weather })
+  return new EngineCluster((id) => apps.get(id)!, { weather })
 }
 
-const register = (cluster: TestCluster<Things>, asked: string, name: string) =>
+const register = (cluster: EngineCluster<Things>, asked: string, name: string) =>
   cluster.begin(asked, (things) => things.register(name, Thing, { start: 1 }))
 
-const countOn = (cluster: TestCluster<Things>, id: string): number => cluster.running(id).length
+const countOn = (cluster: EngineCluster<Things>, id: string): number => cluster.running(id).length
 
 describe("a node that has no room for more processes is skipped", () => {
   const placements: ReadonlyArray<Placement.Placement> = [
@@ -126,7 +126,7 @@ describe("a node that has no room for more processes is skipped", () => {
 })
 
 describe("a full node", () => {
-  const explain = (cluster: TestCluster<Things>, id: string, name: string) =>
+  const explain = (cluster: EngineCluster<Things>, id: string, name: string) =>
     cluster.get(id, (things) => things.explain(name))
   const plan = (change: Supervisor.PlanChange) =>
     Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.plan("Things", change))

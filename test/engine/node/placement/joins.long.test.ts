@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
 
@@ -15,7 +15,7 @@ const open = async (placement: Placement.Placement, isStrict: boolean, nodes: Re
     stop: (reason) => Effect.sync(() => stops.push(reason)),
     handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     strict: () => isStrict ? {} : undefined
   })
   const increment = () => cluster.get(nodes[0]!, (jobs) => jobs.client(Job, "x").Increment())

@@ -5,14 +5,14 @@ import { Supervisor } from "@sworm/sworm"
 import { heapInUse, oldSpaceLimit } from "../../../../adapters/websocket/memoryUsage.ts"
 import { MemoryLimit } from "../../../../src/node/memoryLimit.ts"
 import type { MemoryUse } from "../../../../src/util/memory.ts"
-import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../../support.ts"
 
 const MIB = 2 ** 20
 
 /** Starts a cluster whose nodes use this much of 100 MiB. The values may change while it runs. */
-const clusterOf = (used: Record<string, number>, options: TestClusterOptions = {}) =>
-  new TestCluster(thingsOf(new Stage()), {
+const clusterOf = (used: Record<string, number>, options: EngineClusterOptions = {}) =>
+  new EngineCluster(thingsOf(new Stage()), {
     ...options,
     memory: (id) => () => [{ of: "heap", usedBytes: (used[id] ?? 10) * MIB, limitBytes: 100 * MIB }]
   })

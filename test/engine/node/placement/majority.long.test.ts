@@ -2,15 +2,15 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Placement } from "@sworm/sworm"
-import { failureOf, TestCluster, type TestClusterOptions } from "../../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions, failureOf } from "../../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../../support.ts"
 
-const clusterOf = (quorum: number, options: TestClusterOptions = {}, stage = new Stage()): TestCluster<Things> =>
-  new TestCluster(thingsOf(stage, { placement: Placement.quorum(quorum, steer) }), options)
+const clusterOf = (quorum: number, options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { placement: Placement.quorum(quorum, steer) }), options)
 
 const names = ["one@a", "two@b", "three@c", "four@d", "five@e"]
 
-const fill = async (cluster: TestCluster<Things>): Promise<void> => {
+const fill = async (cluster: EngineCluster<Things>): Promise<void> => {
   await cluster.get("a", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 })))
 }
 

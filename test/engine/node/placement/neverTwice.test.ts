@@ -2,13 +2,13 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../../support.ts"
 
 const held = async (stopWithin: string) => {
   const stage = new Stage()
   const app = thingsOf(stage, { redistribution: "passive", placement: Placement.quorum(2, steer) })
-  const cluster = new TestCluster<Things>(app, { settings: { stopWithin: stopWithin as "10 seconds" } })
+  const cluster = new EngineCluster<Things>(app, { settings: { stopWithin: stopWithin as "10 seconds" } })
   await cluster.form("a", "b", "c")
   await cluster.get("c", (things) => things.register("one@a", Thing, { start: 0 }))
   await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, "one@a") === "a"))
@@ -51,7 +51,7 @@ it(
 
 it("a call that arrives as the quorum is lost fails with an error that says so", async () => {
   const app = thingsOf(new Stage(), { placement: Placement.quorum(2, steer) })
-  const cluster = new TestCluster<Things>(app, { settings: { stopWithin: "400 millis" } })
+  const cluster = new EngineCluster<Things>(app, { settings: { stopWithin: "400 millis" } })
   await cluster.form("a", "b")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
   cluster.world.network.partition(["a"], ["b"])

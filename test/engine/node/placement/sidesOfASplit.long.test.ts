@@ -2,13 +2,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Placement } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../../support.ts"
 
 const ids = ["a", "b", "c", "d", "e"]
 const names = ids.map((id) => `one@${id}`)
 
-const clusterOf = (placement: Placement.Placement) => new TestCluster(thingsOf(new Stage(), { placement }), { seed: 5 })
+const clusterOf = (placement: Placement.Placement) =>
+  new EngineCluster(thingsOf(new Stage(), { placement }), { seed: 5 })
 
 /** All five host one name each, then the cluster falls apart. */
 const parted = async (placement: Placement.Placement, ...sides: ReadonlyArray<ReadonlyArray<string>>) => {

@@ -3,7 +3,7 @@ import { Cause, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Supervisor, Sworm, SwormError } from "@sworm/sworm"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 export const NAME = "diary@a"
 export const MINUTE_MS = 60_000
@@ -88,7 +88,7 @@ export const openDiaries = async (program: Program) => {
       Get: (_, self) => text(self)
     }
   })
-  const cluster = new TestCluster({ service: Diaries, layer: Layer.provide(Diaries.layer, code) }, {
+  const cluster = new EngineCluster({ service: Diaries, layer: Layer.provide(Diaries.layer, code) }, {
     transactions: true,
     settings: { callTimeout: "40 seconds" },
     strict: () =>

@@ -4,7 +4,7 @@ import { Effect, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { MINUTE_MS } from "./diaries.ts"
 
 const Job = Process.make("Job", { protocol: [Rpc.make("Tick")], idleTimeout: "1 hour" })
@@ -22,7 +22,7 @@ it.each([
       init: ({ timers }) => timers.every("Tick", MINUTE_MS),
       handlers: { Tick: () => Effect.sync(() => void ticks++) }
     })
-    const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, code) }, {
+    const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, code) }, {
       transactions: true,
       strict: () => ({ sleepingNames: true, leaseTtl: "10 seconds" })
     })

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Handoff, Index, Membership, Process, Supervisor, Sworm, View } from "@sworm/sworm"
 import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const NAME = "room@a"
 const INIT_MS = 3000
@@ -44,7 +44,7 @@ const moveRoom = async ({ durable = false, onInit = slowOnB }: RoomOptions = {})
       stop: (_, { state }) => Effect.map(Ref.get(state), (last) => void saved.push(last)),
       handlers: { Tick: () => Effect.void, Crash: () => Effect.die("as the test says") }
     })
-  const cluster = new TestCluster(
+  const cluster = new EngineCluster(
     (node) => ({ service: Rooms, layer: Layer.provide(Rooms.layer, [noting(events), codeOn(node)]) }),
     { transactions: durable, strict: () => ({ sleepingNames: durable }) }
   )
@@ -149,7 +149,7 @@ const healDuringInit = async (crashesOnC: number) => {
       resolveConflict: (mine, theirs) => [...mine, ...theirs],
       handlers: { Get: (_, { state }) => Ref.get(state), Crash: () => Effect.die("as the test says") }
     })
-  const cluster = new TestCluster((node) => ({
+  const cluster = new EngineCluster((node) => ({
     service: Halls,
     layer: Layer.provide(Halls.layer, [noting(events), codeOn(node)])
   }))

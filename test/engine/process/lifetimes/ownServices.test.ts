@@ -4,7 +4,7 @@ import { Context, Effect, Layer, Option, Ref, Schema, Stream, Tracer } from "eff
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Handoff, Process, Sworm, View } from "@sworm/sworm"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const NAME = "feed@a"
 const TRACE_ID = "1".repeat(32)
@@ -60,7 +60,7 @@ const openFeeds = async () => {
   )
   const ofLayer = Layer.merge(login, Layer.succeed(Region)("the layer's region"))
   const layer = Layer.provide(Feeds.layer, Layer.provide(code, ofLayer))
-  const cluster = new TestCluster<Feeds, Feeds["Service"]>({ service: Feeds, layer })
+  const cluster = new EngineCluster<Feeds, Feeds["Service"]>({ service: Feeds, layer })
   // A node that is alone starts the process on the caller's fiber.
   await cluster.form("a")
   await cluster.get("a", (feeds) => asCaller(feeds.register(NAME, Feed, {})))

@@ -3,7 +3,7 @@ import { Effect, Layer, Ref, Schema, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { type Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 export const NAME = "worker@a"
 export const [SECOND_MS, MINUTE_MS] = [1000, 60_000]
@@ -66,7 +66,7 @@ export const openWorkers = async (hooksOn: (note: Note, node: string) => Hooks, 
     }
     return acquire === undefined ? Workers.toLayer(Worker, code) : Workers.toLayer(Worker, () => acquire, code)
   }
-  const cluster = new TestCluster(
+  const cluster = new EngineCluster(
     (node) => ({ service: Workers, layer: Layer.provide(Workers.layer, [noting, layerOn(node)]) }),
     {
       transactions: durable,

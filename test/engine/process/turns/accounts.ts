@@ -5,7 +5,7 @@ import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Process, type SnapshotStore, Supervisor, Sworm, SwormError } from "@sworm/sworm"
 import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
-import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 import { encodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
@@ -65,13 +65,13 @@ export interface BankOptions {
   readonly seed?: number
   /** Replaces the store of snapshots, or adds faults to it. */
   readonly store?: (store: SnapshotStore.SnapshotStore) => SnapshotStore.SnapshotStore | undefined
-  readonly cluster?: Pick<TestClusterOptions, "memory" | "settings" | "strict">
+  readonly cluster?: Pick<EngineClusterOptions, "memory" | "settings" | "strict">
 }
 
 /** A cluster with one account, which lives on "a" while that is there. */
 export class AccountCluster {
   readonly stores: Stores
-  readonly cluster: TestCluster<Bank, Client>
+  readonly cluster: EngineCluster<Bank, Client>
   /** Each step that a handler has begun, also in turns that did not commit. */
   readonly begun: Array<string> = []
   readonly events: Array<Supervisor.SupervisorEvent> = []
@@ -109,7 +109,7 @@ export class AccountCluster {
     ))
     const layer = Service.layer.pipe(Layer.provide([noting, ...layers]), Layer.provide(login))
     const usual = clusterOptions(this.stores, 1)
-    this.cluster = new TestCluster({ service: Service, layer } as never, {
+    this.cluster = new EngineCluster({ service: Service, layer } as never, {
       ...usual,
       ...cluster,
       store: store(isShared ? usual.store! : withoutTickets(usual.store!))

@@ -7,7 +7,7 @@ import { encodeSchedule, nextInSchedule, nextRunMs } from "../../../../src/proce
 import * as Retries from "../../../../src/process/timers/retries.ts"
 import { consumeTimer, mergedTimers, withEndedTimers, withTimerOfInit } from "../../../../src/protocol/rules/timers.ts"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const same = assert.deepStrictEqual
 const NAME = "job@b"
@@ -62,7 +62,7 @@ const open = async (durable: boolean, setBy: "init" | "a handler") => {
       })
     }
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     transactions: true,
     strict: () => durable ? { sleepingNames: true } : undefined
   })

@@ -6,7 +6,7 @@ import { Collection, Process, Sends, Sworm } from "@sworm/sworm"
 import { countFailure } from "../../../../src/process/timers/retries.ts"
 import { wakeAt } from "../../../../src/protocol/rules/timers.ts"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const NAME = "report@a"
 const PERIOD_MS = 100_000
@@ -53,7 +53,7 @@ const openCron = async (fault: typeof faults[number] | "reads" | undefined) => {
     },
     returned: () => Effect.void
   })
-  const cluster = new TestCluster({ service: Reports, layer: Layer.provide(Reports.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Reports, layer: Layer.provide(Reports.layer, layer) }, {
     transactions: true,
     strict: () => ({ sleepingNames: true })
   })

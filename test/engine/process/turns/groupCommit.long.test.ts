@@ -4,7 +4,7 @@ import { Deferred, Effect, Layer, Ref, Schedule, Schema, Stream } from "effect"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import { slowCalls } from "../../../../adapters/observe/slowCalls.ts"
 import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import {
   add,
   addInPlace,
@@ -384,7 +384,7 @@ it.each([["1 second", 1], ["call", 0]] as const)(
   async (every, count) => {
     const Type = Process.make("Type", { state: Schema.Int, snapshot: { every, groupCommit: true }, protocol: [] })
     class Types extends Sworm.Service<Types>()("Types", { processes: [Type] }) {}
-    const cluster = new TestCluster({
+    const cluster = new EngineCluster({
       service: Types,
       layer: Layer.provide(Types.layer, Types.toLayer(Type, { init: () => Effect.succeed(0), handlers: {} }))
     })

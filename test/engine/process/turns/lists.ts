@@ -3,7 +3,7 @@ import { Cause, Effect, type Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Process, Sends, Sworm, type SwormError, View } from "@sworm/sworm"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
 export const [NAME, OTHER] = ["list@a", "other@b"]
@@ -92,7 +92,7 @@ export const openLists = async (
     returned: () => Effect.void,
     ...run && { run: (self) => self.name === NAME ? run(self) : Effect.never }
   })
-  const cluster = new TestCluster({ service: Lists, layer: Layer.provide(Lists.layer, code) }, {
+  const cluster = new EngineCluster({ service: Lists, layer: Layer.provide(Lists.layer, code) }, {
     transactions: true,
     strict: () => isStrict === true ? { sleepingNames: true } : undefined
   })

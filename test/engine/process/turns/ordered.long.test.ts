@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 import { AccountCluster, NAME, textOf } from "./accounts.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
@@ -39,7 +39,7 @@ it.each([1, 2, 3, 4, 5, 6])(
           })
       }
     }
-    const cluster = new TestCluster({ service: Bank, layer }, {
+    const cluster = new EngineCluster({ service: Bank, layer }, {
       seed,
       store,
       weather: { delay: { minMs: 1, maxMs: 60 } }

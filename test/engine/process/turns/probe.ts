@@ -4,7 +4,7 @@ import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
 /** Interrupts a handler after 500 ms, and answers with an error. */
@@ -80,7 +80,7 @@ export const open = async (
   const apps = new Map(ids.map((id) => [id, appOf(typeof probe === "function" ? probe(id) : probe)]))
   const isDurable = typeof probe !== "function" && probe.sworm?.names === "durable"
   const options = isDurable ? clusterOptions(new Stores(1), 1) : {}
-  const cluster = new TestCluster<Counters, Service>(((id: string) => apps.get(id)) as never, options)
+  const cluster = new EngineCluster<Counters, Service>(((id: string) => apps.get(id)) as never, options)
   await cluster.form(...ids)
   for (const name of names) await cluster.get("a", (sworm) => sworm.register(name, apps.get("a")!.Counter, {}))
   const ask = <A, E>(call: (client: Client) => Effect.Effect<A, E>, id = "a"): Promise<Exit.Exit<A, E>> =>

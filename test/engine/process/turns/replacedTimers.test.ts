@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Cron, Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Ring = Rpc.make("Ring", { payload: { text: Schema.String } })
 type SetTimer = (timers: Process.Timers<typeof Ring>, text: string) => Effect.Effect<void>
@@ -33,7 +33,7 @@ const open = async ({ init, run }: { readonly init?: SetTimer; readonly run?: Se
       }
     }
   })
-  const cluster = new TestCluster({ service: Bells, layer: Layer.provide(Bells.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Bells, layer: Layer.provide(Bells.layer, layer) }, {
     transactions: true,
     strict: () => ({ sleepingNames: true })
   })

@@ -4,7 +4,7 @@ import { Cause, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, type SnapshotStore, Sworm, type SwormError } from "@sworm/sworm"
 import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
 const State = Schema.Struct({ count: Schema.Int, lines: Log.schema })
@@ -30,7 +30,7 @@ const reasonOf = (exit: Exit.Exit<unknown, unknown>): string | undefined =>
 
 class Workshop {
   readonly stores = new Stores()
-  readonly cluster: TestCluster<Workers, Workers["Service"]>
+  readonly cluster: EngineCluster<Workers, Workers["Service"]>
   /** The copies whose `run` is active. */
   readonly running = new Set<Self>()
   /** The keys of the parts of logs in the store. */
@@ -65,7 +65,7 @@ class Workshop {
           : Effect.die("refused"),
       remove: (sworm, name) => Effect.map(usual.store!.remove(sworm, name), () => void this.parts.delete(name))
     }
-    this.cluster = new TestCluster({ service: Workers, layer: Layer.provide(Workers.layer, worker) }, {
+    this.cluster = new EngineCluster({ service: Workers, layer: Layer.provide(Workers.layer, worker) }, {
       ...usual,
       store
     })

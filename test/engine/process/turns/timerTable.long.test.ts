@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cron, Effect, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const PERIOD_MS = 20_000
 const EVENT_MS = 25_000
@@ -85,7 +85,7 @@ const play = async (backend: string, event: string) => {
       })
     }
   })
-  const cluster = new TestCluster({ service: Bells, layer: Layer.provide(Bells.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Bells, layer: Layer.provide(Bells.layer, layer) }, {
     transactions: true,
     strict: () => backend === "strict" ? { sleepingNames: true } : undefined
   })

@@ -7,7 +7,7 @@ import type { Files } from "../../../../adapters/snapshots/SnapshotDirectory.ts"
 import { makeFileSystem } from "../../../../adapters/snapshots/store.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import type { Snapshot } from "../../../../src/protocol/rules/snapshots.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 import { decodeRow, encodeRow } from "../../../../src/protocol/wire/rows.ts"
@@ -130,7 +130,7 @@ describe("a stored state that can't be decoded", () => {
       return { service: Bank, layer, Ledger }
     }
     const [earlier, later] = [appOf(Schema.String as never), appOf(Any)]
-    const cluster = new TestCluster((id) => id === "a" ? earlier : later)
+    const cluster = new EngineCluster((id) => id === "a" ? earlier : later)
     const add = (id: string, line: string | number) =>
       cluster.get(id, (bank) => bank.client(later.Ledger, NAME, { timeout: 20_000 }).Add({ line }))
     await cluster.form("a", "b", "c")

@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, type SwormError, View } from "@sworm/sworm"
 import type { LocalDispatch } from "../../../../src/messaging/calls/dispatch.ts"
 import { Dispatch } from "../../../../src/Dispatch.ts"
-import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
 const state = Schema.Struct({ turn: Schema.Number, secret: Schema.String })
@@ -79,10 +79,10 @@ const layer = Games.layer.pipe(Layer.provide([
   Games.toLayer(KeptClock, { ...implementation("KeptClock"), run: tick })
 ]))
 
-export type GameCluster = TestCluster<Games, GamesClient>
+export type GameCluster = EngineCluster<Games, GamesClient>
 
-export const clusterOf = (options?: TestClusterOptions): GameCluster =>
-  new TestCluster<Games, GamesClient>({ service: Games, layer }, {
+export const clusterOf = (options?: EngineClusterOptions): GameCluster =>
+  new EngineCluster<Games, GamesClient>({ service: Games, layer }, {
     store: SnapshotStore.makeMemory(),
     names: NameStore.makeMemory("names"),
     ...options

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { Process, Sworm, SwormError, View } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 class Denied extends Schema.TaggedError<Denied>()("Denied", { name: Schema.String }) {}
@@ -28,7 +28,7 @@ const start = async (members: ReadonlySet<string> | undefined) => {
       members.has(headers["user"] ?? "") ? handler : Effect.fail(new Denied(payload as { readonly name: string }))
     )
   const layer = Clubs.layer.pipe(Layer.provide(ClubLayer), Layer.provide(MemberLayer))
-  const cluster = new TestCluster<Clubs, Clubs["Service"]>({ service: Clubs, layer })
+  const cluster = new EngineCluster<Clubs, Clubs["Service"]>({ service: Clubs, layer })
   await cluster.form("a", "b")
   await cluster.get("a", (clubs) => clubs.register("chess@a", Club, {}))
   const follow = (id: string, user: string, view = Count) => {

@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Fenced, Placement, Process, Sworm } from "@sworm/sworm"
 import { EPOCH_MS } from "../../../../src/testing/simulation/Machine.ts"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const error = Schema.Union([Fenced.StaleToken, Fenced.FencedStoreError])
@@ -35,7 +35,7 @@ const clusterOn = (store: Fenced.FencedStore, placement = steer) => {
     }
   })
   const layer = Layer.provide(Accounts.layer, Layer.provide(implementation, Layer.succeed(Fenced.FencedStore)(store)))
-  const cluster = new TestCluster({ service: Accounts, layer })
+  const cluster = new EngineCluster({ service: Accounts, layer })
   return {
     cluster,
     open: async (...ids: ReadonlyArray<string>) => {

@@ -5,7 +5,7 @@ import { KeyValueStore } from "effect/persistence"
 import { Rpc } from "effect/rpc"
 import { Fenced, Process, Sworm, SwormError } from "@sworm/sworm"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const error = Schema.Union([Fenced.StaleToken, Fenced.FencedStoreError])
@@ -56,7 +56,7 @@ const memory = (): Store => {
 }
 
 const form = async (name: string, ...ids: ReadonlyArray<string>) => {
-  const cluster = new TestCluster(accountsOf(memory()))
+  const cluster = new EngineCluster(accountsOf(memory()))
   await cluster.form(...ids)
   await cluster.get(ids[0]!, (accounts) => accounts.register(name, Account, {}))
   const client = (accounts: Client) => accounts.client(Account, name, { timeout: "20 seconds" })
@@ -276,7 +276,7 @@ describe("a fenced store that fails", () => {
     let isBroken = false
     const failing = <A>(effect: Effect.Effect<A, Fenced.FencedStoreError>) =>
       Effect.suspend(() => isBroken ? Effect.fail(broken) : effect)
-    const cluster = new TestCluster(accountsOf({
+    const cluster = new EngineCluster(accountsOf({
       read: (key) => failing(store.read(key)),
       write: (key, written) => failing(store.write(key, written))
     }))

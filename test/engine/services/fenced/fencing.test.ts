@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 /** Takes a write if no later holder has written; a later boot or another node at one epoch is another holder. */
@@ -41,7 +41,7 @@ const accountsOf = (storage: Storage) => {
 }
 
 const clusterOf = (storage: Storage) => {
-  const cluster = new TestCluster(accountsOf(storage))
+  const cluster = new EngineCluster(accountsOf(storage))
   const write = (asked: string): Promise<boolean> =>
     cluster.get(asked, (accounts) => accounts.client(Account, "one@a", { timeout: "20 seconds" }).Write())
   return { cluster, write }

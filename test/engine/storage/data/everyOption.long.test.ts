@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import * as Known from "../../../../src/util/knownOptions.ts"
 import { account, accounting } from "../../../support/account.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 interface Variant {
   readonly type?: Process.TypeOptions
@@ -46,7 +46,7 @@ const open = async (backend: string, { answer, registration, sworm, type }: Vari
     },
     beginHandoff: answer && (() => Effect.succeed(answer))
   })
-  const cluster = new TestCluster({ service: Bank, layer: Layer.provide(Bank.layer, implementation) }, {
+  const cluster = new EngineCluster({ service: Bank, layer: Layer.provide(Bank.layer, implementation) }, {
     transactions: true,
     strict: () => backend === "strict" ? { sleepingNames: true } : undefined
   })

@@ -6,7 +6,7 @@ import { Collection, type Memory, Process, Sends, SnapshotStore, Sworm, type Ver
 import { isFullPage } from "../../../../src/model/rows/pages.ts"
 import { ITEMS, transactionsOf } from "../../../../src/model/rows/transactions.ts"
 import type { StoreArrival } from "../../../../src/testing/simulation/StoreNetwork.ts"
-import { type NodeSettings, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, type NodeSettings } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
 export const ONE = "one@a"
@@ -121,7 +121,7 @@ interface Program {
 type Asked<A, E> = Effect.Effect<A, E, "Shelves" | Memory.Services | SnapshotStore.SnapshotStore>
 
 /** Simulated nodes on one store with transactions. Unless a node is given, the first that runs is asked. */
-export class Depot extends TestCluster<"Shelves", unknown> {
+export class Depot extends EngineCluster<"Shelves", unknown> {
   readonly #deployed: { program: Program }
 
   constructor(program: Program, settings: NodeSettings = {}) {

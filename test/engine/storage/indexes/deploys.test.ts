@@ -3,7 +3,7 @@ import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { expect, it } from "vitest"
 import { Index, Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const State = Schema.Struct({ title: Schema.String, votes: Schema.Int })
 type KeyOf = (state: typeof State.Type) => readonly [string] | undefined
@@ -43,7 +43,7 @@ const programWith = (keyOf: KeyOf | undefined) => {
 /** Stores tickets with one vote each, lets them sleep, and replaces the node. */
 const deploy = async (before: KeyOf | undefined, after: KeyOf, titles: ReadonlyArray<string>) => {
   const [old, next] = [programWith(before), programWith(after)]
-  const cluster = new TestCluster((id) => id === "old" ? old : next, {
+  const cluster = new EngineCluster((id) => id === "old" ? old : next, {
     transactions: true,
     strict: () => ({ sleepingNames: true })
   })

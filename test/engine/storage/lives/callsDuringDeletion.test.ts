@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
 import { counter, counting } from "../../../support/counter.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Counter = Process.make("Counter", counter)
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: true }) {}
@@ -14,7 +14,7 @@ it.each([["gossip", undefined], ["a strict backend", { sleepingNames: true }]] a
     let handledCount = 0
     const handlers = { ...counting.handlers, Get: () => Effect.sync(() => ++handledCount) }
     const layer = Layer.provide(Counters.layer, Counters.toLayer(Counter, { ...counting, handlers }))
-    const cluster = new TestCluster({ service: Counters, layer }, { transactions: true, strict: () => strict })
+    const cluster = new EngineCluster({ service: Counters, layer }, { transactions: true, strict: () => strict })
     const { stores } = cluster.world
     await cluster.form("a")
     await cluster.get("a", (counters) => counters.ensure(Counter, "one", {}).Add())

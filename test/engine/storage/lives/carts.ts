@@ -6,7 +6,7 @@ import type { Simulation } from "@sworm/sworm/testing"
 import { type RowCommit, transactionsOf, withTransactions } from "../../../../src/model/rows/transactions.ts"
 import { decodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 export const backends = ["strict", "gossip"] as const
 export const NAME = "ada"
@@ -106,7 +106,7 @@ export const openCarts = async (
   const callTimeout = "20 seconds"
   const last = new Map<string, Pick<Simulation.NodeStores, "names" | "snapshots">>()
   const failing = new Map<string, (commit: RowCommit) => boolean>()
-  const cluster = new TestCluster(() => isDurable() ? durable : volatile, {
+  const cluster = new EngineCluster(() => isDurable() ? durable : volatile, {
     transactions: true,
     silenceTimeoutMs: 8000,
     stores: ({ names, snapshots }, id) => {

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { transactionsOf, withTransactions } from "../../../../src/model/rows/transactions.ts"
 import { Stage } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Box = Process.make("Box", { state: Schema.Int, protocol: [Rpc.make("Stop")] })
 class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
@@ -16,7 +16,7 @@ it.each(["strict", "gossip"])(
   async (backend) => {
     const stage = new Stage()
     let recordCommits = 0
-    const cluster = new TestCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
+    const cluster = new EngineCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
       transactions: true,
       strict: () => backend === "strict" ? { sleepingNames: true } : undefined,
       weather: backend === "gossip" ? { delay: { minMs: 50, maxMs: 50 } } : {},

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema, type Scope } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Lamp = Process.make("Lamp", { state: Schema.Int, protocol: [] })
 class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], durable: true }) {}
@@ -10,7 +10,7 @@ class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], durable
 /** Starts the node "a", and begins to register "x" there. */
 const registering = async (init: Effect.Effect<unknown, never, Scope.Scope>) => {
   const layer = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, { init: () => Effect.as(init, 0), handlers: {} }))
-  const cluster = new TestCluster<Lamps, Sworm.SwormClient<typeof Lamp>>(
+  const cluster = new EngineCluster<Lamps, Sworm.SwormClient<typeof Lamp>>(
     { service: Lamps, layer },
     { transactions: true, strict: () => ({ sleepingNames: true, leaseTtl: 10_000 }) }
   )

@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { steer } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import type { backends } from "./carts.ts"
 
 export const DOG = "dog@a"
@@ -43,7 +43,7 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
     })
     return { service: Dogs, layer: Layer.provide(Dogs.layer, layer) }
   }
-  const cluster = new TestCluster(build, {
+  const cluster = new EngineCluster(build, {
     transactions: true,
     // with two stores the node "old" announces no lives
     stores: ({ names, snapshots }, id) => ({ snapshots, names: id === "old" ? { ...names } : names }),

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
 import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
 import { TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Box = Process.make("Box", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
 class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
@@ -26,7 +26,7 @@ const correct = Effect.fnUntraced(function* (state: number) {
 
 const open = async () => {
   let store: SnapshotStore.SnapshotStore
-  const cluster = new TestCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
+  const cluster = new EngineCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
     transactions: true,
     strict: () => ({ sleepingNames: true }),
     stores: (stores) => {

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { Handoff, Membership, type Memory } from "@sworm/sworm"
 import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { Count, Desk, type Desks, openDesksOn, prepare } from "./desks.ts"
 

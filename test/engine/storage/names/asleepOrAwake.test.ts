@@ -1,6 +1,6 @@
 // An alias stays taken while its process sleeps. The other functions are in `asleepOrAwake.long.test.ts`.
 import { assert, describe, it } from "@effect/vitest"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { openDesksOn, prepare } from "./desks.ts"
 

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { MAX_CRON_JOBS } from "../../../../src/storage/names/cronJobs.ts"
 import { TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { namesOf } from "./crowds.ts"
 
 const Job = Process.make("Job", { state: Schema.Int, idleTimeout: "1 second", protocol: [Rpc.make("Run")] })
@@ -24,7 +24,7 @@ const startJobs = async (...ids: ReadonlyArray<string>) => {
     }),
     handlers: { Run: () => Effect.void }
   })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     transactions: true,
     strict: () => ({ sleepingNames: true })
   })

@@ -2,7 +2,7 @@
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm, View } from "@sworm/sworm"
-import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 import { clusterOptions, Stores } from "./rooms.ts"
 
@@ -39,8 +39,8 @@ const hosting = Desks.layer.pipe(Layer.provide(Desks.toLayer(Sends.from(Desk, [D
   returned: () => Effect.void
 })))
 
-export const openDesks = async (options: TestClusterOptions = {}, stores = new Stores()) => {
-  const cluster = new TestCluster<Desks, Desks["Service"]>(
+export const openDesks = async (options: EngineClusterOptions = {}, stores = new Stores()) => {
+  const cluster = new EngineCluster<Desks, Desks["Service"]>(
     (id) => ({ service: Desks, layer: id === "web" ? Desks.layerClient : hosting }),
     { ...clusterOptions(stores, 1), ...options }
   )

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Device, type DevicesClient, socketOf, startGateways, who } from "../../registry/devices.ts"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 
 const same = assert.deepStrictEqual
 

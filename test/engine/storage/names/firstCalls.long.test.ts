@@ -4,7 +4,7 @@ import { Deferred, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const TRIP_MS = 10
 /** By then, several sweeps have looked for unused names. */
@@ -32,7 +32,7 @@ const open = async () => {
     }
   }
   const layer = Layer.provide(Lamps.layer, [Lamps.toLayer(Lamp, code), Lamps.toLayer(Candle, code)])
-  const cluster = new TestCluster({ service: Lamps, layer }, {
+  const cluster = new EngineCluster({ service: Lamps, layer }, {
     transactions: true,
     strict: () => ({ sleepingNames: true })
   })

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 describe.each([["with a state", Schema.Null], ["without a state", undefined]])("a durable process (%s)", (_, state) => {
   const Doc = Process.make("Doc", { ...state && { state }, protocol: [] })
@@ -37,7 +37,7 @@ describe.each([["with a state", Schema.Null], ["without a state", undefined]])("
     "is listed with its latest registration changes even if the name store is slow (%s)",
     async (backend) => {
       const strict = () => backend === "strict" ? { sleepingNames: true } : undefined
-      const cluster = new TestCluster({ service: Docs, layer }, { transactions: true, strict })
+      const cluster = new EngineCluster({ service: Docs, layer }, { transactions: true, strict })
       await cluster.form("a", "b")
       cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "names", node: "b" })
       for (const name of "pqrstu") await cluster.get("a", (docs) => changeAndList(docs, name))

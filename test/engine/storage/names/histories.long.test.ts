@@ -3,7 +3,7 @@ import process from "node:process"
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOn, crashAll, Room, type RoomCluster, Sleeper, startLater, Stores } from "./rooms.ts"
 

@@ -1,7 +1,7 @@
 // A registration whose record is stored late.
 import { assert, it } from "@effect/vitest"
 import { Account, AccountCluster, NAME } from "../../process/turns/accounts.ts"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 
 it("a durable process that was returned to a caller keeps existing, although storing its registration timed out", async () => {
   const books = new AccountCluster()

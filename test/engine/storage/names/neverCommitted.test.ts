@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Lamp = Process.make("Lamp", {
   state: Schema.Int,
@@ -28,7 +28,7 @@ const open = async () => {
       Break: () => Effect.delay(Effect.die("broken"), 100)
     }
   })
-  const cluster = new TestCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
+  const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
     transactions: true,
     settings: { callTimeout: "30 seconds" },
     strict: () => ({ sleepingNames: true })

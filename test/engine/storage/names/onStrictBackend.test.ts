@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import type { StoreOptions } from "../../../../src/membership/strict/options.ts"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOn, Room, Sleeper, Stores } from "./rooms.ts"
 

@@ -6,7 +6,7 @@ import { type NameStore, Placement, Process, Sworm } from "@sworm/sworm"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/retries.ts"
 import { hash32, rendezvous } from "../../../../src/protocol/rules/hash.ts"
 import { TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { namesOf } from "./crowds.ts"
 
 const IDS = ["a", "b", "c"]
@@ -36,7 +36,7 @@ const withSleepers = async (backend: "strict" | "gossip", count: number, placeme
       Ring: (_, { name }) => Effect.sync(() => void rung.push(name))
     }
   })
-  const cluster = new TestCluster({ service: Alarms, layer: Layer.provide(Alarms.layer, layer) }, {
+  const cluster = new EngineCluster({ service: Alarms, layer: Layer.provide(Alarms.layer, layer) }, {
     transactions: true,
     strict: () => backend === "strict" ? { sleepingNames: true, leaseTtl: 10_000 } : undefined
   })

@@ -1,7 +1,7 @@
 // Durable names while nodes or stores can't reach each other.
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOn, crashAll, messageOf, Room, type RoomCluster, Sleeper, startLater, Stores } from "./rooms.ts"
 

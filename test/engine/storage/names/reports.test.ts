@@ -1,6 +1,6 @@
 // Events and errors say what has become of a durable name.
 import { assert, it } from "@effect/vitest"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { Account, AccountCluster, NAME } from "../../process/turns/accounts.ts"
 import {
   clusterOn,
@@ -30,7 +30,7 @@ it("a NameTaken error names the stored process's type, even if no node defines t
   const earlier = clusterOn(stores)
   await earlier.form("a")
   await earlier.get("a", (rooms) => rooms.register("lobby", Room, {}))
-  const later = new TestCluster<Rooms, RoomsClient>({ service: Rooms, layer: withoutRoom }, clusterOptions(stores, 1))
+  const later = new EngineCluster<Rooms, RoomsClient>({ service: Rooms, layer: withoutRoom }, clusterOptions(stores, 1))
   await later.form("b")
   const message = messageOf(await later.ask("b", (rooms) => rooms.register("lobby", Sleeper, {})))
   assert.match(message, /NameTaken.*"Room"/)

@@ -3,7 +3,7 @@ import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
-import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
 const protocol = [
@@ -132,18 +132,21 @@ export class Stores {
   }
 }
 
-export type RoomCluster = TestCluster<Rooms, RoomsClient>
+export type RoomCluster = EngineCluster<Rooms, RoomsClient>
 
 /** `isFenced`: the store of snapshots has conditional writes. */
-export const clusterOptions = (stores: Stores, seed: number, isFenced = true): TestClusterOptions => ({
+export const clusterOptions = (stores: Stores, seed: number, isFenced = true): EngineClusterOptions => ({
   seed,
   store: stores.slowSnapshots(isFenced),
   names: (id) => stores.namesFor(id)
 })
 
 /** A new cluster with these stores. */
-export const clusterOn = (stores: Stores, options: TestClusterOptions = {}, isFenced = true): RoomCluster =>
-  new TestCluster<Rooms, RoomsClient>({ service: Rooms, layer }, { ...clusterOptions(stores, 1, isFenced), ...options })
+export const clusterOn = (stores: Stores, options: EngineClusterOptions = {}, isFenced = true): RoomCluster =>
+  new EngineCluster<Rooms, RoomsClient>({ service: Rooms, layer }, {
+    ...clusterOptions(stores, 1, isFenced),
+    ...options
+  })
 
 /** Starts nodes whose clocks are ahead of the simulated time, as those of a later cluster are. */
 export const startLater = async (

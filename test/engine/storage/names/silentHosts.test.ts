@@ -5,7 +5,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/retries.ts"
 import { MAX_ASKED_HOSTS } from "../../../../src/storage/names/storeHosts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 
 const Room = Process.make("Room", { state: Schema.Int, idleTimeout: "1 second", protocol: [] })
 class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], durable: true }) {}
@@ -16,7 +16,7 @@ const GATEWAY = "gateway"
 
 /** Starts the hosts and a gateway. One process sleeps, and the gateway is its registrar. */
 const withSleeper = async (hosts: ReadonlyArray<string>) => {
-  const cluster = new TestCluster<Rooms, RoomsClient>(
+  const cluster = new EngineCluster<Rooms, RoomsClient>(
     (id) => ({ service: Rooms, layer: id === GATEWAY ? Rooms.layerClient : Host }),
     { transactions: true, strict: () => ({ sleepingNames: true }) }
   )

@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const Lamp = Process.make("Lamp", {
   state: Schema.Int,
@@ -22,7 +22,7 @@ const open = async (...names: ReadonlyArray<string>) => {
     init: () => Effect.succeed(0),
     handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
   })
-  const cluster = new TestCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
+  const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
     transactions: true,
     settings: { callTimeout: "30 seconds" },
     strict: () => ({ sleepingNames: true })

@@ -1,7 +1,7 @@
 // Durable names that this cluster can't run: their type is unknown, or their record does not decode.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { leaveBehind, warningsOf } from "./crowds.ts"
 import {
@@ -26,7 +26,7 @@ describe("a durable process", { timeout: TIMEOUT_MS }, () => {
     await leaveBehind(stores, ["hall"])
     const stored = () => [recordOf(stores, "hall"), Effect.runSync(stores.snapshots.get("Rooms", "hall"))]
     const before = stored()
-    const cluster = new TestCluster<Rooms, RoomsClient>(
+    const cluster = new EngineCluster<Rooms, RoomsClient>(
       { service: Rooms, layer: withoutRoom },
       clusterOptions(stores, 2)
     )

@@ -1,6 +1,6 @@
 // Many names that start at once: after a restart, or after the loss of a node.
 import { assert, describe, it } from "@effect/vitest"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { leaveBehind, namesOf, populate, SerialStore, warningsOf, withLine } from "./crowds.ts"
 import {
@@ -34,7 +34,7 @@ describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
     const stores = new Stores()
     const names = namesOf(130)
     await leaveBehind(stores, names, 60_000)
-    const cluster = new TestCluster<Rooms, RoomsClient>(
+    const cluster = new EngineCluster<Rooms, RoomsClient>(
       { service: Rooms, layer: withSlowInit },
       clusterOptions(stores, 2)
     )

@@ -1,7 +1,7 @@
 // Durable names: what a new cluster finds of the last one.
 import { assert, describe, it } from "@effect/vitest"
 import { Exit, Stream } from "effect"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import {
   clusterOn,
@@ -134,7 +134,10 @@ describe("a cluster with durable names that loses every node", { timeout: TIMEOU
     await before.get("a", (rooms) => rooms.register(HALL, Room, {}))
     await said(before, "a", HALL, "mine")
     crashAll(before)
-    const other = new TestCluster<Rooms, RoomsClient>({ service: Rooms, layer: withoutRoom }, clusterOptions(stores, 2))
+    const other = new EngineCluster<Rooms, RoomsClient>(
+      { service: Rooms, layer: withoutRoom },
+      clusterOptions(stores, 2)
+    )
     await startLater(other, 3_600_000, "a", "b")
     // its own type is unknown here, so the call names another
     const called = await other.ask("a", (rooms) => rooms.client(Sleeper as unknown as typeof Room, HALL).Lines())
@@ -188,7 +191,10 @@ describe("a cluster with durable names that loses every node", { timeout: TIMEOU
     await before.get("a", (rooms) => rooms.register(HALL, Room, {}))
     await said(before, "a", HALL, "1")
     crashAll(before)
-    const without = new TestCluster<Rooms, RoomsClient>({ service: Rooms, layer: inMemory }, clusterOptions(stores, 2))
+    const without = new EngineCluster<Rooms, RoomsClient>(
+      { service: Rooms, layer: inMemory },
+      clusterOptions(stores, 2)
+    )
     await startLater(without, 3_600_000, "a", "b")
     assert.match(messageOf(await without.ask("a", (rooms) => rooms.client(Room, HALL).Lines())), /NotRegistered/)
     crashAll(without)

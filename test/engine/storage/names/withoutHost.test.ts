@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Memory, NameStore, Process, Registry, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../../support/virtualTime.ts"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 
 const Lamp = Process.make("Lamp", { protocol: [] })
 class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], names: "durable" }) {}
@@ -19,7 +19,7 @@ itVirtual("unregistering a durable name fails until a host can store the deletio
   }).pipe(Effect.provide(Layer.provideMerge(Memory.layer, NameStore.layerMemory))))
 
 it("unregistering a durable name fails, and deletes nothing, while all hosts are dead", async () => {
-  const cluster = new TestCluster((id) => ({ service: Lamps, layer: id === "caller" ? Lamps.layerClient : host }), {
+  const cluster = new EngineCluster((id) => ({ service: Lamps, layer: id === "caller" ? Lamps.layerClient : host }), {
     names: NameStore.makeMemory()
   })
   cluster.start("a", "caller")

@@ -4,7 +4,7 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm } from "@sworm/sworm"
 import { clusterOptions, Stores } from "../names/rooms.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { type Backend, backends } from "./tellers.ts"
 
 const Lines = Schema.Array(Schema.String)
@@ -58,7 +58,7 @@ const buyers = Buyers.layer.pipe(Layer.provide(Buyers.toLayer(Sends.from(Buyer, 
 /** Nodes whose ids begin with "s" host the shops, and the others the buyers. */
 const open = async (backend: Backend) => {
   const appOf = (id: string) => id[0] === "s" ? { service: Shops, layer: shops } : { service: Buyers, layer: buyers }
-  const cluster = new TestCluster<never, Buyers["Service"] & Shops["Service"]>(appOf as never, {
+  const cluster = new EngineCluster<never, Buyers["Service"] & Shops["Service"]>(appOf as never, {
     ...clusterOptions(new Stores(), 1),
     ...backend === "strict" ? { strict: () => ({}) } : {}
   })

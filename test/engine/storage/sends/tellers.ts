@@ -10,7 +10,7 @@ import { EMPTY_LEDGER, isInUse, type SendLedger } from "../../../../src/protocol
 import { decodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { clusterOptions, Stores } from "../names/rooms.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
 const Lines = Schema.Array(Schema.String)
@@ -84,7 +84,7 @@ export interface TellersOptions {
 
 export class Tellers {
   readonly stores: Stores
-  readonly cluster: TestCluster<Bank, Bank["Service"]>
+  readonly cluster: EngineCluster<Bank, Bank["Service"]>
   /** Each step that a handler has begun, also in turns that did not commit. */
   readonly begun: Array<string> = []
   readonly events: Array<Supervisor.SupervisorEvent> = []
@@ -131,7 +131,7 @@ export class Tellers {
         }
       }
     }
-    this.cluster = new TestCluster((id) => ({ service: Bank, layer: this.#layerOf(id, options) }), {
+    this.cluster = new EngineCluster((id) => ({ service: Bank, layer: this.#layerOf(id, options) }), {
       ...usual,
       store,
       names,

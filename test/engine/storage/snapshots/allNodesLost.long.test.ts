@@ -8,7 +8,7 @@ import { join } from "node:path"
 import { Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import * as Snapshots from "@sworm/sworm/snapshots"
 import { inSimulatedTime } from "../../disk.ts"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { account, accounting } from "../../../support/account.ts"
 
@@ -86,14 +86,14 @@ class Fickle implements Store {
   readonly remove: Store["remove"] = (sworm, name) => this.#do("remove", sworm, this.#store.remove(sworm, name))
 }
 
-const form = async (store: Store, ...ids: ReadonlyArray<string>): Promise<TestCluster<Books, Client>> => {
-  const cluster = new TestCluster<Books, Client>({ service: Books, layer }, { store })
+const form = async (store: Store, ...ids: ReadonlyArray<string>): Promise<EngineCluster<Books, Client>> => {
+  const cluster = new EngineCluster<Books, Client>({ service: Books, layer }, { store })
   await cluster.form(...ids)
   return cluster
 }
 
 const ONE = "one@a"
-type TestCluster_ = TestCluster<Books, Client>
+type TestCluster_ = EngineCluster<Books, Client>
 type Type = typeof Ledger | typeof Sketch | typeof Plain
 
 const register = (cluster: TestCluster_, id: string, type: Type = Ledger) =>
@@ -109,13 +109,13 @@ const added = async (cluster: TestCluster_, id: string, op: string, type?: Type)
 }
 
 /** Starts the nodes an hour later, with clocks that are set an hour back: new epochs would begin below the old ones. */
-const setBack = <S, C>(cluster: TestCluster<S, C>, ...ids: ReadonlyArray<string>): Promise<void> => {
+const setBack = <S, C>(cluster: EngineCluster<S, C>, ...ids: ReadonlyArray<string>): Promise<void> => {
   cluster.start(...ids)
   for (const id of ids) cluster.world.nodes.get(id)!.machine.jump(-3_600_000)
   return cluster.together().then(() => {})
 }
 
-const crashAll = (cluster: TestCluster<Books, Client>): void => {
+const crashAll = (cluster: EngineCluster<Books, Client>): void => {
   for (const { id } of [...cluster.world.running]) cluster.world.crash(id)
 }
 
@@ -129,7 +129,7 @@ describe("[H23] a cluster that loses every node, with snapshots in files", { tim
       const expected = new Map<string, Array<string>>(names.map((name) => [name, []]))
       for (let round = 1; round <= 3; round++) {
         // a new cluster in each round, which has only the files of the last one
-        const cluster: TestCluster<Books, Client> = new TestCluster<Books, Client>({ service: Books, layer }, {
+        const cluster: EngineCluster<Books, Client> = new EngineCluster<Books, Client>({ service: Books, layer }, {
           seed: seed * 10 + round,
           store: {
             put: (...args) => store.put(...args),
@@ -318,7 +318,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     const before = await form(store, "a", "b")
     await register(before, "a")
     await added(before, "b", "x")
-    const cluster = new TestCluster({ service: NewBooks, layer: newLayer }, { store })
+    const cluster = new EngineCluster({ service: NewBooks, layer: newLayer }, { store })
     await setBack(cluster, "a", "b")
     const refused = await cluster.ask("a", (books) => books.register(ONE, Changed, {}))
     assert.strictEqual(failureOf(refused), "Unavailable")

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Stream } from "effect"
 import { add, clusterOf, get, isSafe, keptBy, type LedgersClient, Often, Once, register } from "../../ledgers.ts"
-import { failureOf } from "../../testCluster.ts"
+import { failureOf } from "../../engineCluster.ts"
 import { countOf, TIMEOUT_MS } from "../../support.ts"
 
 const slow = (name: string, op: string, millis: number) => (ledgers: LedgersClient) =>

@@ -4,7 +4,7 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const EVERY_MS = 5000
 
@@ -25,7 +25,7 @@ describe.each(["gossip", "strict"])(
   (backend) => {
     it.each(["is killed", "leaves"])("is still in the store when its node goes away (it %s)", async (event) => {
       let isFull = false
-      const cluster = new TestCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
+      const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
         transactions: true,
         settings: { callTimeout: "60 seconds" },
         strict: () => backend === "strict" ? { sleepingNames: true } : undefined,

@@ -7,7 +7,7 @@ import { Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
 import type { Requests } from "../../../../src/messaging/requests/requests.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { SnapshotSender } from "../../../../src/storage/snapshots/snapshotSender.ts"
-import { TestCluster, type TestClusterOptions } from "../../testCluster.ts"
+import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const Book = Process.make("Book", {
@@ -32,8 +32,8 @@ const layer = Books.layer.pipe(Layer.provide(Books.toLayer(Book, {
 
 const NAME = "diary@a"
 
-const filled = async (lines: number, others: ReadonlyArray<string> = ["b"], options: TestClusterOptions = {}) => {
-  const cluster = new TestCluster({ service: Books, layer }, options)
+const filled = async (lines: number, others: ReadonlyArray<string> = ["b"], options: EngineClusterOptions = {}) => {
+  const cluster = new EngineCluster({ service: Books, layer }, options)
   await cluster.form("a", ...others)
   await cluster.get("a", (books) => books.register(NAME, Book, {}))
   await cluster.get("a", (books) => books.client(Book, NAME, { timeout: "30 seconds" }).Fill({ lines }))

@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../../support.ts"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 
 const EVERY_MS = 1000
 const [NAME, RELAY] = ["counter@a", "relay@b"]
@@ -30,7 +30,7 @@ const open = async (nested: (state: Ref.Ref<number>) => Effect.Effect<void>, nod
       Nested: (_, { state }) => nested(state)
     }
   })
-  const cluster = new TestCluster({ service: Counters, layer: Layer.provide(Counters.layer, code) })
+  const cluster = new EngineCluster({ service: Counters, layer: Layer.provide(Counters.layer, code) })
   await cluster.form(...nodes)
   const caller = nodes.at(-1)!
   for (const name of [NAME, RELAY]) await cluster.get(caller, (counters) => counters.register(name, Counter, {}))

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import { failureOf, TestCluster } from "../../testCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { countOf, TIMEOUT_MS } from "../../support.ts"
 
 const protocol = [
@@ -71,10 +71,10 @@ const IDS = ["a", "b", "c", "d", "e"]
 
 type Books_ = Context.Service.Shape<typeof Books>
 
-const form = async (seed: number, ids: ReadonlyArray<string> = IDS): Promise<TestCluster<Books, Books_>> => {
+const form = async (seed: number, ids: ReadonlyArray<string> = IDS): Promise<EngineCluster<Books, Books_>> => {
   runs.clear()
   ages.length = 0
-  const cluster = new TestCluster<Books, Books_>({ service: Books, layer }, {
+  const cluster = new EngineCluster<Books, Books_>({ service: Books, layer }, {
     seed,
     weather: { delay: { minMs: 1, maxMs: 5 } }
   })
@@ -90,7 +90,7 @@ const get = (type: typeof Ledger | typeof Twice | typeof Sketch, name: string) =
 
 /** The events of all nodes that run, from now on. */
 const events = (
-  cluster: TestCluster<Books, Books_>
+  cluster: EngineCluster<Books, Books_>
 ): ReadonlyArray<Supervisor.SupervisorEvent & { readonly at: string }> => {
   const seen: Array<Supervisor.SupervisorEvent & { readonly at: string }> = []
   for (const { id } of cluster.world.ready) {
@@ -101,10 +101,10 @@ const events = (
   return seen
 }
 
-const other = (cluster: TestCluster<Books, Books_>, ...not: ReadonlyArray<string | undefined>): string =>
+const other = (cluster: EngineCluster<Books, Books_>, ...not: ReadonlyArray<string | undefined>): string =>
   cluster.world.ready.map(({ id }) => id).find((id) => !not.includes(id))!
 
-const home = async (cluster: TestCluster<Books, Books_>, asked: string, name: string): Promise<string> => {
+const home = async (cluster: EngineCluster<Books, Books_>, asked: string, name: string): Promise<string> => {
   await cluster.until(`"${name}" is somewhere`, () => cluster.whereis(asked, name) !== undefined)
   return cluster.whereis(asked, name)!
 }
@@ -116,7 +116,7 @@ const sent = (): { readonly snapshots: number; readonly bytes: number } => ({
 })
 
 /** Nodes that keep the state of a name, by its claim. */
-const replicas = (cluster: TestCluster<Books, Books_>, id: string, name: string): ReadonlyArray<string> =>
+const replicas = (cluster: EngineCluster<Books, Books_>, id: string, name: string): ReadonlyArray<string> =>
   cluster.look(
     id,
     Effect.flatMap(
@@ -350,7 +350,7 @@ describe("a snapshot store", { timeout: TIMEOUT_MS }, () => {
     runs.clear()
     const built = await Effect.runPromise(Effect.scoped(Layer.build(SnapshotStore.layerMemory)))
     const store = Context.get(built, SnapshotStore.SnapshotStore)
-    const cluster = new TestCluster<Books, Books_>({ service: Books, layer }, { seed, store })
+    const cluster = new EngineCluster<Books, Books_>({ service: Books, layer }, { seed, store })
     await cluster.form("a", "b")
     return cluster
   }

@@ -9,7 +9,7 @@ import { seededRandom } from "../../../../src/protocol/rules/random.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 import { add, clusterOf, get, isSafe, keepCalling, Often, Once, register, Twice, type Type } from "../../ledgers.ts"
 import { TIMEOUT_MS } from "../../support.ts"
-import type { TestClusterOptions } from "../../testCluster.ts"
+import type { EngineClusterOptions } from "../../engineCluster.ts"
 
 const IDS = ["a", "b", "c", "d", "e"]
 /** This time suffices for the replicas to report each snapshot that they consider unmerged. */
@@ -18,7 +18,7 @@ const SETTLE_MS = 5000
 type WriteOutcome = "stored" | "failed" | "response lost"
 
 /** Starts the process "one" with one operation, on a store whose writes end as `writes.next` says. */
-const openLedger = async (type: Type, isFenced: boolean, options: TestClusterOptions = {}, ids = IDS) => {
+const openLedger = async (type: Type, isFenced: boolean, options: EngineClusterOptions = {}, ids = IDS) => {
   const memory = SnapshotStore.makeMemory()
   const writes = { next: (_row: Uint8Array): WriteOutcome => "stored" }
   const failure = Effect.fail(new SwormError.SnapshotStoreError({ detail: "unavailable" }))

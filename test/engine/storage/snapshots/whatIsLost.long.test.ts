@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
-import { TestCluster } from "../../testCluster.ts"
+import { EngineCluster } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { account, accounting } from "../../../support/account.ts"
 
@@ -63,7 +63,7 @@ const NONE: ReadonlyArray<string> = []
 
 /** Runs a process on one of five nodes, applies a fault, and reads its state afterwards. */
 class Story {
-  readonly cluster: TestCluster<Ledgers, Client>
+  readonly cluster: EngineCluster<Ledgers, Client>
   readonly type: Type
   source = ""
   /** Nodes that keep its state. */
@@ -73,14 +73,14 @@ class Story {
   /** The calling node, which has no faults. */
   asked = ""
 
-  private constructor(cluster: TestCluster<Ledgers, Client>, type: Type) {
+  private constructor(cluster: EngineCluster<Ledgers, Client>, type: Type) {
     this.cluster = cluster
     this.type = type
   }
 
   static async of(type: Type, seed: number, store?: SnapshotStore.SnapshotStore): Promise<Story> {
     const weather = { delay: { minMs: 1, maxMs: 3 } }
-    const cluster = new TestCluster<Ledgers, Client>({ service: Ledgers, layer }, {
+    const cluster = new EngineCluster<Ledgers, Client>({ service: Ledgers, layer }, {
       seed,
       weather,
       ...(store && { store })

@@ -25,7 +25,7 @@ import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 
 export type NodeSettings = Gossip.GossipOptions & Omit<Node.NodeOptions, "id">
 
-export interface TestClusterOptions {
+export interface EngineClusterOptions {
   /** Default 1. */
   readonly seed?: number
   /** Options of the nodes besides their ids. */
@@ -63,14 +63,14 @@ const STEP_MS = 10
 const LIMIT_MS = 60_000
 
 /** A simulated cluster, with the same app on all nodes or one for each. */
-export class TestCluster<Self, Client = ThingsClient> {
+export class EngineCluster<Self, Client = ThingsClient> {
   readonly world: Simulation.World<Memory.Services | Self, unknown>
   readonly ids = new Set<string>()
   /** The transport of the latest run of each node, with which a test can break a connection. */
   readonly transports = new Map<string, Transport.Transport>()
   readonly #appOf: (id: string) => App<Self, Client>
 
-  constructor(app: App<Self, Client> | ((id: string) => App<Self, Client>), options: TestClusterOptions = {}) {
+  constructor(app: App<Self, Client> | ((id: string) => App<Self, Client>), options: EngineClusterOptions = {}) {
     this.#appOf = typeof app === "function" ? app : () => app
     const addresses = Effect.sync(() => [...this.ids].map(VirtualNetwork.addressOf))
     const discovery = options.discovery ?? (() => ({ addresses }))
