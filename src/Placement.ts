@@ -391,13 +391,15 @@ export const quorum = (size: number, then: Placement = rendezvous): Placement =>
  * Decides whether one side of a network partition keeps running. The policy must never accept two sides of the same
  * partition.
  *
- * It receives the ids of the members on this side, including this node, and all known members. Known members include
- * dead nodes until they are evicted, but not nodes that left gracefully. On PostgreSQL and etcd, they include only nodes
- * with a lease. While a node that has just joined has yet to respond, the policy may be asked again without that node.
+ * It receives the ids of the members on this side, including this node, and all members that have a vote. On gossip, a
+ * dead node has a vote until it has certainly ended, as `keepMajority` describes. If a member has replaced dead nodes at
+ * its address, `formerId` is the id of the first of them, which the other side may still count instead. On PostgreSQL and
+ * etcd, only nodes with a lease have a vote. While a node that has just joined has yet to respond, the policy may be asked
+ * again without that node.
  */
 export type SplitPolicy = (
   side: ReadonlySet<string>,
-  all: ReadonlyArray<{ readonly id: string; readonly boot: number }>
+  all: ReadonlyArray<{ readonly id: string; readonly boot: number; readonly formerId?: string }>
 ) => boolean
 
 const withSplitPolicy = (name: string, survives: SplitPolicy, then: Placement): Placement =>
@@ -406,17 +408,20 @@ const withSplitPolicy = (name: string, survives: SplitPolicy, then: Placement): 
     pick: pickWithoutQuorum(then)
   })
 
-const lowestId = (ids: ReadonlyArray<string>): string => ids.reduce((a, b) => a < b ? a : b)
-
 /**
  * During a network partition, only the side with more than half of all members keeps running. If the halves are equal,
  * the side with the lowest node id wins. A dead member counts until a node restarts with its id or at its address, until
- * you run `sworm forget`, or until `forgetAfter` has passed. Members that left gracefully don't count. On PostgreSQL and etcd, a member counts only while it has a lease.
+ * you run `sworm forget`, or until `forgetAfter` has passed. Members that left gracefully don't count. On PostgreSQL and
+ * etcd, a member counts only while it has a lease.
  */
 export const keepMajority = (then: Placement = rendezvous): Placement =>
   withSplitPolicy("keep-majority", (side, all) => {
     const sideSize = all.filter(({ id }) => side.has(id)).length
-    return sideSize * 2 > all.length || (sideSize * 2 === all.length && side.has(lowestId(all.map(({ id }) => id))))
+    if (sideSize * 2 !== all.length) return sideSize * 2 > all.length
+    // The other side may know a replaced member only by its former id, so a tie must be won with both kinds of id.
+    const hasLowest = (idOf: (member: typeof all[number]) => string): boolean =>
+      side.has(all.reduce((a, b) => idOf(a) < idOf(b) ? a : b).id)
+    return hasLowest(({ id }) => id) && hasLowest(({ formerId, id }) => formerId ?? id)
   }, then)
 
 /**

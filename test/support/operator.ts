@@ -5,7 +5,8 @@ import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 
 type Command<A> = Effect.Effect<A, SwormError.Unavailable, Membership.Membership>
 
-const internals = Effect.map(Membership.Membership, (membership) => nodeInternalsOf(membership)!)
+/** The view of a node that the commands and the dashboard have. */
+export const internals = Effect.map(Membership.Membership, (membership) => nodeInternalsOf(membership)!)
 
 /** `sworm forget NODE` */
 export const forget = (node: string): Command<void> => Effect.flatMap(internals, ({ forget }) => forget(node))

@@ -1,7 +1,7 @@
 /** Tracks which members have a vote in a quorum, and when this node last had contact with each of them. */
 import type { Authority, Members, View } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
-import { withoutEndedMembers } from "../../protocol/rules/endedMembers.ts"
+import { describeVoters, type Voter, withoutEndedMembers } from "../../protocol/rules/endedMembers.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 
@@ -14,13 +14,20 @@ export interface VotersParts {
   readonly nowMs: () => number
 }
 
+interface CachedVoters {
+  readonly view: View
+  readonly atMs: number
+  readonly members: ReadonlyArray<MemberRecord>
+  readonly voters: ReadonlyArray<Voter>
+}
+
 export class Voters {
   readonly #parts: VotersParts
   /** For each member, the time at which this node sent the last contact request that got a response. */
   readonly #provenContactMs = new Map<string, number>()
   #firstSeenMs: ReadonlyMap<SectionId, number> = new Map()
   /** A crash loop can leave thousands of dead members, and the list is read before each message and each start. */
-  #cache: { readonly view: View; readonly atMs: number; readonly members: ReadonlyArray<MemberRecord> } | undefined
+  #cache: CachedVoters | undefined
 
   constructor(parts: VotersParts) {
     this.#parts = parts
@@ -44,17 +51,23 @@ export class Voters {
   }
 
   /** Returns the members that count when deciding whether one side of a network partition has a quorum. */
-  all(): ReadonlyArray<MemberRecord> {
+  all(): ReadonlyArray<Voter> {
     const { authority, members } = this.#parts
     // On a strict backend, dead members aren't counted. A dead member has no lease there, so it can't run processes on
     // another side of a network partition, and it would never be evicted from the count.
-    return authority === undefined ? this.notEnded() : members.view().present
+    return authority === undefined
+      ? this.#current().voters
+      : members.view().present.map(({ boot, id }) => ({ id, boot }))
   }
 
   /** Returns the members that have not certainly ended, including dead ones. */
   notEnded(): ReadonlyArray<MemberRecord> {
+    return this.#current().members
+  }
+
+  #current(): CachedVoters {
     const [view, nowMs] = [this.#parts.members.view(), this.#parts.nowMs()]
-    if (this.#cache?.view === view && nowMs - this.#cache.atMs < MAX_CACHE_AGE_MS) return this.#cache.members
+    if (this.#cache?.view === view && nowMs - this.#cache.atMs < MAX_CACHE_AGE_MS) return this.#cache
     const everyone = this.#parts.members.everyone()
     this.#firstSeenMs = new Map(everyone.map((member) => [sectionOf(member), this.firstSeenMs(member)]))
     const knownIds = new Set(everyone.map(({ id }) => id))
@@ -63,7 +76,6 @@ export class Voters {
       firstSeenMs: (member) => this.firstSeenMs(member),
       lastAliveMs: ({ id }) => this.#provenContactMs.get(id) ?? -Infinity
     })
-    this.#cache = { view, atMs: nowMs, members }
-    return members
+    return this.#cache = { view, atMs: nowMs, members, voters: describeVoters(members, everyone) }
   }
 }

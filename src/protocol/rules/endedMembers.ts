@@ -48,3 +48,30 @@ export const withoutEndedMembers = (
     member.status !== "left" && member.confirmedStopped !== true && !replaced.has(member)
   )
 }
+
+/** A member with a vote, as a placement's `survives` sees it. */
+export interface Voter {
+  readonly id: string
+  readonly boot: number
+  readonly formerId?: string
+}
+
+/**
+ * Describes the members that have a vote. A member that has taken the address of ended members also gets the id of the
+ * first of them, because the other side of a network partition may not have seen the replacement.
+ */
+export const describeVoters = (
+  voters: ReadonlyArray<MemberRecord>,
+  everyone: ReadonlyArray<MemberRecord>
+): ReadonlyArray<Voter> => {
+  const voterIds = new Set(voters.map(({ id }) => id))
+  const firstByAddress = new Map<string, MemberRecord>()
+  for (const member of everyone) {
+    if (member.address === "" || member.status === "left" || voterIds.has(member.id)) continue
+    if (member.boot < (firstByAddress.get(member.address)?.boot ?? Infinity)) firstByAddress.set(member.address, member)
+  }
+  return voters.map(({ address, boot, id }) => {
+    const former = firstByAddress.get(address)
+    return former === undefined || former.boot > boot ? { id, boot } : { id, boot, formerId: former.id }
+  })
+}

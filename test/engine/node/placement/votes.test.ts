@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest"
 import { Membership, Placement, type Transport } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { Counter, countersOf } from "../../../support/counters.ts"
-import { forget } from "../../../support/operator.ts"
+import { forget, internals } from "../../../support/operator.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority(steer) })
@@ -91,6 +91,18 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect(yield* add(cluster, "c", "one@c")).toBe(1)
     }))
 
+  it("doesn't let a restart with a lower id give a tie to the half that has lost it", () =>
+    TestCluster.run(Live, { nodes: ["b", "c", "d", "e"] }, function* (cluster) {
+      yield* add(cluster, "b", "one@b")
+      yield* cluster.partition(["b", "c"], ["d", "e"])
+      yield* cluster.advance("30 seconds")
+      yield* cluster.kill("e")
+      yield* Effect.forkScoped(Effect.exit(cluster.add("e", { id: "a" })))
+      yield* cluster.advance("40 seconds")
+      expect(yield* Effect.isFailure(add(cluster, "d", "one@b"))).toBe(true)
+      expect(yield* add(cluster, "b", "one@b")).toBe(2)
+    }))
+
   it("stops the minority if all nodes advertise one address by mistake", () =>
     TestCluster.run(Live, { nodes: [] }, function* (cluster) {
       const { network } = cluster.world
@@ -111,6 +123,17 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect(yield* Effect.isFailure(add(cluster, "c", "one@c"))).toBe(true)
     }))
 })
+
+it.each(TestCluster.backends)("a fixed quorum on %s names its dead members for as long as it is lost", (backend) => {
+  const { Live } = countersOf({ durable: false, placement: Placement.quorum(2) })
+  return TestCluster.run(Live, { backend }, function* (cluster) {
+    for (const node of "ab") yield* cluster.kill(node)
+    yield* cluster.advance("3 minutes")
+    const obstacles = yield* cluster.on("c", Effect.map(internals, ({ obstacles }) => obstacles()))
+    expect(obstacles).toMatchObject([{ kind: "lost quorum" }])
+    expect(Object.values(obstacles[0]!).join()).toContain(`can't reach "a", "b"`)
+  })
+}, TIMEOUT_MS)
 
 describe.each(["etcd", "postgres"] as const)("a node on %s that can't reach its database", (backend) => {
   it.each([Placement.quorum(2, steer), Placement.keepMajority(steer)])(
