@@ -164,21 +164,34 @@ export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim 
 }
 
 /**
- * The due time of a record whose process has nothing to do but to resume its `run`. Such a record is due for as long as
- * its process is in memory, and this time lets the frequent searches for due timers skip it.
+ * The due time of a record whose process has nothing to do soon but to resume its `run`. Such a record is due for as long
+ * as its process is in memory, and this time lets the frequent searches for due timers skip it.
  */
 export const RESUME_DUE_MS = 0
 
 /**
- * Returns the stored claim of a process that must wake as soon as no node has it in memory. A process with timers, sends
- * or a lease is due at `wallMs`, because `RESUME_DUE_MS` would hide those from the searches.
+ * How often the records at `RESUME_DUE_MS` are searched. Nearly all of their processes are in memory, except during the
+ * first search after a restart.
+ */
+export const RESUME_RESCAN_INTERVAL_MS: number = 10 * 60_000
+
+/**
+ * Returns the stored claim of a process that must wake as soon as no node has it in memory. If a timer or a lease is due
+ * before the next search at `RESUME_DUE_MS` has certainly ended, the record is due at `wallMs` instead.
  */
 export const claimToResume = (claim: Claim, wallMs: number): Claim => {
-  const dueMs = dueAt(claim, wallMs)
-  if (dueMs !== undefined && dueMs <= wallMs) return claim
-  const timers = [...withoutWakeTimer(extrasOf(claim).timers), wakeAt(dueMs === undefined ? RESUME_DUE_MS : wallMs)]
-  return withExtras(claim, { timers })
+  const dueMs = dueAt(claim, wallMs) ?? Infinity
+  if (dueMs <= wallMs) return claim
+  const wakeMs = dueMs - wallMs > 2 * RESUME_RESCAN_INTERVAL_MS ? RESUME_DUE_MS : wallMs
+  return withExtras(claim, { timers: [...withoutWakeTimer(extrasOf(claim).timers), wakeAt(wakeMs)] })
 }
+
+/** Returns the time at which a record from `claimToResume` is due for its timers, its sends or its lease. */
+export const dueApartFromResuming = ({ claim, dueMs }: DurableName, wallMs: number): number | undefined =>
+  claim && dueAt(
+    withExtras(claim, { timers: withoutWakeTimer(extrasOf(claim).timers) }),
+    dueMs === undefined || dueMs === RESUME_DUE_MS ? wallMs : dueMs
+  )
 
 /**
  * Whether a change of a claim only replaces the replica nodes of an earlier epoch by the first replica nodes of the

@@ -13,7 +13,8 @@ import {
   DELETION_RETENTION_MS,
   deletionOf,
   type DurableName,
-  RESUME_DUE_MS
+  RESUME_DUE_MS,
+  RESUME_RESCAN_INTERVAL_MS
 } from "../../protocol/rules/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import type { WakeOutcome } from "../../Registry.ts"
@@ -45,11 +46,6 @@ const OVERLAP_MS = 10_000
  * past its due time, and the writing node may be gone.
  */
 const RESCAN_INTERVAL_MS = 60_000
-/**
- * How often the scanner also starts over with the processes that only resume their `run`. Nearly all of them are in
- * memory, except during the first search after a change of the hosts.
- */
-const RESUME_RESCAN_INTERVAL_MS = 10 * 60_000
 /**
  * The maximum number of due names that wait for a wake or its retry. The search returns later to the names that didn't
  * fit.

@@ -13,7 +13,7 @@
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { applyWrite, type DurableName, RESUME_DUE_MS } from "../../protocol/rules/durableNames.ts"
+import { applyWrite, dueApartFromResuming, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { repeatWhile } from "../../util/pollingLoops.ts"
 import { inGroups } from "../../util/timeSlicing.ts"
@@ -75,7 +75,9 @@ const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed:
         ended: [],
         deletedEpoch: 0
       })
-      const mustRewriteClaim = outcome === "ended" || (outcome === "outdated" && (isUsed || isAbandoned(core, record)))
+      const dueMs = durable.resumes(process) ? dueApartFromResuming(record, wallMs()) : record.dueMs
+      const mustRewriteClaim = outcome === "ended" ||
+        (outcome === "outdated" && (isUsed || isAbandoned(core, { ...record, dueMs })))
       if (mustRewriteClaim) durable.claimed(sworm, name, claim)
     }
   })
@@ -87,6 +89,6 @@ const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed:
  */
 const isAbandoned = (core: Core, { dueMs = Infinity, holder }: DurableName): boolean => {
   const { members, wallMs } = core.parts
-  if (dueMs > RESUME_DUE_MS && dueMs < wallMs() - AUDIT_MS) return true
+  if (dueMs < wallMs() - AUDIT_MS) return true
   return members.member(nodeOf(holder)) !== undefined && isClusterWhole(members)
 }

@@ -6,7 +6,7 @@ import { Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { TIMEOUT_MS } from "../../support.ts"
 
-const protocol = [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Plan")] as const
+const protocol = [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Plan"), Rpc.make("PlanSoon")] as const
 const Feed = Process.make("Feed", { state: Schema.Int, protocol })
 const Import = Process.make("Import", { state: Schema.Int, protocol, idleTimeout: "1 hour" })
 
@@ -30,9 +30,17 @@ const feedsOf = ({ initMs = 0, maxResident }: { readonly initMs?: number; readon
     Feeds.toLayer(Feed, {
       init: () => init,
       run,
-      handlers: { Add, Plan: (_, { timers }) => timers.after("Add", "1 day") }
+      handlers: {
+        Add,
+        Plan: (_, { timers }) => timers.after("Add", "1 day"),
+        PlanSoon: (_, { timers }) => timers.after("Add", "15 minutes")
+      }
     }),
-    Feeds.toLayer(Import, { init: () => init, run, handlers: { Add, Plan: () => Effect.void } })
+    Feeds.toLayer(Import, {
+      init: () => init,
+      run,
+      handlers: { Add, Plan: () => Effect.void, PlanSoon: () => Effect.void }
+    })
   ])
   /** Ends all nodes, starts one again, and returns the names whose `run` has begun within 20 seconds. */
   const restartAll = Effect.fnUntraced(function* (cluster: TestCluster.Cluster<Feeds>, how: "kill" | "stop") {
@@ -101,10 +109,27 @@ describe("on gossip,", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
+  it.each(["Plan", "PlanSoon"] as const)(
+    "two idle instances in a partition don't restart each other: %s",
+    (message) => {
+      const { Feeds, Live, runs } = feedsOf()
+      return TestCluster.run(Live, { nodes: ["a", "b"] }, function* (cluster) {
+        yield* cluster.client(Feeds).ensure(Feed, "one", {})[message]()
+        yield* cluster.advance("5 seconds")
+        yield* cluster.partition(["a"], ["b"])
+        yield* cluster.advance("7 minutes")
+        expect(runs).toEqual(["one", "one"])
+      })
+    }
+  )
+
   it.each([10, 100])("the searches for due timers don't read the records of %i running processes", (count) => {
     const { Feeds, Live } = feedsOf()
     return TestCluster.run(Live, { nodes: ["a", "b"] }, function* (cluster) {
-      for (const name of namesOf(count)) yield* cluster.client(Feeds).register(name, Feed, {})
+      for (const [index, name] of namesOf(count).entries()) {
+        yield* cluster.client(Feeds).register(name, Feed, {})
+        if (index % 2 === 0) yield* cluster.client(Feeds).client(Feed, name).Plan()
+      }
       yield* cluster.advance("10 seconds")
       let recordCount = 0
       cluster.world.stores.observe(({ method, result }) => {
