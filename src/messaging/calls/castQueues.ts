@@ -32,6 +32,8 @@ export interface QueueStatus {
   readonly sworm: string
   readonly name: string
   readonly casts: { readonly size: number }
+  /** When the queue got its first cast. */
+  readonly sinceMs: number
   /**
    * Whether a cast has waited for `callTimeout` since the receiver last ran, so that senders have stopped expecting it.
    * Invariant: `casts.size > 0 || isOverdue`.
@@ -85,7 +87,15 @@ export class CastQueues<Cast> {
   add(sworm: string, name: string, queued: QueuedCast<Cast>): void {
     const existing = this.#find(sworm, name)
     const queue: CastQueue<Cast> = existing ??
-      { sworm, name, casts: new Set(), publishers: new WeakSet(), isOverdue: false, wakeUp: Latch.makeUnsafe() }
+      {
+        sworm,
+        name,
+        sinceMs: this.#parts.nowMs(),
+        casts: new Set(),
+        publishers: new WeakSet(),
+        isOverdue: false,
+        wakeUp: Latch.makeUnsafe()
+      }
     queue.casts.add(queued)
     if (queued.publisher !== undefined) queue.publishers.add(queued.publisher)
     if (existing !== undefined) return void queue.wakeUp.openUnsafe()

@@ -31,6 +31,8 @@ const MAX_QUEUED = 1000
  * usually been sent when `publish` returns.
  */
 const PUBLISH_WAIT_MS = 250
+/** How long a full queue may hold up `publish` while the member's node is not connected. A new connection takes less. */
+const CONNECT_WAIT_MS = 1000
 /**
  * How long a cast in a lifecycle hook waits for a receiver on another node to start, before the cast continues in the
  * background. This node can't tell whether the receiver is itself waiting for that hook.
@@ -183,7 +185,7 @@ export class CastSender {
 
   /**
    * Queues a cast of `publish`, so that one absent member doesn't hold up its group. A full queue makes the publisher
-   * wait, unless the member is overdue.
+   * wait, unless the member is overdue or its node stays unreachable.
    */
   readonly #queueForMember = Effect.fnUntraced({ self: this }, function* (
     this: CastSender,
@@ -193,7 +195,7 @@ export class CastSender {
     publisher: CallingProcess | undefined
   ): Effect.fn.Return<boolean> {
     const { name, sworm } = cast.outgoing
-    const { caller, directory, nowMs } = this.#parts
+    const { caller, connections, directory, node, nowMs } = this.#parts
     const sinceMs = nowMs()
     const deadlineMs = (): number =>
       Math.max(callDeadline, Math.max(sinceMs, publication.lastSentMs) + publication.wakeTimeoutMs)
@@ -210,6 +212,10 @@ export class CastSender {
       }
       if (queue.isOverdue || nowMs() >= callDeadline) {
         return this.#drop(cast.outgoing, describeFullQueue(queue.casts.size))
+      }
+      const holder = directory.find(sworm, name)?.section ?? node.section
+      if (holder !== node.section && !connections.checkOrDial(holder) && nowMs() >= queue.sinceMs + CONNECT_WAIT_MS) {
+        return this.#drop(cast.outgoing, describeUnreachable(holder))
       }
       yield* Effect.onInterrupt(
         caller.awaitChange(sworm, name, failedLookups),

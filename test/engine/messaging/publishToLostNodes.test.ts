@@ -66,6 +66,21 @@ it("publish reports the casts for a node that keeps its lease but stays unreacha
   })
 }, TIMEOUT_MS)
 
+it("a busy publisher doesn't wait for the lease of a killed node, and the casts beyond the queue are reported", () => {
+  const { Live, News, join, received } = newsOf()
+  return TestCluster.run(Live, { backend: "etcd" }, function* (cluster) {
+    yield* cluster.on("a", join)
+    yield* cluster.kill("c")
+    yield* cluster.advance(50)
+    const burst = News.use((news) => Effect.forEach(range(600), (n) => news.publish(Reader, "all", "Tell", { n })))
+    const counts = yield* cluster.on("a", Effect.timeout(burst, "2 seconds"))
+    const queuedCount = counts.filter((count) => count === 1).length
+    expect(queuedCount).toBeLessThan(600)
+    yield* cluster.eventually(Effect.sync(() => expect(received).toEqual(range(queuedCount))))
+    expect(cluster.warnings.join("\n")).toMatch(/"one@c".*"c" can't be reached/)
+  })
+}, TIMEOUT_MS)
+
 it("publish wakes a sleeping member without waiting for a test clock", () => {
   const { Live, News, join, received } = newsOf(true)
   const test = Effect.gen(function* () {
