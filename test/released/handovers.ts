@@ -34,7 +34,7 @@ export const describeHandovers = <Program>(
     yield* handOver({ database, writer: yield* programOf(release), reader: today, step: "upgrade" })
     yield* handOver({ database, writer: today, reader: yield* programOf(latest), step: "rollback" })
   })
-  describe.for(releases)(`[U2] after an upgrade from %s, and after a rollback to ${latest}, ${title}`, (release) => {
+  describe.for(releases)(`${title}, after an upgrade from %s and a rollback to ${latest}`, (release) => {
     it.live("on SQLite", () => upgradeAndRollBack(release, "sqlite"), timeout_ms)
     needing(withPostgres).live("on PostgreSQL", () => upgradeAndRollBack(release, "postgres"), timeout_ms)
   })

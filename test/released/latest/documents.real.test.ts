@@ -101,7 +101,7 @@ const opensDocuments = Effect.fnUntraced(function* ({ database, reader, step, wr
 })
 
 describeHandovers(
-  "a Yjs document keeps its small, large and compacted updates",
+  "[U2] a Yjs document keeps its small, large and compacted updates",
   { file: "documents.ts", releases, today },
   opensDocuments
 )

@@ -81,7 +81,7 @@ const deliversMessages = Effect.fnUntraced(function* ({ database, reader, step, 
 })
 
 describeHandovers(
-  "an inbox keeps its pending, failing and delayed messages, its dead letters and its ids",
+  "[U2] an inbox keeps its pending, failing and delayed messages, its dead letters and its ids",
   { file: "usage.ts", releases: releasesSince("3fa003e5"), today },
   deliversMessages
 )

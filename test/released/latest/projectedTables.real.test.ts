@@ -72,7 +72,7 @@ const continuesTable = Effect.fnUntraced(function* ({ database, reader, step, wr
 })
 
 describeHandovers(
-  "a projection keeps its rows and tombstones, and writes its pending changes",
+  "[U2] a projection keeps its rows and tombstones, and writes its pending changes",
   { file: "usage.ts", releases: releasesSince("3fa003e5"), today },
   (handover) => Effect.provide(continuesTable(handover), layerTableDatabase(handover.database))
 )
