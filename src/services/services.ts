@@ -8,6 +8,7 @@ import { publicMember } from "../membership/memberViews.ts"
 import type { Registry } from "../Registry.ts"
 import type { Supervisor } from "../Supervisor.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
+import { withOrigin } from "../util/serviceOrigins.ts"
 import { type ComparedMembership, differences } from "../util/settingDifferences.ts"
 import type { EngineParts } from "./engine.ts"
 import { handoffOf } from "./handoff.ts"
@@ -21,13 +22,16 @@ import type { Engine } from "../Engine.ts"
 export type Services = Membership | Registry | Supervisor | Handoff | Dispatch
 
 /** Creates all services together, because some of them also handle requests from other nodes. */
-export const makeServices = (parts: EngineParts): Engine => ({
-  membership: membershipOf(parts),
-  registry: registryOf(parts),
-  supervisor: supervisorOf(parts),
-  handoff: handoffOf(parts),
-  dispatch: { ...parts.core.parts.dispatch, isNodeReady: () => parts.readiness.isReady }
-})
+export const makeServices = (parts: EngineParts): Engine => {
+  const origin = Symbol("engine")
+  return {
+    membership: membershipOf(parts),
+    registry: withOrigin(registryOf(parts), origin),
+    supervisor: withOrigin(supervisorOf(parts), origin),
+    handoff: handoffOf(parts),
+    dispatch: withOrigin({ ...parts.core.parts.dispatch, isNodeReady: () => parts.readiness.isReady }, origin)
+  }
+}
 
 // ---- Membership
 

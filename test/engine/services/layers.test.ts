@@ -4,7 +4,7 @@ import { Discovery, Handoff, Membership, Memory, Node, Process, Registry, Superv
 import { Dispatch, Engine } from "@sworm/sworm/backend"
 import * as Gossip from "@sworm/sworm/gossip"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { Context, Effect, Exit, Layer, Option, Ref, Schema } from "effect"
+import { Context, Effect, Exit, Layer, Logger, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { itVirtual } from "../../support/virtualTime.ts"
 
@@ -101,4 +101,40 @@ describe("the layer of a service", () => {
         assert.strictEqual(yield* mocked.client(Counter, "home").Add(), 42)
       }))
   }
+})
+
+describe("one wrapper in front of two backends", () => {
+  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Counter] }) {}
+
+  /** Returns the warnings of two clients that share the wrapper. */
+  const warningsWith = <Service>(wrapper: Layer.Layer<Service, never, Sworm.Backend>) =>
+    Effect.gen(function* () {
+      const warnings: Array<string> = []
+      const logger = Logger.make(({ logLevel, message }) => logLevel === "Warn" && warnings.push(String(message)))
+      const backend = (id: string) => Layer.provideMerge(wrapper, Memory.layerNode({ id, cluster: id }))
+      const app = Layer.merge(
+        Layer.provide(Visits.layerClient, backend("first")),
+        Layer.provide(Jobs.layerClient, backend("second"))
+      )
+      yield* Layer.build(Layer.provide(app, [VirtualNetwork.layer(), Logger.layer([logger])]))
+      return warnings
+    })
+  const wrapperOf = <Service extends object>(key: Context.Service<Service, Service>) =>
+    Layer.effect(key)(key.useSync((inner) => ({ ...inner })))
+
+  itVirtual("causes a warning that names the service and the remedy", () =>
+    Effect.gen(function* () {
+      assert.match(
+        (yield* warningsWith(wrapperOf(Supervisor.Supervisor))).join(),
+        /^Sworm "\w+" .* Supervisor .*fresh$/
+      )
+      assert.match((yield* warningsWith(wrapperOf(Registry.Registry))).join(), /^Sworm "\w+" .* Registry .*fresh$/)
+      assert.match((yield* warningsWith(wrapperOf(Dispatch))).join(), /^Sworm "\w+" .* Dispatch .*fresh$/)
+    }))
+
+  itVirtual("causes no warning if the wrapper is fresh, or is a mock", () =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* warningsWith(Layer.fresh(wrapperOf(Supervisor.Supervisor))), [])
+      assert.deepStrictEqual(yield* warningsWith(Layer.mock(Registry.Registry, {})), [])
+    }))
 })
