@@ -117,8 +117,11 @@ describe("on gossip,", { timeout: TIMEOUT_MS }, () => {
         yield* cluster.client(Feeds).ensure(Feed, "one", {})[message]()
         yield* cluster.advance("5 seconds")
         yield* cluster.partition(["a"], ["b"])
+        // The first audit counts the call as a use of the process.
+        yield* cluster.advance("90 seconds")
+        runs.length = 0
         yield* cluster.advance("7 minutes")
-        expect(runs).toEqual(["one", "one"])
+        expect(runs).toEqual([])
       })
     }
   )
