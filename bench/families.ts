@@ -236,6 +236,13 @@ export const families: ReadonlyArray<Family> = [
     isLong: true,
     load: async () => (await import("./importTime.ts")).importFigures
   },
+  {
+    name: "check",
+    ids: ["check"],
+    limitSeconds: 900,
+    isLong: true,
+    load: async () => (await import("./checkTime.ts")).checkFigures
+  },
   ...cluster("rest", "restFigures", ["rest", "rest.50"], 1200)
 ]
 

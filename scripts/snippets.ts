@@ -16,6 +16,7 @@ import { randomUUID } from "node:crypto"
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { pagesIn } from "./links.ts"
+import { withPackageImports } from "./package/readme.ts"
 import { type Outcome, root, run, runScript } from "./run.ts"
 import { currentRuntimeName, findRuntime } from "./runtimes.ts"
 
@@ -47,7 +48,7 @@ export const snippetsOf = (path: string, page: string): Array<Snippet> => {
     snippets.push({
       where: `${path}:${line}`,
       file: `${folder}/${name}`,
-      code,
+      code: withPackageImports(code),
       runs: !/\bno-run\b/.test(info),
       reason: /\bno-run (\S+)/.exec(info)?.[1],
       prints: prints.length > 0 ? prints : undefined

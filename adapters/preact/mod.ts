@@ -1,6 +1,6 @@
 /**
- * Subscribes Preact components to the views of processes. Requires the package `preact`, version 10, but not
- * `preact/compat`.
+ * Subscribes Preact components to the views of processes. Requires the package `preact`, version 10 or 11, but
+ * not `preact/compat`.
  *
  * @module preact
  */

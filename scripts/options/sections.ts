@@ -196,5 +196,11 @@ export const sections = (): ReadonlyArray<string> => [
 
   "## Observe",
   "`Observe.layer` takes:",
-  tableOf("adapters/observe/server.ts", ["ServeOptions"])
+  tableOf("adapters/observe/server.ts", ["ServeOptions"]),
+
+  "## TestCluster.run",
+  "[`TestCluster.run`](./testing.md) takes:",
+  tableOf("adapters/testing/types.ts", ["TestClusterOptions"]),
+  "The cluster's `add` and `restart` take:",
+  tableOf("adapters/testing/types.ts", ["StartOptions"])
 ]

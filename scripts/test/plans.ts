@@ -59,7 +59,8 @@ export const ciList: ReadonlyArray<string> = [
   "test/yjs/listing.",
   // a flat heap on each runtime
   "test/heap/",
-  // an installation from the packed package
+  // the README's installations, and an installation from the packed package
+  "test/package/clone.",
   "test/package/packed.",
   // the stored data and the web clients of all releases, and a cluster with the latest release
   "test/released/latest/",

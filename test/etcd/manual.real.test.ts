@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { spawnSync } from "node:child_process"
-import { readFileSync, writeFileSync } from "node:fs"
+import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
 import { root } from "../../scripts/run.ts"
@@ -16,21 +16,14 @@ import { startServers, withEtcd } from "./servers.ts"
 const snippets = findSnippets()
 
 /** Starts an etcd, and writes the pages' files with its address and with free ports. Returns their folder. */
-const prepare = Effect.fnUntraced(function* (edit: (code: string) => string = (code) => code) {
+const prepare = Effect.fnUntraced(function* () {
   const { endpoints } = yield* startServers()
   const ports = { 2379: new URL(endpoints[0]!).port, 4100: yield* freePort, 4101: yield* freePort }
   const ours = (code: string): string =>
     code.replaceAll(/:(2379|4100|4101)\b/g, (_, port: keyof typeof ports) => `:${ports[port]}`)
   const files = snippets.filter(({ file }) => /^docs\/(services|testing)\//.test(file))
-  return writeSnippets(files.map((one) => ({ ...one, code: ours(edit(one.code)) })), "etcd")
+  return writeSnippets(files.map((one) => ({ ...one, code: ours(one.code) })), "etcd")
 })
-
-/** The repository's deno.json excludes the folder from `deno test`, so the folder gets a copy without that. */
-const writeDenoConfig = (folder: string): void => {
-  const config = JSON.parse(readFileSync(join(root, "deno.json"), "utf8").replaceAll('"./', '"../../'))
-  const { imports, lock, nodeModulesDir } = config as Record<string, unknown>
-  writeFileSync(join(folder, "deno.json"), JSON.stringify({ imports, lock, nodeModulesDir }))
-}
 
 const assertPrints = (name: string, folder: string): Effect.Effect<void> =>
   Effect.promise(() => verify(snippets.find(({ file }) => file === `docs/services/${name}`)!, folder))
@@ -46,31 +39,9 @@ needing(onNode, withEtcd).describe("the manual's examples on etcd", () => {
   it("are all run here", () => {
     assert.deepStrictEqual(
       snippets.filter(({ reason }) => reason === "etcd").map(({ file }) => file),
-      ["docs/services/move.test.ts", "docs/services/both.ts", "docs/testing/backends.test.ts"]
+      ["docs/services/both.ts", "docs/testing/backends.test.ts"]
     )
   })
-
-  it.live.each(["Deno", "Bun", "Node"])(
-    "pass one test on three backends, in %s",
-    (runtime) =>
-      Effect.map(prepare(), (folder) => {
-        const page = readFileSync(join(root, "docs/services.md"), "utf8")
-        const [, command] = new RegExp(`sh \\[${runtime}\\]\n(.+)`).exec(page)!
-        writeDenoConfig(folder)
-        const adapted = command!
-          // docs.real.test.ts checks the types
-          .replace("deno test", "deno test --no-check")
-          .replace("bun test", "bun test --timeout=30000")
-        assertThreePass(adapted.split(" "), join(folder, "docs/services"))
-      })
-  )
-
-  it.live.each(["gossip", "etcd"])("use each service on %s as in memory", (backend) =>
-    Effect.gen(function* () {
-      const folder = yield* prepare((code) => code.replace("backends.memory", `backends.${backend}`))
-      assert.include(readFileSync(join(folder, "docs/services/tour.ts"), "utf8"), `backends.${backend}`)
-      yield* assertPrints("tour.ts", folder)
-    }))
 
   it.live("run two sworms on two backends", () =>
     Effect.flatMap(prepare(), (folder) => assertPrints("both.ts", folder)))

@@ -97,8 +97,10 @@ needing(onNode).describe("the built package", () => {
       expect(evaluate(name, printStack)).toMatch(/at (\w+\.)?make\b.*@sworm\/sworm\/.*\.js:\d+/)
     })
 
-    it("runs the README's example, with the worker thread of SQLite", () => {
-      const [example] = /^\/\/ file: counter\.ts\n.*?(?=^```)/ms.exec(readFileSync(join(root, "README.md"), "utf8"))!
+    it("runs the home page's example, with the worker thread of SQLite", () => {
+      const [example] = /^\/\/ file: durable\.ts\n.*?(?=^```)/ms.exec(
+        readFileSync(join(root, "docs/index.md"), "utf8")
+      )!
       writeFileSync(
         join(folder, "counter.ts"),
         example.replace("backends.memory", "backends.sqlite").replace("counters.db", `${name}.db`)

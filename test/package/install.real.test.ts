@@ -1,4 +1,4 @@
-// Installs Sworm from a clone and from the repository's URL, and runs the package with the oldest supported runtimes and
+// Installs Sworm as the manual of 0.5.0 says and as a package, and runs the package with the oldest supported runtimes and
 // the oldest supported effect. Needs npm's registry.
 import { assert, beforeAll, it } from "vitest"
 import { spawnSync } from "node:child_process"
@@ -14,6 +14,8 @@ import {
   fromPackage,
   PRINTS_42,
   PRINTS_COUNT,
+  readmeFiles,
+  RELEASED,
   timeout_ms,
   tsc,
   tsconfig,
@@ -26,15 +28,17 @@ const onNode20 = needing(withNode("20"))
 
 const PRINTS_HELLO = /^Hello from lobby$/m
 
-const [readmeForDeno = "", readmeForBun = "", fromUrl = ""] = blocksOf("README.md", "Install")
-const [forDeno = "", forBun = ""] = blocksOf("docs/install.md", "Import mod.ts")
+const [readmeForDeno = "", readmeForBun = "", fromUrl = ""] = blocksOf("README.md", "Install", RELEASED)
+const [forDeno = "", forBun = ""] = blocksOf("docs/install.md", "Import mod.ts", RELEASED)
+const [, builtForDeno = "", builtForBun = ""] = blocksOf("docs/install.md", "Build the package once")
 /** `npm install`, as it stands in a block. */
 const installOf = (block: string): string => block.split("\n").find((line) => line.startsWith("npm install"))!
 
-/** The oldest release that the package allows. This repository is developed with the newest, which people get. */
-const oldest = (JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+const { peerDependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
   readonly peerDependencies: Readonly<Record<string, string>>
-}).peerDependencies["effect"]!.replace("^", "")
+}
+/** The oldest release that the package allows. This repository is developed with the newest, which people get. */
+const oldest = peerDependencies["effect"]!.replace("^", "")
 
 const entries = Object.keys(JSON.parse(readFileSync(join(root, "deno.json"), "utf8")).exports)
   .map((path) => `@sworm/sworm${path.slice(1)}`)
@@ -95,6 +99,13 @@ for (const clone of ["fresh", "installed"]) {
     }, timeout_ms)
   })
 }
+
+onNode20.it("the README's commands work with Node 20", () => {
+  sh("", `git clone --quiet "file://${root}" node20/sworm`)
+  for (const [name, text] of readmeFiles) writeFileSync(join(place, "node20", name), text)
+  const output = sh("node20", blocksOf("README.md", "Install")[2]!, folderOfNode("20"))
+  assert.match(output, /^1\nhome$.*\bpass 3\b/ms)
+}, timeout_ms)
 
 needing(onNode).it("a clone that Deno has installed without npm can run TypeDoc", () => {
   sh("", `git clone --quiet "file://${root}" only-deno`)
@@ -158,8 +169,21 @@ needing(onNode).describe("[U6] the installed package", () => {
 
   it("runs the first example on Bun", () => {
     folder("bun")
-    sh("bun", installOf(fromPackage).replace("npm install", "bun add"))
+    sh("bun", builtForBun)
     assert.match(sh("bun", "bun counter.ts"), PRINTS_42)
+    assert.match(sh("bun", "bunx --no-install sworm --version"), /^sworm v/m)
+  }, timeout_ms)
+
+  it("runs and checks the first example on Deno", () => {
+    sh(folder("deno-built"), `${builtForDeno}deno check counter.ts`)
+    assert.match(sh("deno-built", "deno run -A --quiet counter.ts"), PRINTS_42)
+    assert.match(sh("deno-built", "deno run -A @sworm/sworm/cli --version"), /^sworm v/m)
+  }, timeout_ms)
+
+  it("is installed beside the newest release of each peer", () => {
+    const peers = Object.keys(peerDependencies).map((name) => `${name}@latest`).join(" ")
+    sh(folder("peers"), `npm init -y && npm pkg set type=module && npm install ${peers} && ${installOf(fromPackage)}`)
+    assert.match(sh("peers", "node counter.ts"), PRINTS_42)
   }, timeout_ms)
 
   it("runs the first example on Deno, from the sources", () => {
@@ -182,7 +206,7 @@ needing(onNode).describe("[U6] the installed package", () => {
   it("is installed from the repository's URL by Bun", () => {
     assert.match(sh(folder("bun-url"), readmeForBun), PRINTS_HELLO)
     assert.match(sh("bun-url", "bun counter.ts"), PRINTS_42)
-    writeFileSync(join(place, "bun-url/package.json"), blocksOf("docs/install.md", "Run the command")[0]!)
+    writeFileSync(join(place, "bun-url/package.json"), blocksOf("docs/install.md", "Run the command", RELEASED)[0]!)
     assert.match(sh("bun-url", "bun run sworm --version"), /^sworm v/m)
   }, timeout_ms)
 

@@ -50,8 +50,8 @@ needing(onNode).describe("[U6] the packed package", () => {
     const { keywords, repository } = JSON.parse(read("package.json")) as Record<string, unknown>
     assert.isNotEmpty(keywords)
     assert.include(read("README.md"), "npm install @sworm/sworm effect")
-    assert.include(read("README.md"), "deno add npm:@sworm/sworm npm:effect\ndeno run")
-    assert.notMatch(read("README.md"), /not on npm|clone|npm run d/)
+    assert.include(read("README.md"), "deno add npm:@sworm/sworm npm:effect")
+    assert.notMatch(read("README.md"), /not on npm|clone|npm run d|\.\/sworm/)
     if (repository === undefined) assert.notMatch(read("README.md"), /\]\((?!#|https:)/)
     for (const file of ["CHANGELOG.md", "docs/setup.md"]) assert.isNotEmpty(read(file))
     assert.notInclude(read("mod.js"), "sourceMappingURL")

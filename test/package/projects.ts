@@ -1,6 +1,6 @@
 /** Projects of users, in a temporary folder outside the checkout, which follow the commands of the manual. */
 import { afterAll, assert, beforeAll } from "vitest"
-import { spawnSync } from "node:child_process"
+import { execFileSync, spawnSync } from "node:child_process"
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { delimiter, join } from "node:path"
@@ -10,15 +10,24 @@ import { findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
 
 export const timeout_ms = 600_000
 
-/** The code blocks of a section. */
-export const blocksOf = (page: string, title: string): ReadonlyArray<string> => {
-  const section = new RegExp(`^#+ ${title}\n(.*?)(?:^## |(?!.))`, "ms").exec(
-    readFileSync(join(root, page), "utf8")
-  )![1]!
+/** The code blocks of a section, in this checkout or in a commit. */
+export const blocksOf = (page: string, title: string, commit?: string): ReadonlyArray<string> => {
+  const text = commit === undefined
+    ? readFileSync(join(root, page), "utf8")
+    : execFileSync("git", ["show", `${commit}:${page}`], { cwd: root, encoding: "utf8" })
+  const section = new RegExp(`^#+ ${title}\n(.*?)(?:^## |(?!.))`, "ms").exec(text)![1]!
   return [...section.matchAll(/```[^\n]*\n(.*?)```/gs)].map(([, text]) => text!)
 }
-const [hello = ""] = blocksOf("README.md", "Example")
-export const [counter = ""] = blocksOf("README.md", "Durable state")
+
+/** The commit of 0.5.0, whose ways to install Sworm keep working. */
+export const RELEASED = "3fa003e5"
+
+/** The files of the README's example, by name. */
+export const readmeFiles: ReadonlyMap<string, string> = new Map(
+  blocksOf("README.md", "Example").map((text) => [/^\/\/ file: (\S+)/.exec(text)![1]!, text])
+)
+const [hello = ""] = blocksOf("README.md", "Example", RELEASED)
+export const [counter = ""] = blocksOf("docs/index.md", "Durable state")
 export const [fromPackage = ""] = blocksOf("docs/install.md", "Build the package once")
 export const [tsconfig = ""] = blocksOf("docs/install.md", "Check the types")
 const [counting = ""] = blocksOf("docs/start.md", "Use it in one program")
@@ -44,9 +53,9 @@ export interface Projects {
    * Runs a command line in a folder, and returns its output. `node`, `deno` and `bun` are the runtimes of these tests.
    */
   readonly sh: (folder: string, line: string, path?: string) => string
-  /** A new folder with the README's examples in it. */
+  /** A new folder with two programs in it: the durable counter of the home page, and `hello.ts` of 0.5.0. */
   readonly folder: (name: string) => string
-  /** Writes the tutorial's first program, which here kills itself after one call, and the README's. */
+  /** Writes the tutorial's first program, which here kills itself after one call, and the home page's. */
   readonly writeTutorial: (folder: string, edit?: (text: string) => string) => void
   /** Each command continues the count of the one before, and logs no warning. */
   readonly assertCounts: (folder: string, ...commands: ReadonlyArray<string>) => void

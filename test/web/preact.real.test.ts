@@ -28,11 +28,12 @@ const source = `
   window.show = (name) => render(h(Last, { name }), document.body)
   show("kitchen")`
 
-needing(onNode, withChromium).it("A Preact component follows a view, and never shows a previous one", async () => {
+const followView = async (preact: string): Promise<void> => {
   const { build } = await import("esbuild")
   const { outputFiles } = await build({
     stdin: { contents: source, resolveDir: root },
     tsconfig: join(root, "adapters/observe/page/browser/tsconfig.json"),
+    alias: { preact },
     bundle: true,
     write: false
   })
@@ -63,4 +64,11 @@ needing(onNode, withChromium).it("A Preact component follows a view, and never s
       assert.deepStrictEqual(page.errors, [])
     })
   })))
-})
+}
+
+for (const [version, name] of [[10, "preact"], [11, "preact11"]] as const) {
+  needing(onNode, withChromium).it(
+    `A component of Preact ${version} follows a view, and never shows a previous one`,
+    () => followView(name)
+  )
+}
