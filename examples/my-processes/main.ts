@@ -1,51 +1,42 @@
 /**
- * The example of Sworm's README: processes that keep their state when their node shuts down, and nodes that run none of
- * them because they don't start the sworm. Two hosts and a gateway in one program.
+ * The example of Sworm's README: processes keep their state when their node shuts down, and a node that doesn't host the
+ * sworm runs none of them. The cluster has two hosts and a gateway.
  *
  *     node examples/my-processes/main.ts
  *     deno run -A examples/my-processes/main.ts
  *     bun examples/my-processes/main.ts
  *
- * Add the argument `gossip` or `etcd` to run the nodes on that backend, over WebSockets.
+ * The nodes run in a `TestCluster`, in virtual time. Add the argument `etcd` or `postgres` to replace gossip.
  */
 import { Console, Effect } from "effect"
-import { onChosenBackend } from "../workers/backends.ts"
-import { startNode, tell, until, untilHosts } from "../workers/nodes.ts"
+import { TestCluster } from "@sworm/sworm/testing"
+import { chosenBackend } from "../workers/demo.ts"
 import { Gateway, Host } from "./app.ts"
-import { MyProcesses, Notebook, Scratchpad } from "./my-processes.ts"
+import { Notebook, Scratchpad } from "./my-processes.ts"
 import { countKept, countOn, NAMES, startAll } from "./usage.ts"
 
-await tell(onChosenBackend(Effect.gen(function* () {
-  const a = yield* startNode("a", Host)
-  const b = yield* startNode("b", Host, "a")
-  const gateway = yield* startNode("gateway", Gateway, "a")
-  for (const node of [a, b, gateway]) yield* untilHosts(node, MyProcesses, 2)
+const nodes = ["a", "b", "gateway"]
+const kinds = [Notebook, Scratchpad]
+const programOf = (node: string) => node === "gateway" ? Gateway : Host
 
-  const kinds = [Notebook, Scratchpad]
-  const show = Effect.gen(function* () {
+await TestCluster.run(programOf, { backend: chosenBackend(), nodes }, function* (cluster) {
+  const showCounts = Effect.gen(function* () {
     for (const kind of kinds) {
-      const counts = yield* Effect.forEach(
-        [a, b, gateway],
-        ({ id }) => Effect.map(gateway.run(countOn(id, kind)), (count) => `${count} on ${id}`)
-      )
-      yield* Console.log(`  ${kind.name}: ${counts.join(", ")}`)
+      const counts = yield* cluster.on("gateway", Effect.forEach(nodes, (node) => countOn(node, kind)))
+      yield* Console.log(`  ${kind.name}: ${nodes.map((node, at) => `${counts[at]} on ${node}`).join(", ")}`)
     }
   })
 
-  yield* Console.log("Started and written into from the node gateway, which runs none of them:")
-  for (const kind of kinds) yield* gateway.run(startAll(kind))
-  yield* show
+  yield* Console.log("The gateway starts the processes and writes a line into each, but runs none of them:")
+  yield* cluster.on("gateway", Effect.forEach(kinds, startAll))
+  yield* showCounts
 
   yield* Console.log("Node b shuts down:")
-  yield* b.leave
-  for (const kind of kinds) {
-    yield* until("gateway knows", Effect.map(gateway.run(countOn("a", kind)), (count) => count === NAMES.length))
-  }
-  yield* show
-  yield* Console.log(
-    `Notebooks, with handoff: ${yield* gateway.run(countKept(Notebook))} of ${NAMES.length} have their line.`
-  )
-  yield* Console.log(
-    `Scratchpads, without: ${yield* gateway.run(countKept(Scratchpad))} of ${NAMES.length}, those that stayed on a.`
-  )
-})))
+  yield* cluster.stop("b")
+  yield* showCounts
+
+  const notebooks = yield* cluster.on("gateway", countKept(Notebook))
+  const scratchpads = yield* cluster.on("gateway", countKept(Scratchpad))
+  yield* Console.log(`Notebooks, with handoff: ${notebooks} of ${NAMES.length} have their line.`)
+  yield* Console.log(`Scratchpads, without: ${scratchpads} of ${NAMES.length}, those that stayed on a.`)
+})

@@ -1,20 +1,17 @@
 // Starts each example as its header says, on the runtime of this test.
 import { describe, it } from "@effect/vitest"
-import { Effect } from "effect"
 import { join } from "node:path"
 import { assert } from "vitest"
-import * as Etcd from "@sworm/sworm/etcd"
+import { TestCluster } from "@sworm/sworm/testing"
 import { type Outcome, root, run } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
-import { startServers, withEtcd } from "../etcd/servers.ts"
-import { needing } from "../support/needs.ts"
 
 /** The lines that a story must print, whatever else it does in between; the last ends it. */
 const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
   workers: [
     "published to 3, 2 answered: worker-3 is muted",
     "the call failed with Crashed; members of foo: 3",
-    "It heals: one copy of each worker stays, and knows what both were told:",
+    "A network partition cuts node b off. All workers then run on a and also on b:",
     "0 workers are left. The end."
   ],
   "my-processes": [
@@ -24,6 +21,7 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
     "Scratchpads, without: 2 of 6, those that stayed on a."
   ],
   "dynamic-supervisor": [
+    "members of foo: worker-1, worker-2, worker-3",
     "its caller was told Crashed; restarted under the same name",
     "members of foo: worker-1, worker-2, worker-3",
     "worker-1 on a, worker-2 on a, worker-3 on a",
@@ -70,18 +68,19 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
   ]
 }
 
-const start = (example: string, args: ReadonlyArray<string> = [], endpoints = ""): Promise<Outcome> => {
+const start = (example: string, args: ReadonlyArray<string> = []): Promise<Outcome> => {
   const runtime = findRuntime(currentRuntimeName)!
   return run(runtime.command, runtime.argsFor(join(root, "examples", example, "main.ts"), args), {
     capture: true,
     timeout: 90_000,
-    env: { ETCD_ENDPOINTS: endpoints }
+    env: { ETCD_ENDPOINTS: "" }
   })
 }
 
 const assertPrints = ({ code, output, stdout = "" }: Outcome, expected: ReadonlyArray<string>): void => {
   assert.strictEqual(code, 0, output)
   assert.notInclude(output, "not handed over")
+  assert.notInclude(output, "has waited for real I/O")
   // The nodes of a cluster log their departure after the story has ended. The last node stops its processes.
   const lines = stdout.trimEnd().split("\n").filter((line) => !/ INFO .* has left the cluster/.test(line))
   assert.deepStrictEqual(lines.filter((line) => expected.includes(line)), [...expected], output)
@@ -95,36 +94,30 @@ describe(`the commands of the examples, on ${currentRuntimeName}`, () => {
   }
 })
 
-const HEALS_ON_ETCD = "The network heals: node b reaches the workers again, and there is no conflict to resolve:"
+/** The news that each worker has after the partition. On a strict backend, only node a has run workers during it. */
+const newsOn = { gossip: ["a", "b"], etcd: ["a"], postgres: ["a"] }
 
 describe.each(["workers", "my-processes", "dynamic-supervisor"])(
   `the ported example %s, on ${currentRuntimeName}`,
   (example) => {
-    const expected = stories[example]!
-    const onEtcd = expected.map((line) => line.startsWith("It heals") ? HEALS_ON_ETCD : line)
-
-    it("runs on gossip", async () => assertPrints(await start(example, ["gossip"]), expected))
-
-    it("runs on an etcd in memory if it has no endpoints, and says so", async () => {
-      const outcome = await start(example, ["etcd"])
-      assertPrints(outcome, onEtcd)
-      assert.include(outcome.output, "an etcd in memory")
+    it.each(["memory", ...TestCluster.backends] as const)("runs with the argument %s", async (word) => {
+      const outcome = await start(example, [word])
+      const sides = newsOn[word === "memory" ? "gossip" : word]
+      assertPrints(
+        outcome,
+        stories[example]!.map((line) => line.replace("a and also on b", sides.join(" and also on ")))
+      )
+      if (example !== "workers") return
+      const statuses = outcome.output.split("\n").filter((line) => line.includes("has said:")).slice(-3)
+      const sidesIn = (status: string) => ["a", "b"].filter((side) => status.includes(`news from ${side}`))
+      assert.deepStrictEqual(statuses.map(sidesIn), [sides, sides, sides], outcome.output)
+      assert.include(outcome.output, "  [c] worker-1 stops here: Moved")
     })
-
-    needing(withEtcd).live("runs on an etcd server, and leaves no keys there", () =>
-      Effect.gen(function* () {
-        const { endpoints } = yield* startServers()
-        assertPrints(yield* Effect.promise(() => start(example, ["etcd"], endpoints.join())), onEtcd)
-        const read = Etcd.EtcdClient.use((client) => client.range({ prefix: "sworm" }))
-        const { count, revision } = yield* Effect.provide(read, Etcd.layerEtcdClient({ endpoints }))
-        assert.isAbove(revision, 1, "the example has written to this server")
-        assert.strictEqual(count, 0)
-      }))
 
     it("names the backends if it is given an unknown one", async () => {
       const { code, output } = await start(example, ["redis"])
       assert.strictEqual(code, 2)
-      assert.include(output, "Pass memory, gossip or etcd")
+      assert.include(output, 'There is no backend "redis". Pass gossip, etcd or postgres.')
     })
   }
 )
