@@ -1,41 +1,46 @@
 /**
  * A process with a storage of its own, during a network split: a copy of it runs on each side, both want to write, and
- * no cent is lost or created. Two nodes in one program, and a database in SQLite.
+ * no cent is lost or created. Two nodes in a `TestCluster` share a database in SQLite.
  *
  *     node examples/fenced/main.ts
  *     deno run -A examples/fenced/main.ts
  *     bun examples/fenced/main.ts
  */
-import { Console, Effect, Layer } from "effect"
-import { VirtualNetwork } from "@sworm/sworm/testing"
-import { type RunningNode, startNode, tell, until, untilHosts } from "../workers/nodes.ts"
+import { Console, Effect, Layer, ManagedRuntime } from "effect"
+import { Fenced } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
 import { AccountLayer, Accounts } from "./account.ts"
 import { deposit, homeOf, open, read, refOf } from "./bank.ts"
 import { layerSqlite } from "./sqlite.ts"
 
-type Node = RunningNode<Accounts>
-
+// The database is opened once, so that both nodes share it. Its driver is synchronous, and therefore works in virtual time.
+const database = ManagedRuntime.make(layerSqlite(":memory:"))
+const Store = Layer.succeed(Fenced.FencedStore)(await database.runPromise(Fenced.FencedStore))
+const App = Accounts.layer.pipe(Layer.provide(AccountLayer), Layer.provide(Store))
 const ADA = "ada"
 
-/** Sum of all acknowledged deposits. */
-let acknowledged = 0
+await TestCluster.run(App, { nodes: ["a", "b"] }, function* (cluster) {
+  /** The sum of all acknowledged deposits. */
+  let acknowledged = 0
+  const pay = (node: string, who: string, cents: number) =>
+    cluster.on(node, deposit(ADA, cents)).pipe(
+      Effect.map((after) => {
+        acknowledged += cents
+        return `done, there are ${after.cents}`
+      }),
+      Effect.catchTag("StaleToken", () => Effect.succeed("refused: a later copy has written")),
+      Effect.flatMap((outcome) => Console.log(`  ${who}: ${cents} cents, ${outcome}`))
+    )
 
-const pay = Effect.fnUntraced(function* (node: Node, who: string, cents: number) {
-  const outcome = yield* node.run(deposit(ADA, cents)).pipe(
-    Effect.map((after) => {
-      acknowledged += cents
-      return `done, there are ${after.cents}`
-    }),
-    Effect.catchTag("StaleToken", () => Effect.succeed("refused: a later copy has written"))
-  )
-  yield* Console.log(`  ${who}: ${cents} cents, ${outcome}`)
-})
+  yield* Console.log("An account is opened, and both nodes pay in:")
+  const { node: old } = yield* cluster.on("a", open(ADA))
+  const late = old === "a" ? "b" : "a"
+  yield* pay("a", "the copy", 100)
+  yield* pay("b", "the copy", 100)
 
-const split = Effect.fnUntraced(function* (old: Node, late: Node) {
   yield* Console.log("The network splits. The other node thinks the first is dead, and starts the account again:")
-  const network = yield* VirtualNetwork.VirtualNetwork
-  network.partition([old.id], [late.id])
-  yield* until("the other side has it", Effect.map(late.run(homeOf(ADA)), (home) => home === late.id))
+  yield* cluster.partition([old], [late])
+  yield* cluster.eventually(Effect.filterOrFail(cluster.on(late, homeOf(ADA)), (home) => home === late))
   yield* pay(old, "old copy", 10)
   yield* Console.log("The new copy has not written yet, so that was fine; and it is not lost:")
   yield* pay(late, "new copy", 200)
@@ -45,28 +50,13 @@ const split = Effect.fnUntraced(function* (old: Node, late: Node) {
   yield* pay(old, "old copy", 3000)
 
   yield* Console.log("The network heals: one copy stays, and whoever was refused pays again:")
-  network.heal()
-  // equal epochs mean the same copy; its node may change at once, since the account moves to where it belongs
-  const refs = Effect.all([old.run(refOf(ADA)), late.run(refOf(ADA))])
-  yield* until("both nodes know the same copy", Effect.map(refs, ([one, other]) => one?.epoch === other?.epoch))
+  yield* cluster.heal
+  // Equal epochs mean the same instance. Its node may still change, because the account moves to where it belongs.
+  const refs = Effect.all([cluster.on(old, refOf(ADA)), cluster.on(late, refOf(ADA))])
+  yield* cluster.eventually(Effect.filterOrFail(refs, ([one, other]) => one?.epoch === other?.epoch))
   yield* pay(old, "the copy", 3000)
-})
 
-await tell(Effect.gen(function* () {
-  // one database for all nodes; nodes on several machines need one that all of them can reach
-  const store = yield* Layer.build(layerSqlite(":memory:"))
-  const App = Accounts.layer.pipe(Layer.provide(AccountLayer), Layer.provide(Layer.succeedContext(store)))
-  const a = yield* startNode("a", App)
-  const b = yield* startNode("b", App, "a")
-  for (const node of [a, b]) yield* untilHosts(node, Accounts, 2)
-
-  yield* Console.log("An account is opened, and both nodes pay in:")
-  const { node: home } = yield* a.run(open(ADA))
-  const [old, late] = home === "a" ? [a, b] : [b, a]
-  yield* pay(a, "the copy", 100)
-  yield* pay(b, "the copy", 100)
-  yield* split(old, late)
-
-  const { cents, deposits } = yield* a.run(read(ADA))
+  const { cents, deposits } = yield* cluster.on("a", read(ADA))
   yield* Console.log(`${deposits} deposits were acknowledged, ${acknowledged} cents; stored are ${cents}.`)
-}))
+})
+await database.dispose()
