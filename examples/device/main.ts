@@ -8,11 +8,11 @@
  */
 import { Console, Effect } from "effect"
 import { Handoff } from "@sworm/sworm"
-import { startNode, tell, untilHosts } from "../workers/nodes.ts"
 import { startThermometer } from "./device.ts"
+import { runOnNetwork, startNode, untilHosts } from "./nodes.ts"
 import { App, Thermometer, Thermometers } from "./thermometers.ts"
 
-await tell(Effect.gen(function* () {
+await runOnNetwork(Effect.gen(function* () {
   const { port } = yield* startThermometer
   const a = yield* startNode("a", App)
   const b = yield* startNode("b", App, "a")

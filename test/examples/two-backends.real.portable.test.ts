@@ -5,7 +5,7 @@ import { Transport } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { layer, type Strict } from "../../examples/two-backends/node.ts"
 import { Purse, Purses, Room, Rooms } from "../../examples/two-backends/sworms.ts"
-import { until } from "../../examples/workers/nodes.ts"
+import { until } from "../engine/support.ts"
 
 const LIMIT = 240_000
 const names = ["ada", "ben", "cyd", "dot", "eve", "fay", "gus", "hal"]

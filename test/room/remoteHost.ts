@@ -4,7 +4,7 @@ import { HttpRouter, HttpServer, type HttpServerResponse } from "effect/http"
 import { NameStore, SnapshotStore } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as Web from "@sworm/sworm/web"
-import { startNode, untilHosts } from "../../examples/workers/nodes.ts"
+import { startNode, untilHosts } from "../../examples/device/nodes.ts"
 import { allowAll, makeChat } from "./chat.ts"
 
 type Files = Readonly<Record<`/${string}`, HttpServerResponse.HttpServerResponse>>
