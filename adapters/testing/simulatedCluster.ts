@@ -30,6 +30,7 @@ export interface ClusterPlan {
 export class SimulatedCluster<Services> implements Cluster<Services> {
   readonly world: World<Services | NodeServices, unknown>
   readonly warnings: Array<string> = []
+  readonly logs: Array<string> = []
   readonly #plan: ClusterPlan
   readonly #test: TestRun
   readonly #etcd: EtcdMemory.EtcdMemory
@@ -90,6 +91,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       const text = (Array.isArray(message) ? message : [message]).map(String).join(" ")
       const line = `${name}: ${text}${cause.reasons.length === 0 ? "" : ` (${summaryOf(cause)})`}`
       if (logLevel === "Warn" || logLevel === "Error" || logLevel === "Fatal") this.warnings.push(line)
+      this.logs.push(line)
       this.#test.note(line)
     })
   }
@@ -103,8 +105,8 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     })
   }
 
-  eventually<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, never, R> {
-    return this.#test.eventually(effect)
+  eventually<A, E, R>(effect: Effect.Effect<A, E, R>, isDone?: (result: A) => boolean): Effect.Effect<A, never, R> {
+    return this.#test.eventually(effect, isDone ?? ((result) => result !== false))
   }
 
   // ---- code on nodes
@@ -122,9 +124,13 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     return [...this.#nodes.values()].filter(({ run }) => !run.machine.isDead).map(({ name }) => name)
   }
 
+  #findRunning(name: string | undefined): RunningNode<Services | NodeServices> | undefined {
+    return this.#runningNodes.find((node) => name === undefined || node.name === name)
+  }
+
   #running(name: string | undefined): RunningNode<Services | NodeServices> {
-    const node = name === undefined ? this.#runningNodes[0] : this.#nodes.get(name)
-    if (node?.isRunning === true) return node
+    const node = this.#findRunning(name)
+    if (node !== undefined) return node
     throw new Error(name === undefined ? "No node is running" : `Node "${name}" is not running`)
   }
 
@@ -133,7 +139,12 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   }
 
   client<Id, Client>(sworm: Context.Key<Id, Client>, node?: string): Client {
-    const resolve = (): Client => this.#running(node).service(sworm)
+    let client = this.#running(node).service(sworm)
+    // While the node is down, its last client still builds effects. Those fail only if they run before it is back.
+    const resolve = (): Client => {
+      const running = this.#findRunning(node)
+      return client = running === undefined ? client : running.service(sworm)
+    }
     return bind(resolve, sworm.key, (label, effect) => this.#running(node).execute(label, effect)) as Client
   }
 

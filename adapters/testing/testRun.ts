@@ -2,7 +2,7 @@
  * Runs a test on a simulated machine of its own, so that virtual time passes whenever the test waits. Also keeps what the
  * report of a failed or stuck test needs.
  */
-import { Cause, Context, Effect, Exit, Logger, Scheduler } from "effect"
+import { Cause, Context, Effect, Exit, Formatter, Logger, Scheduler } from "effect"
 import { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { Timeline } from "../../src/testing/simulation/Timeline.ts"
 import type { Trace } from "../../src/testing/simulation/Trace.ts"
@@ -135,10 +135,11 @@ export class TestRun {
     return this.waitingFor(label, () => poll)
   }
 
-  eventually<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, never, R> {
+  eventually<A, E, R>(effect: Effect.Effect<A, E, R>, isDone: (result: A) => boolean): Effect.Effect<A, never, R> {
+    const checked = Effect.filterOrFail(effect, isDone, (result) => `the result ${Formatter.format(result)}`)
     return this.waitingFor("eventually", (wait) => {
       const attempt = (pauseMs: number): Effect.Effect<A, never, R> =>
-        Effect.catchCause(effect, (cause) => {
+        Effect.catchCause(checked, (cause) => {
           wait.label = `eventually, whose last attempt failed with ${summaryOf(cause)}`
           return Effect.delay(Effect.suspend(() => attempt(Math.min(2 * pauseMs, MAX_PAUSE_MS))), pauseMs)
         })

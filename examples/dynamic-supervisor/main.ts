@@ -33,7 +33,7 @@ await TestCluster.run(withNodeNames(App), { backend: chosenBackend(), nodes: ["a
   yield* Console.log("worker-1 crashes:")
   const before = yield* refOfFirst
   const reason = yield* cluster.on("a", crash("worker-1"))
-  yield* cluster.eventually(Effect.filterOrFail(refOfFirst, ({ epoch }) => epoch > before.epoch))
+  yield* cluster.eventually(refOfFirst, ({ epoch }) => epoch > before.epoch)
   yield* Console.log(`its caller was told ${reason}; restarted under the same name`)
   yield* show
 

@@ -40,7 +40,7 @@ await TestCluster.run(App, { nodes: ["a", "b"] }, function* (cluster) {
 
   yield* Console.log("The network splits. The other node thinks the first is dead, and starts the account again:")
   yield* cluster.partition([old], [late])
-  yield* cluster.eventually(Effect.filterOrFail(cluster.on(late, homeOf(ADA)), (home) => home === late))
+  yield* cluster.eventually(cluster.on(late, homeOf(ADA)), (home) => home === late)
   yield* pay(old, "old copy", 10)
   yield* Console.log("The new copy has not written yet, so that was fine; and it is not lost:")
   yield* pay(late, "new copy", 200)
@@ -53,7 +53,7 @@ await TestCluster.run(App, { nodes: ["a", "b"] }, function* (cluster) {
   yield* cluster.heal
   // Equal epochs mean the same instance. Its node may still change, because the account moves to where it belongs.
   const refs = Effect.all([cluster.on(old, refOf(ADA)), cluster.on(late, refOf(ADA))])
-  yield* cluster.eventually(Effect.filterOrFail(refs, ([one, other]) => one?.epoch === other?.epoch))
+  yield* cluster.eventually(refs, ([one, other]) => one?.epoch === other?.epoch)
   yield* pay(old, "the copy", 3000)
 
   const { cents, deposits } = yield* cluster.on("a", read(ADA))

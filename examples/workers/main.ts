@@ -25,7 +25,7 @@ await TestCluster.run(withNodeNames(App), { backend, nodes: ["a", "b", "c"], set
   const worker3 = workers.client(Worker, "worker-3")
   /** Waits until a node reaches all workers, and returns their statuses. */
   const reachAll = (node: string) =>
-    cluster.eventually(Effect.filterOrFail(cluster.on(node, callFoos), (all) => all.length === names.length))
+    cluster.eventually(cluster.on(node, callFoos), (all) => all.length === names.length)
   const show = Effect.gen(function* () {
     for (const { delay, name, node, said } of yield* reachAll("b")) {
       yield* Console.log(

@@ -4,7 +4,6 @@ import { Effect, Layer, Option } from "effect"
 import { TestCluster } from "@sworm/sworm/testing"
 import { crash, getFoos, hellos, startWorker, whereis } from "../../examples/dynamic-supervisor/example-usage.ts"
 import { MySupervisor, startChild, WorkerLayer } from "../../examples/dynamic-supervisor/supervisor.ts"
-import { until } from "./until.ts"
 
 const App = MySupervisor.layer.pipe(Layer.provide(WorkerLayer))
 const names = ["worker-1", "worker-2", "worker-3", "worker-4"]
@@ -26,9 +25,9 @@ describe("examples/dynamic-supervisor", () => {
       for (const name of names) {
         const before = Option.getOrThrow(yield* cluster.on("b", whereis(name)))
         assert.strictEqual(yield* cluster.on("b", crash(name)), "Crashed")
-        yield* until(cluster, cluster.on("b", hellos(name)), (count) => count > 0)
+        yield* cluster.eventually(cluster.on("b", hellos(name)), (count) => count > 0)
         for (const node of cluster.nodes) {
-          yield* until(cluster, cluster.on(node, whereis(name)), Option.exists(({ epoch }) => epoch > before.epoch))
+          yield* cluster.eventually(cluster.on(node, whereis(name)), Option.exists(({ epoch }) => epoch > before.epoch))
           assert.deepStrictEqual(yield* cluster.on(node, getFoos), names)
         }
       }
@@ -39,8 +38,8 @@ describe("examples/dynamic-supervisor", () => {
       yield* cluster.on("a", Effect.forEach(names, startWorker))
       const supervisor = cluster.client(MySupervisor, "b")
       const crashing = Effect.andThen(cluster.on("b", crash("worker-2")), supervisor.givenUp)
-      yield* until(cluster, crashing, (all) => all.length > 0)
-      yield* until(cluster, cluster.on("b", whereis("worker-2")), Option.isNone)
+      yield* cluster.eventually(crashing, (all) => all.length > 0)
+      yield* cluster.eventually(cluster.on("b", whereis("worker-2")), Option.isNone)
       const others = names.filter((name) => name !== "worker-2")
       assert.deepStrictEqual(yield* cluster.on("b", getFoos), others)
       assert.deepStrictEqual((yield* supervisor.registered).map(({ name }) => name), others)
@@ -55,7 +54,7 @@ describe("examples/dynamic-supervisor", () => {
       yield* cluster.kill("b")
       for (const name of names) {
         assert.strictEqual(yield* cluster.nodeOf(MySupervisor, name), "a")
-        yield* until(cluster, cluster.on("a", hellos(name)), (count) => count > 0)
+        yield* cluster.eventually(cluster.on("a", hellos(name)), (count) => count > 0)
       }
       assert.deepStrictEqual(yield* cluster.on("a", getFoos), names)
     }))

@@ -6,12 +6,11 @@ import { TestCluster } from "@sworm/sworm/testing"
 import { AccountLayer, Accounts } from "../../examples/fenced/account.ts"
 import { deposit, homeOf, open, read, refOf } from "../../examples/fenced/bank.ts"
 import { layerSqlite } from "../../examples/fenced/sqlite.ts"
-import { until } from "./until.ts"
 
 const names = ["ada", "ben", "cyd", "dot"]
 
 /** Runs a test on two nodes that share a new database. */
-const withAccounts = async (test: Parameters<typeof TestCluster.run<Accounts, void>>[2]): Promise<void> => {
+const withAccounts = async (test: TestCluster.TestBody<Accounts>): Promise<void> => {
   const database = ManagedRuntime.make(layerSqlite(":memory:"))
   const Store = Layer.succeed(Fenced.FencedStore)(await database.runPromise(Fenced.FencedStore))
   const App = Accounts.layer.pipe(Layer.provide(AccountLayer), Layer.provide(Store))
@@ -30,7 +29,7 @@ describe("examples/fenced", () => {
       }
       yield* cluster.kill("b")
       for (const name of names) {
-        yield* until(cluster, cluster.on("a", homeOf(name)), (home) => home === "a")
+        yield* cluster.eventually(cluster.on("a", homeOf(name)), (home) => home === "a")
         yield* cluster.eventually(cluster.on("a", read(name)))
         assert.deepStrictEqual(yield* cluster.on("a", deposit(name, 300)), balance(321, 3))
       }
@@ -48,7 +47,7 @@ describe("examples/fenced", () => {
       yield* cluster.partition(["a"], ["b"])
       for (const node of cluster.nodes) {
         for (const name of names) {
-          yield* until(cluster, cluster.on(node, homeOf(name)), (home) => home === node)
+          yield* cluster.eventually(cluster.on(node, homeOf(name)), (home) => home === node)
         }
       }
       for (const name of names) {
@@ -63,8 +62,7 @@ describe("examples/fenced", () => {
       yield* cluster.heal
       for (const name of names) {
         const refs = Effect.all([cluster.on("a", refOf(name)), cluster.on("b", refOf(name))])
-        yield* until(
-          cluster,
+        yield* cluster.eventually(
           refs,
           ([one, other]) => one !== undefined && one.node === other?.node && one.epoch === other.epoch
         )

@@ -4,7 +4,6 @@ import { TestCluster } from "@sworm/sworm/testing"
 import { Gateway, Host } from "../../examples/my-processes/app.ts"
 import { MyProcesses, Notebook, Scratchpad } from "../../examples/my-processes/my-processes.ts"
 import { countKept, countOn, NAMES, startAll } from "../../examples/my-processes/usage.ts"
-import { until } from "./until.ts"
 
 const nodes = ["a", "b", "gateway"]
 const programOf = (node: string) => node === "gateway" ? Gateway : Host
@@ -20,7 +19,7 @@ describe("examples/my-processes", () => {
       const stayed = yield* cluster.on("gateway", countOn("a", Scratchpad))
       yield* cluster.stop("b")
       for (const kind of [Notebook, Scratchpad]) {
-        yield* until(cluster, cluster.on("gateway", countOn("a", kind)), (count) => count === NAMES.length)
+        yield* cluster.eventually(cluster.on("gateway", countOn("a", kind)), (count) => count === NAMES.length)
       }
       assert.strictEqual(yield* cluster.on("gateway", countKept(Notebook)), NAMES.length)
       assert.strictEqual(yield* cluster.on("gateway", countKept(Scratchpad)), stayed)
@@ -37,7 +36,7 @@ describe("examples/my-processes", () => {
       }
       // the processes survive even if all other original nodes are gone
       yield* cluster.stop("b")
-      yield* until(cluster, cluster.on("gateway", countOn("a", Notebook)), (count) => count === NAMES.length)
+      yield* cluster.eventually(cluster.on("gateway", countOn("a", Notebook)), (count) => count === NAMES.length)
       assert.strictEqual(yield* cluster.on("gateway", countOn("gateway", Notebook)), 0)
       assert.strictEqual(yield* cluster.on("gateway", countKept(Notebook)), NAMES.length)
     }))

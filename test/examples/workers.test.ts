@@ -13,7 +13,6 @@ import {
   startWorker
 } from "../../examples/workers/listener.ts"
 import { DELAY, Worker, WorkerLayer, Workers } from "../../examples/workers/worker.ts"
-import { until } from "./until.ts"
 
 const App = Workers.layer.pipe(Layer.provide(WorkerLayer))
 const names = ["worker-1", "worker-2", "worker-3", "worker-4", "worker-5", "worker-6"]
@@ -31,7 +30,7 @@ const withWorkers = (
 }
 
 const untilSaid = (cluster: Cluster, node: string, name: string, text: string) =>
-  until(cluster, cluster.on(node, callWorker(name)), ({ said }) => said.includes(text))
+  cluster.eventually(cluster.on(node, callWorker(name)), ({ said }) => said.includes(text))
 
 const namesOf = (refs: ReadonlyArray<{ readonly name: string }>) => refs.map(({ name }) => name)
 
@@ -63,7 +62,7 @@ describe("examples/workers", () => {
         const missing = yield* Effect.flip(cluster.on(node, callWorker("nobody")))
         assert.strictEqual(missing._tag === "CallError" && missing.reason, "NotRegistered")
       }
-      yield* until(cluster, cluster.on("a", callWorker("worker-1")), (now) => now.hellos > 1)
+      yield* cluster.eventually(cluster.on("a", callWorker("worker-1")), (now) => now.hellos > 1)
       assert.isAbove(lines.filter((line) => line.endsWith("worker-1 says hi!")).length, 1)
     }))
 
@@ -94,7 +93,7 @@ describe("examples/workers", () => {
       assert.isAtLeast(at("stops here: Crashed"), 0)
       assert.isAbove(Option.getOrThrow(yield* cluster.on("b", getWorker("worker-1"))).epoch, epoch)
       for (const node of cluster.nodes) assert.deepStrictEqual(namesOf(yield* cluster.on(node, getFoos)), ["worker-1"])
-      yield* until(cluster, cluster.on("b", callWorker("worker-1")), ({ hellos }) => hellos > 0)
+      yield* cluster.eventually(cluster.on("b", callWorker("worker-1")), ({ hellos }) => hellos > 0)
     }))
 
   it("handoff: a leaving node's workers keep their delay, state, timers and group", () =>
@@ -102,7 +101,7 @@ describe("examples/workers", () => {
       yield* cluster.on("a", Effect.forEach(names, startWorker))
       for (const name of names) {
         yield* cluster.client(Workers, "a").client(Worker, name).Say({ text: `I am ${name}` })
-        yield* until(cluster, cluster.on("a", callWorker(name)), ({ hellos }) => hellos > 0)
+        yield* cluster.eventually(cluster.on("a", callWorker(name)), ({ hellos }) => hellos > 0)
       }
       const before = yield* cluster.on("a", callFoos)
       const moving = before.filter(({ node }) => node === "c")
@@ -113,7 +112,7 @@ describe("examples/workers", () => {
       yield* cluster.stop("c")
       for (const { delay, hellos, name } of before) {
         // a moved worker sets no timer: its timer has moved along
-        yield* until(cluster, cluster.on("b", callWorker(name)), (now) => now.hellos > hellos)
+        yield* cluster.eventually(cluster.on("b", callWorker(name)), (now) => now.hellos > hellos)
         const now = yield* cluster.on("b", callWorker(name))
         assert.strictEqual(now.delay, delay, name)
         assert.strictEqual(now.said[0], `I am ${name}`)
@@ -135,7 +134,7 @@ describe("examples/workers", () => {
       yield* cluster.partition(["a"], ["b"])
       for (const side of cluster.nodes) {
         const foos = cluster.on(side, getFoos)
-        yield* until(cluster, foos, (refs) => refs.filter(({ node }) => node === side).length === names.length)
+        yield* cluster.eventually(foos, (refs) => refs.filter(({ node }) => node === side).length === names.length)
         assert.strictEqual(yield* cluster.on(side, publishFoos(`on ${side}`)), names.length)
         for (const name of names) yield* untilSaid(cluster, side, name, `on ${side}`)
       }
@@ -144,13 +143,13 @@ describe("examples/workers", () => {
       const texts = ["before", "on a", "on b"]
       for (const name of names) {
         const both = Effect.all([cluster.on("a", callWorker(name)), cluster.on("b", callWorker(name))])
-        yield* until(cluster, both, ([a, b]) => a.node === b.node && texts.every((text) => b.said.includes(text)))
+        yield* cluster.eventually(both, ([a, b]) => a.node === b.node && texts.every((text) => b.said.includes(text)))
         assert.sameMembers([...(yield* cluster.on("b", callWorker(name))).said], texts, "nothing twice")
       }
       for (const node of cluster.nodes) assert.deepStrictEqual(namesOf(yield* cluster.on(node, getFoos)), names)
       // the timer of the surviving copy continues
       for (const { hellos, name } of yield* cluster.on("a", callFoos)) {
-        yield* until(cluster, cluster.on("a", callWorker(name)), (now) => now.hellos > hellos)
+        yield* cluster.eventually(cluster.on("a", callWorker(name)), (now) => now.hellos > hellos)
       }
     }))
 })

@@ -93,6 +93,17 @@ describe("TestCluster", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
+  it("builds the effects of a client while its node is down, and keeps each node's log", () =>
+    TestCluster.run(Live, {}, function* (cluster) {
+      const counters = cluster.client(Counters, "c")
+      yield* cluster.kill("c")
+      const add = counters.ensure(Counter, "one", {}).Add()
+      yield* cluster.add("c")
+      expect(yield* add).toBe(1)
+      yield* cluster.on("c", Effect.andThen(Effect.log("fine"), Effect.logWarning("odd")))
+      expect([cluster.logs.slice(-2), cluster.warnings.at(-1)]).toEqual([["c: fine", "c: odd"], "c: odd"])
+    }))
+
   it("runs the streams of a client on the node", () =>
     TestCluster.run(Live, {}, function* (cluster) {
       const counters = cluster.client(Counters)

@@ -34,6 +34,15 @@ describe("the report of TestCluster", { timeout: TIMEOUT_MS }, () => {
     expect(report).toContain("last attempt failed with not yet")
   })
 
+  it("has the last result of a condition that never holds", async () => {
+    const options = { nodes: ["a"], timeLimit: "5 seconds" } as const
+    expect(await reportOf((cluster) => cluster.eventually(Effect.succeed(false)), options)).toContain(
+      "the result false"
+    )
+    const test: Test = (cluster) => cluster.eventually(Effect.succeed({ count: 1 }), ({ count }) => count === 2)
+    expect(await reportOf(test, options)).toContain('the result {"count":1}')
+  })
+
   it("counts a sleep towards the time limit, but not `advance`", async () => {
     const options = { nodes: ["a"], timeLimit: "5 seconds" } as const
     expect(await reportOf(() => Effect.sleep("6 seconds"), options)).toContain("stuck")
