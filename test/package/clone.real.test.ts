@@ -72,7 +72,7 @@ needing(onNode).describe("a clone in the project's folder", () => {
   it("runs, is tested and is checked with only Deno", () => {
     assertRunsAndPasses(withOnly("deno", forDeno))
     writeFileSync(join(place, "deno/all.ts"), ALL_MODULES)
-    assert.match(withOnly("deno", "deno check && deno run all.ts"), /^true function$/m)
+    assert.match(withOnly("deno", "deno check && deno run -A all.ts"), /^true function$/m)
     assert.match(withOnly("deno", "deno run -A @sworm/sworm/cli --version"), /^sworm v/m)
   }, timeout_ms)
 
