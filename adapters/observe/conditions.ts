@@ -2,7 +2,7 @@
  * The list of conditions: what can be wrong with a cluster and needs an operator. The log, `sworm status`, `sworm doctor`, the
  * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and an entry in troubleshooting.
  */
-import { LOST_QUORUM_ADVICE } from "../../src/node/placement/lostQuorum.ts"
+import { LOST_QUORUM_ADVICE } from "../../src/protocol/rules/lostQuorum.ts"
 import { UNKNOWN_ROWS_ADVICE } from "../../src/protocol/rules/projections.ts"
 import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
 import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"

@@ -8,9 +8,9 @@ import { World } from "../../src/testing/simulation/World.ts"
 import { EtcdMemory } from "../etcd/mod.ts"
 import { layerOfNode, timeoutsOf } from "./backends.ts"
 import { bind } from "./boundClient.ts"
-import { RunningNode } from "./runningNode.ts"
+import { TestNode } from "./testNode.ts"
 import { summaryOf, TestRun } from "./testRun.ts"
-import type { BackendName, Cluster, NodeServices, NodeSettings, Program, StartOptions } from "./types.ts"
+import type { BackendName, Cluster, Program, TestNodeOptions, TestNodeServices, TestNodeSettings } from "./types.ts"
 
 const DATABASE = "database"
 /** The name of the node that exists only during a deploy. */
@@ -22,21 +22,21 @@ export interface ClusterPlan {
   readonly backend: BackendName
   readonly nodes: ReadonlyArray<string>
   readonly hasDatabase: boolean
-  readonly settings: NodeSettings
+  readonly settings: TestNodeSettings
   readonly seed: number
   readonly timeLimitMs: number
 }
 
 export class SimulatedCluster<Services> implements Cluster<Services> {
-  readonly world: World<Services | NodeServices, unknown>
+  readonly world: World<Services | TestNodeServices, unknown>
   readonly warnings: Array<string> = []
   readonly logs: Array<string> = []
   readonly #plan: ClusterPlan
   readonly #test: TestRun
   readonly #etcd: EtcdMemory.EtcdMemory
   /** The latest run of each node that was ever started. */
-  readonly #nodes = new Map<string, RunningNode<Services | NodeServices>>()
-  readonly #startOptions = new Map<string, StartOptions>()
+  readonly #nodes = new Map<string, TestNode<Services | TestNodeServices>>()
+  readonly #startOptions = new Map<string, TestNodeOptions>()
   #program: Program<never>
 
   constructor(program: Program<Services>, plan: ClusterPlan) {
@@ -78,7 +78,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       etcd: this.#etcd
     })
     const layer = Layer.suspend(() => typeof program === "function" ? program(name) : program)
-    return (layer as Layer.Layer<Services, unknown, NodeServices>).pipe(
+    return (layer as Layer.Layer<Services, unknown, TestNodeServices>).pipe(
       Layer.provideMerge(node),
       Layer.provideMerge(Logger.layer([this.#loggerOf(name)])),
       Layer.provideMerge(Layer.succeed(Scheduler.Scheduler)(this.#test.schedulerOf(`node "${name}"`, machine))),
@@ -115,7 +115,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     return this.#runningNodes.map(({ name }) => name)
   }
 
-  get #runningNodes(): ReadonlyArray<RunningNode<Services | NodeServices>> {
+  get #runningNodes(): ReadonlyArray<TestNode<Services | TestNodeServices>> {
     return [...this.#nodes.values()].filter(({ isRunning }) => isRunning)
   }
 
@@ -124,17 +124,17 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     return [...this.#nodes.values()].filter(({ run }) => !run.machine.isDead).map(({ name }) => name)
   }
 
-  #findRunning(name: string | undefined): RunningNode<Services | NodeServices> | undefined {
+  #findRunning(name: string | undefined): TestNode<Services | TestNodeServices> | undefined {
     return this.#runningNodes.find((node) => name === undefined || node.name === name)
   }
 
-  #running(name: string | undefined): RunningNode<Services | NodeServices> {
+  #running(name: string | undefined): TestNode<Services | TestNodeServices> {
     const node = this.#findRunning(name)
     if (node !== undefined) return node
     throw new Error(name === undefined ? "No node is running" : `Node "${name}" is not running`)
   }
 
-  on<A, E>(node: string, effect: Effect.Effect<A, E, Services | NodeServices>): Effect.Effect<A, E> {
+  on<A, E>(node: string, effect: Effect.Effect<A, E, Services | TestNodeServices>): Effect.Effect<A, E> {
     return Effect.suspend(() => this.#running(node).execute("an effect", effect))
   }
 
@@ -153,7 +153,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     name: Key
   ): Effect.Effect<string> {
     // Only a node's own word counts, because other nodes may still name a node that has died.
-    const isOnNode = ({ id, run }: RunningNode<Services | NodeServices>): boolean => {
+    const isOnNode = ({ id, run }: TestNode<Services | TestNodeServices>): boolean => {
       const whereis = Effect.flatMap(
         Effect.serviceOption(sworm),
         (client) => Option.isNone(client) ? Effect.succeedNone : client.value.whereis(name)
@@ -167,13 +167,13 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
 
   // ---- nodes
 
-  #start(names: ReadonlyArray<string>, options: StartOptions): Effect.Effect<void> {
+  #start(names: ReadonlyArray<string>, options: TestNodeOptions): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
       this.#test.renewDeadline()
       const nodes = names.map((name) => {
         if (name === DATABASE || this.#livingNames.includes(name)) throw new Error(`The name "${name}" is in use`)
         this.#startOptions.set(name, options)
-        const node = new RunningNode(this.#test, this.world.start(name, []), options.id ?? name)
+        const node = new TestNode(this.#test, this.world.start(name, []), options.id ?? name)
         this.#nodes.set(name, node)
         return node
       })
@@ -186,20 +186,20 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
 
   readonly #awaitOneCluster: Effect.Effect<unknown> = Effect.suspend(() => {
     const members = Membership.use(({ members }) => members)
-    const knowsAll = ({ run }: RunningNode<Services | NodeServices>): boolean => {
+    const knowsAll = ({ run }: TestNode<Services | TestNodeServices>): boolean => {
       const liveMembers = this.world.look(run, members)?.filter(({ status, synced }) => status === "alive" && synced)
       return this.#runningNodes.every(({ id }) => liveMembers?.some((member) => member.id === id))
     }
     return this.#test.until("all running nodes to know each other", () => this.#runningNodes.every(knowsAll))
   })
 
-  #kill(node: RunningNode<Services | NodeServices>): void {
+  #kill(node: TestNode<Services | TestNodeServices>): void {
     this.#test.renewDeadline()
     if (!node.run.machine.isDead) this.world.crash(node.name)
     node.abortEffects()
   }
 
-  add(node: string, options: StartOptions = {}): Effect.Effect<void> {
+  add(node: string, options: TestNodeOptions = {}): Effect.Effect<void> {
     return this.#start([node], options)
   }
 
@@ -224,7 +224,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     })
   }
 
-  restart(node: string, options?: StartOptions): Effect.Effect<void> {
+  restart(node: string, options?: TestNodeOptions): Effect.Effect<void> {
     return Effect.suspend(() =>
       Effect.andThen(this.nodes.includes(node) ? this.stop(node) : Effect.void, this.add(node, options))
     )

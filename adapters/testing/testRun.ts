@@ -15,7 +15,7 @@ const HISTORY_LINES = 30
 const MAX_STEPS_PER_INSTANT = 100_000
 
 /** Something that the test waits for. */
-interface Wait {
+interface PendingWait {
   label: string
   readonly sinceMs: number
 }
@@ -32,7 +32,7 @@ export class TestRun {
   readonly #trace: Trace
   readonly #limitMs: number
   readonly #realIo = new RealIoWatch()
-  readonly #waits = new Set<Wait>()
+  readonly #waits = new Set<PendingWait>()
   #deadlineMs = 0
   #instant = { atMs: 0, stepCount: 0 }
 
@@ -118,7 +118,7 @@ export class TestRun {
   }
 
   /** Lists a wait in the report for as long as its effect runs. */
-  waitingFor<A, E, R>(label: string, effect: (wait: Wait) => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+  waitingFor<A, E, R>(label: string, effect: (wait: PendingWait) => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.suspend(() => {
       const wait = { label, sinceMs: this.#timeline.nowMs }
       this.#waits.add(wait)

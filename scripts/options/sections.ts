@@ -202,5 +202,5 @@ export const sections = (): ReadonlyArray<string> => [
   "[`TestCluster.run`](./testing.md) takes:",
   tableOf("adapters/testing/types.ts", ["TestClusterOptions"]),
   "The cluster's `add` and `restart` take:",
-  tableOf("adapters/testing/types.ts", ["StartOptions"])
+  tableOf("adapters/testing/types.ts", ["TestNodeOptions"])
 ]

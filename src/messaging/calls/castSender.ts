@@ -8,7 +8,7 @@ import { type Forwarded, MAX_HOPS, type Numbered } from "../../protocol/wire/cal
 import type { Caller } from "./caller.ts"
 import { CastQueues, type CastRoute } from "./castQueues.ts"
 import type { CastReceiver } from "./castReceiver.ts"
-import type { Connections } from "./connections.ts"
+import type { ConnectedNodes } from "./connectedNodes.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import type { Location } from "./locator.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -63,7 +63,7 @@ interface EncodedCast {
 export interface CastSenderParts extends RoutingParts {
   readonly fork: (effect: Effect.Effect<void>) => void
   readonly drops: DroppedCasts
-  readonly connections: Connections
+  readonly connections: ConnectedNodes
   readonly caller: Pick<Caller, "awaitChange">
   /** Receives this node's own numbered casts, if their process is here. */
   readonly receiver: CastReceiver

@@ -14,7 +14,7 @@ import type { ClosingSworms } from "./closingSworms.ts"
 import { monotonicMs } from "../../util/clocks.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { afterForDeadlines, later } from "../../util/alarms.ts"
-import { Connections } from "./connections.ts"
+import { ConnectedNodes } from "./connectedNodes.ts"
 import { DroppedCasts, type OnDropped } from "./droppedCasts.ts"
 import { currentHeaders } from "./headers.ts"
 import { FollowedViews } from "../../process/views/followedViews.ts"
@@ -93,7 +93,7 @@ export const make = Effect.fnUntraced(function* (
   const refuse = makeConnectionRejecter(nowMs, forkScoped)
   const receiver = new CallReceiver({ ...parts, drops, fork: forkScoped, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
-  const connections = new Connections(transport, nowMs)
+  const connections = new ConnectedNodes(transport, nowMs)
   const castSender: CastSender = new CastSender({
     ...parts,
     caller,

@@ -7,7 +7,7 @@ import type { AST } from "effect/SchemaAST"
 import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { matchesStruct, membersOf, schemasAtKey, type Struct, structsOf } from "./unknownFields.ts"
 
-type Fields = Readonly<Record<string, unknown>>
+type StructValue = Readonly<Record<string, unknown>>
 
 /** Returns `true` if a value certainly has no undeclared field. */
 type Check = (value: unknown) => boolean
@@ -28,16 +28,18 @@ const checkOfStruct = ({ records, types }: Struct): Check | undefined => {
     const [{ acceptsKey, type }] = records as [Struct["records"][number]]
     const check = checkOfField(type)
     return (value) => {
-      for (const key in value as Fields) if (!acceptsKey(key) || check?.((value as Fields)[key]) === false) return false
+      for (const key in value as StructValue) {
+        if (!acceptsKey(key) || check?.((value as StructValue)[key]) === false) return false
+      }
       return true
     }
   }
   if (records.length > 0) return undefined
   const checks = new Map([...types].map(([key, type]) => [key, checkOfField(type)]))
   return (value) => {
-    for (const key in value as Fields) {
+    for (const key in value as StructValue) {
       const check = checks.get(key)
-      if (check === undefined || (check !== null && !check((value as Fields)[key]))) return false
+      if (check === undefined || (check !== null && !check((value as StructValue)[key]))) return false
     }
     return true
   }
@@ -64,7 +66,7 @@ const checkOf = Function.memoize((type: AST): Check => {
   const structChecks = structs.map((struct) => checkOfStruct(struct) ?? search)
   const checkUnion: Check = (value) => {
     for (let index = 0; index < structs.length; index++) {
-      if (matchesStruct(structs[index]!, value as Fields) && structChecks[index]!(value)) return true
+      if (matchesStruct(structs[index]!, value as StructValue) && structChecks[index]!(value)) return true
     }
     return structs.length === 0
   }
@@ -84,7 +86,7 @@ const undeclaredPaths = (types: ReadonlyArray<AST>, value: unknown, path: string
   if (!isArray && types.every((type) => structsOf(type).length === 0)) return []
   return Object.entries(value).flatMap(([key, field]) => {
     const fieldPath = isArray ? `${path}[]` : path === "" ? key : `${path}.${key}`
-    const schemas = schemasAtKey(types, value as Fields, key)
+    const schemas = schemasAtKey(types, value as StructValue, key)
     return schemas.length > 0 ? undeclaredPaths(schemas, field, fieldPath) : isArray ? [] : [fieldPath]
   })
 }

@@ -2,7 +2,7 @@
  * Collects the problems of one node that need an operator. `sworm doctor` and `sworm status` show them from any node.
  */
 import { labelOf } from "../../model/hosted/hostedSworm.ts"
-import { describeLostQuorum, type LostQuorum } from "../../node/placement/lostQuorum.ts"
+import { describeLostQuorum, type LostQuorum } from "../../protocol/rules/lostQuorum.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { describeProjection, describeUnknownRows } from "../../protocol/rules/projections.ts"

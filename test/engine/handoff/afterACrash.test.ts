@@ -12,7 +12,7 @@ const NAME = "one@d"
 /** Runs `leave` two seconds after the kill of other nodes. Returns its duration, and the next count of a process of "d". */
 const leaveAfterKill = (
   killed: string,
-  settings: TestCluster.NodeSettings,
+  settings: TestCluster.TestNodeSettings,
   leave: (cluster: TestCluster.Cluster<InstanceType<typeof Counters>>) => Effect.Effect<unknown, unknown>
 ) =>
   TestCluster.run(Live, { nodes: [..."abcde"], settings, database: false }, function* (cluster) {

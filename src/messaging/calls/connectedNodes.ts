@@ -10,7 +10,7 @@ const DIAL_EVERY_MS = 100
 /** No call has the number 0, so every release ignores this frame. */
 const EMPTY_FRAME = [CANCEL, 0]
 
-export class Connections {
+export class ConnectedNodes {
   readonly #transport: Transport
   readonly #sections: Set<SectionId>
   readonly #dialLimit: RateLimit
