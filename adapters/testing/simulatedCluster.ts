@@ -8,7 +8,7 @@ import { World } from "../../src/testing/simulation/World.ts"
 import { EtcdMemory } from "../etcd/mod.ts"
 import { layerOfNode, timeoutsOf } from "./backends.ts"
 import { bind } from "./boundClient.ts"
-import { TestNode } from "./testNode.ts"
+import { NodeUnderTest } from "./nodeUnderTest.ts"
 import { summaryOf, TestRun } from "./testRun.ts"
 import type { BackendName, Cluster, Program, TestNodeOptions, TestNodeServices, TestNodeSettings } from "./types.ts"
 
@@ -35,7 +35,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   readonly #test: TestRun
   readonly #etcd: EtcdMemory.EtcdMemory
   /** The latest run of each node that was ever started. */
-  readonly #nodes = new Map<string, TestNode<Services | TestNodeServices>>()
+  readonly #nodes = new Map<string, NodeUnderTest<Services | TestNodeServices>>()
   readonly #startOptions = new Map<string, TestNodeOptions>()
   #program: Program<never>
 
@@ -115,7 +115,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     return this.#runningNodes.map(({ name }) => name)
   }
 
-  get #runningNodes(): ReadonlyArray<TestNode<Services | TestNodeServices>> {
+  get #runningNodes(): ReadonlyArray<NodeUnderTest<Services | TestNodeServices>> {
     return [...this.#nodes.values()].filter(({ isRunning }) => isRunning)
   }
 
@@ -124,11 +124,11 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     return [...this.#nodes.values()].filter(({ run }) => !run.machine.isDead).map(({ name }) => name)
   }
 
-  #findRunning(name: string | undefined): TestNode<Services | TestNodeServices> | undefined {
+  #findRunning(name: string | undefined): NodeUnderTest<Services | TestNodeServices> | undefined {
     return this.#runningNodes.find((node) => name === undefined || node.name === name)
   }
 
-  #running(name: string | undefined): TestNode<Services | TestNodeServices> {
+  #running(name: string | undefined): NodeUnderTest<Services | TestNodeServices> {
     const node = this.#findRunning(name)
     if (node !== undefined) return node
     throw new Error(name === undefined ? "No node is running" : `Node "${name}" is not running`)
@@ -153,7 +153,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     name: Key
   ): Effect.Effect<string> {
     // Only a node's own word counts, because other nodes may still name a node that has died.
-    const isOnNode = ({ id, run }: TestNode<Services | TestNodeServices>): boolean => {
+    const isOnNode = ({ id, run }: NodeUnderTest<Services | TestNodeServices>): boolean => {
       const whereis = Effect.flatMap(
         Effect.serviceOption(sworm),
         (client) => Option.isNone(client) ? Effect.succeedNone : client.value.whereis(name)
@@ -173,7 +173,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       const nodes = names.map((name) => {
         if (name === DATABASE || this.#livingNames.includes(name)) throw new Error(`The name "${name}" is in use`)
         this.#startOptions.set(name, options)
-        const node = new TestNode(this.#test, this.world.start(name, []), options.id ?? name)
+        const node = new NodeUnderTest(this.#test, this.world.start(name, []), options.id ?? name)
         this.#nodes.set(name, node)
         return node
       })
@@ -186,14 +186,14 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
 
   readonly #awaitOneCluster: Effect.Effect<unknown> = Effect.suspend(() => {
     const members = Membership.use(({ members }) => members)
-    const knowsAll = ({ run }: TestNode<Services | TestNodeServices>): boolean => {
+    const knowsAll = ({ run }: NodeUnderTest<Services | TestNodeServices>): boolean => {
       const liveMembers = this.world.look(run, members)?.filter(({ status, synced }) => status === "alive" && synced)
       return this.#runningNodes.every(({ id }) => liveMembers?.some((member) => member.id === id))
     }
     return this.#test.until("all running nodes to know each other", () => this.#runningNodes.every(knowsAll))
   })
 
-  #kill(node: TestNode<Services | TestNodeServices>): void {
+  #kill(node: NodeUnderTest<Services | TestNodeServices>): void {
     this.#test.renewDeadline()
     if (!node.run.machine.isDead) this.world.crash(node.name)
     node.abortEffects()

@@ -21,5 +21,5 @@ export const findMixedOrigins = (sworm: string, services: Readonly<Record<string
         marked[0]!.name
       } from one backend and its ${other.name} from another, so it won't find ` +
       "its own processes. Effect builds a layer only once. If several sworms or nodes share a layer that wraps a " +
-      "service, pass that layer to Layer.fresh"
+      "service, make that layer's last step Layer.fresh"
 }

@@ -3,7 +3,7 @@ import { Cause, Context, Effect, Exit, type Fiber } from "effect"
 import type { NodeRun } from "../../src/testing/simulation/World.ts"
 import { summaryOf, type TestRun } from "./testRun.ts"
 
-export class TestNode<Services> {
+export class NodeUnderTest<Services> {
   readonly name: string
   readonly id: string
   readonly run: NodeRun<Services>
