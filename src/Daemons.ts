@@ -14,6 +14,7 @@ import {
 } from "effect"
 import type { ErasedImplementation } from "./model/hosted/hostedSworm.ts"
 import { Node } from "./Node.ts"
+import { isTestClock } from "./util/clocks.ts"
 import * as Placement from "./Placement.ts"
 import * as Process from "./Process.ts"
 import { compileType } from "./process/compileType.ts"
@@ -216,12 +217,23 @@ const makePoolLayer = <E, R>(
       maxChildren: Infinity,
       maxResident: Infinity
     })
-    const ensureDaemons = Effect.forEach(Array.from({ length: size }, (_, index) => index), (index) =>
-      Effect.flatMap(registry.whereis(sworm, String(index)), (found) =>
-        Option.isSome(found) ? Effect.void : Effect.ignore(
+    const indexes = Array.from({ length: size }, (_, index) => index)
+    const isMissing = (index: number) => Effect.map(registry.whereis(sworm, String(index)), Option.isNone)
+    const ensureDaemons = Effect.forEach(indexes, (index) =>
+      Effect.flatMap(isMissing(index), (mustStart) =>
+        !mustStart ? Effect.void : Effect.ignore(
           supervisor.start({ sworm, name: String(index), type: type.name, args: { index }, restart: "permanent" })
         )), { concurrency: 16, discard: true })
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(ensureDaemons, Effect.sleep(RETRY_INTERVAL))))
+    // On a test clock, the next check waits until it has something to do, so that an idle day passes quickly.
+    const awaitWork = !isTestClock(yield* Clock.Clock) ? Effect.void : registry.watch(sworm, "everything").pipe(
+      Stream.filterEffect(() =>
+        Effect.map(Effect.filter(indexes, isMissing), (missing) =>
+          missing.length > 0)
+      ),
+      Stream.runHead
+    )
+    const pause = Effect.andThen(awaitWork, Effect.sleep(RETRY_INTERVAL))
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(ensureDaemons, pause)))
   }))
 
 /** A daemon that has run for longer than this starts its backoff schedule from the beginning. */
