@@ -11,6 +11,13 @@ const getProjections = get<ReadonlyArray<ProjectionStatus>>("/projections")
 
 const fullNameOf = ({ name, sworm, type }: ProjectionId): string => `${sworm}/${type}/${name}`
 
+const describeStatus = ({ failure, sharesTableWith, status, waitsFor }: ProjectionStatus): string => {
+  const sharing = sharesTableWith && `shares its table with ${fullNameOf(sharesTableWith)}`
+  const note = sharing ?? failure ??
+    (waitsFor && `waits for ${waitsFor === "deploy" ? "the deploy" : "a confirmation"}`)
+  return note === undefined ? status : `${status}: ${note}`
+}
+
 const nameArgument = Argument.String("name").pipe(
   Argument.withDescription("The name of the projection, or SWORM/TYPE/NAME if several have that name")
 )
@@ -33,7 +40,7 @@ const ls = Command.make(
     const all = yield* getProjections
     const rows = all.map((one) => [
       fullNameOf(one),
-      one.failure === null ? one.status : `${one.status}: ${one.failure}`,
+      describeStatus(one),
       one.backlog < MAX_COUNTED_MARKERS ? one.backlog : `${one.backlog}+`,
       `${Math.round(one.lagMs / 1000)} s`,
       one.unknownRows

@@ -32,6 +32,7 @@ export {
   type ProjectedSworm,
   type ProjectedTable,
   type Projection,
+  type ProjectionOptions,
   rebuild,
   type RebuildOptions
 } from "./projection.ts"

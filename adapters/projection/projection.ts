@@ -1,5 +1,5 @@
 /** Declares projections, and connects them to tables. */
-import { Cause, type Duration, Effect, Fiber, Layer, type Schema, Stream } from "effect"
+import { Cause, Context, type Duration, Effect, Fiber, Layer, type Schema, Stream } from "effect"
 import { type Node, type Process, type States, Sworm, SwormError } from "../../mod.ts"
 import {
   declaredSworms,
@@ -12,6 +12,7 @@ import {
   type ProjectionId,
   projectionsByClient
 } from "../../src/services/extensionPoints.ts"
+import { CurrentDeletions, hashOfSchema, TABLE_IDENTITY, type TableIdentity } from "./identity.ts"
 
 /** A row for each process of a type. */
 export interface Projection<Row, Type extends Process.Any = Process.Any> {
@@ -47,6 +48,15 @@ export type ProjectedSworm<Service, Types extends Process.Any, Key, Metadata> =
   & States.SwormClass
   & Effect.Effect<Sworm.SwormClient<Types, Key, Metadata>, never, Service>
 
+/** The options of `Projection.of`. */
+export interface ProjectionOptions {
+  /**
+   * Change this whenever you change the function, so that the projection rebuilds itself after the deploy. A change of
+   * the row's fields or of the SQL table needs no new version. Default: none.
+   */
+  readonly version?: number | string | undefined
+}
+
 /** The options of `Projection.caughtUp`. */
 export interface CaughtUpOptions {
   /** How long to wait before failing with the reason for the delay. Default 30 seconds. */
@@ -61,6 +71,7 @@ export interface RebuildOptions {
 
 /** How long the writer waits for a request to the table to end, after it has interrupted that request. */
 const CLEANUP_MS = 1000
+const MAX_VERSION_LENGTH = 100
 
 /**
  * Runs a request to the table in a fiber that the writer can leave behind. A SQL client can't interrupt `COMMIT`,
@@ -87,17 +98,25 @@ const encoderOf = (schema: Schema.Top): (row: unknown) => unknown => {
 
 /**
  * Declares a projection of a process type. Call this before the sworm's layer is built. `select` must depend only on the
- * state, and can return `undefined` to leave a process out of the table. If you change `select`, rebuild the projection.
+ * state, and can return `undefined` to leave a process out of the table. If you change `select`, change `version`, too.
  * Throws `InvalidInput` if the type already has a projection with this name.
  */
 export const of = <Type extends Process.Any, S extends Schema.Top>(
   type: Type,
   name: string,
   schema: S,
-  select: (state: Type["state"]["Type"]) => NoInfer<S["Type"]> | undefined
+  select: (state: Type["state"]["Type"]) => NoInfer<S["Type"]> | undefined,
+  options: ProjectionOptions = {}
 ): Projection<S["Type"], Type> => {
+  Sworm.warnOfUnknownOptions("Projection.of", ["version"], options)
+  const version = String(options.version ?? "")
+  if (!["number", "string"].includes(typeof (options.version ?? "")) || version.length > MAX_VERSION_LENGTH) {
+    const detail = `give a number, or a string of up to ${MAX_VERSION_LENGTH} characters`
+    throw new SwormError.InvalidInput({ what: `version of the projection "${name}"`, detail })
+  }
+  const identity = { schema: hashOfSchema(schema), version, table: null }
   const encode = encoderOf(schema)
-  declareIndex("projection", type, name, (state) => [payloadFingerprint(encode(select(state)))])
+  declareIndex("projection", type, name, (state) => [payloadFingerprint(encode(select(state)))], identity)
   return { type, name, schema, select }
 }
 
@@ -135,16 +154,24 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
       return yield* reject("its table needs the function write and the stream names")
     }
     const { keyOf } = declaredSworms().get(sworm.receiver)!
+    const { [TABLE_IDENTITY]: identity } = table as { readonly [TABLE_IDENTITY]?: TableIdentity<R> }
     const writer = projectionsByClient().get(yield* sworm)?.writer(id, {
+      table: identity?.table ?? "",
+      place: identity === undefined
+        ? Effect.succeed(null)
+        : abandonable(Effect.provideContext(identity.place, services)),
       rowOf: (state) => {
         const row = projection.select(state)
         // Encoding throws for a row that doesn't match its schema, so that such a row never reaches the table.
         encode(row)
         return row
       },
-      write: (rows, version) => {
+      write: (rows, version, { keepsRowsBelow, onSurvivor }) => {
         const changes = rows.map(([name, row]) => ({ name, key: orUndefined(() => keyOf(name)), row, version }))
-        return abandonable(Effect.provideContext(table.write(changes as Array<ProjectedChange<Row, Key>>), services))
+        const unregisteredNames = new Set(rows.flatMap(([name, , isUnregistered]) => isUnregistered ? [name] : []))
+        const minVersionOf = (name: string): number => unregisteredNames.has(name) ? 0 : keepsRowsBelow
+        const context = Context.add(services, CurrentDeletions, { minVersionOf, onSurvivor })
+        return abandonable(Effect.provideContext(table.write(changes as Array<ProjectedChange<Row, Key>>), context))
       },
       names: Stream.transformPull(
         Stream.provideContext(table.names, services),
@@ -159,7 +186,10 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
     return Sworm.singleton(`projection/${id.sworm}/${id.type}/${id.name}`, writer)
   }))
 
-/** Waits until the table has every change that was stored before this call, including a backfill or a rebuild. */
+/**
+ * Waits until the table has every change that was stored before this call, including a backfill or a rebuild. During a
+ * deploy that changes the projection, it waits for the end of the deploy, and for the rebuild that follows.
+ */
 export const caughtUp = <Service, Types extends Process.Any, Key, Metadata>(
   sworm: ProjectedSworm<Service, Types, Key, Metadata>,
   projection: Projection<unknown, NoInfer<Types>>,

@@ -3,8 +3,11 @@ import { Array, Effect, Option, Stream } from "effect"
 import { SqlClient } from "effect/sql"
 import { Sworm, SwormError } from "../../mod.ts"
 import type { ProjectedChange, ProjectedTable, Projection } from "./projection.ts"
+import { readColumns, readPlace } from "./catalog.ts"
 import { columnsOf } from "./columns.ts"
-import { Tombstones } from "./tombstones.ts"
+import { TABLE_IDENTITY, type TableIdentity } from "./identity.ts"
+import { RowWrites } from "./rowWrites.ts"
+import { defaultTombstones, Tombstones } from "./tombstones.ts"
 import { inInterruptibleTransaction } from "./transaction.ts"
 
 /** The options of `Projection.sqlTable`. */
@@ -20,8 +23,12 @@ export interface SqlTableOptions {
 }
 
 const NAMES_PER_PAGE = 1000
-/** SQLite accepts 32,766 parameters in a statement, and PostgreSQL more. */
-const MAX_PARAMETERS = 30_000
+
+const supportedClient = Effect.filterOrFail(
+  SqlClient.SqlClient,
+  (sql) => sql.onDialectOrElse({ pg: () => true, sqlite: () => true, orElse: () => false }),
+  () => "Projection.sqlTable supports PostgreSQL and SQLite. Implement write and names yourself"
+)
 
 /**
  * Implements `write` and `names` for a table in the PostgreSQL or SQLite database of a `SqlClient`. The projection's schema
@@ -48,46 +55,38 @@ export const sqlTable = <Row extends object>(
     throw invalid(`the column "${repeated}" is used twice. Rename the field, or set nameColumn or versionColumn`)
   }
 
-  const upsert = Effect.fnUntraced(function* (sql: SqlClient.SqlClient, changes: ReadonlyArray<ProjectedChange<Row>>) {
-    const isSqlite = sql.onDialectOrElse({ sqlite: () => true, orElse: () => false })
-    const rows = changes.map(({ name, row, version }) =>
-      sql`${sql.in([name, version, ...fields.valuesOf(row, isSqlite)])}`
-    )
-    const assignments = columns.slice(1).map((column) => sql`${sql(column)} = excluded.${sql(column)}`)
-    // The statement differs with the number of rows, and would displace the user's prepared statements.
-    const written = yield* sql<{ readonly name: string }>`INSERT INTO ${sql(table)} AS t
-      (${sql.csv(columns.map((column) => sql`${sql(column)}`))})
-      VALUES ${sql.csv(rows)} ON CONFLICT (${sql(nameColumn)}) DO UPDATE SET ${sql.csv(assignments)}
-      WHERE coalesce(t.${sql(versionColumn)}, 0) <= excluded.${sql(versionColumn)}
-      RETURNING CAST(${sql(nameColumn)} AS TEXT) AS name`.unprepared
-    // The comparison would find no process for an altered name, such as a UUID in lower case, and would delete its row.
-    const names = new Set(changes.map(({ name }) => name))
-    const altered = written.find(({ name }) => !names.has(name))
-    if (altered !== undefined) {
-      return yield* Effect.fail(
-        `the column "${nameColumn}" stores a name as "${altered.name}", which is another name. Use a TEXT column`
-      )
-    }
-  })
+  const layout = { table, nameColumn, versionColumn, fields }
 
-  const apply = Effect.fnUntraced(function* (sql: SqlClient.SqlClient, all: ReadonlyArray<ProjectedChange<Row>>) {
-    const deletions = new Tombstones(sql, tombstones)
-    yield* deletions.lock()
-    for (const changes of Object.values(Array.groupBy(all, ({ version }) => String(version)))) {
-      const { version } = changes[0]
-      const current = yield* deletions.withoutDeleted(changes, version)
-      const deleted = current.filter(({ row }) => row === undefined).map(({ name }) => name)
-      if (Array.isArrayNonEmpty(deleted)) {
-        yield* deletions.add(deleted, version)
-        // The first condition uses the index, and the second spares the row "7" of a numeric column if "007" is deleted.
-        yield* sql`DELETE FROM ${sql(table)} AS t
-          WHERE t.${sql(nameColumn)} IN ${sql.in(deleted)} AND CAST(t.${sql(nameColumn)} AS TEXT) IN ${sql.in(deleted)}
-          AND coalesce(t.${sql(versionColumn)}, 0) <= ${version}`
-          .unprepared
+  const apply = Effect.fnUntraced(
+    function* (sql: SqlClient.SqlClient, writes: RowWrites, all: ReadonlyArray<ProjectedChange<Row>>) {
+      const deletions = new Tombstones(sql, options.tombstones ?? defaultTombstones(sql, table))
+      yield* deletions.lock()
+      for (const changes of Object.values(Array.groupBy(all, ({ version }) => String(version)))) {
+        const { version } = changes[0]
+        const current = yield* deletions.withoutDeleted(changes, version)
+        const deleted = current.filter(({ row }) => row === undefined).map(({ name }) => name)
+        if (Array.isArrayNonEmpty(deleted)) {
+          yield* writes.requireWritable
+          yield* deletions.add(deleted, version)
+          yield* writes.delete(deleted, version)
+        }
+        yield* writes.upsert(current.filter(({ row }) => row !== undefined))
       }
-      const present = current.filter(({ row }) => row !== undefined)
-      for (const part of Array.chunksOf(present, Math.floor(MAX_PARAMETERS / columns.length))) yield* upsert(sql, part)
     }
+  )
+
+  const write = Effect.fnUntraced(function* (changes: ReadonlyArray<ProjectedChange<Row>>) {
+    const sql = yield* supportedClient
+    const writes = new RowWrites(sql, layout, yield* readColumns(sql, table))
+    // The writer splits a failed batch, so only the failure of a single row needs an explanation.
+    const [change] = changes.length === 1 ? changes : []
+    yield* Effect.catch(
+      inInterruptibleTransaction(sql, apply(sql, writes, changes)),
+      (error) =>
+        change?.row === undefined || typeof error === "string"
+          ? Effect.fail(error)
+          : Effect.flatMap(writes.explainFailure(change, error), Effect.fail)
+    )
   })
 
   const readNames = Effect.fnUntraced(function* (after: string | undefined) {
@@ -100,9 +99,10 @@ export const sqlTable = <Row extends object>(
     return [names, names.length < NAMES_PER_PAGE ? Option.none() : Option.some(names.at(-1))] as const
   })
 
-  return {
-    write: (changes) =>
-      Effect.flatMap(SqlClient.SqlClient, (sql) => inInterruptibleTransaction(sql, apply(sql, changes))),
-    names: Stream.paginate(undefined as string | undefined, readNames)
+  const identity: TableIdentity<SqlClient.SqlClient> = {
+    table: JSON.stringify([table, nameColumn, versionColumn]),
+    place: Effect.flatMap(supportedClient, (sql) => readPlace(sql, table))
   }
+  const names = Stream.paginate(undefined as string | undefined, readNames)
+  return Object.assign({ write, names }, { [TABLE_IDENTITY]: identity })
 }

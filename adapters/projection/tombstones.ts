@@ -2,6 +2,7 @@
 import { Array, Effect } from "effect"
 import type { SqlClient, SqlError, Statement } from "effect/sql"
 import { createHash } from "node:crypto"
+import { isSqlite, partsOfName } from "./catalog.ts"
 
 /**
  * Versions count milliseconds. A tombstone is removed once another is newer by a week, and a write of that age is
@@ -10,6 +11,17 @@ import { createHash } from "node:crypto"
 const RETAINED_VERSIONS = 7 * 24 * 3_600_000
 
 const hashOf = (name: string): string => createHash("sha256").update(name).digest("hex")
+
+/** PostgreSQL cuts a name to this length. */
+const MAX_NAME_BYTES = 63
+
+/** Returns the default name for the tombstones of a table. That name must not be cut to the table's own name. */
+export const defaultTombstones = (sql: SqlClient.SqlClient, table: string): string => {
+  const isTooLong = !isSqlite(sql) && new TextEncoder().encode(partsOfName(sql, table).at(-1)).length >= MAX_NAME_BYTES
+  return isTooLong
+    ? table.replace(/[^.]*$/, (name) => `sworm_${hashOf(name).slice(0, 16)}_tombstones`)
+    : `${table}_tombstones`
+}
 
 /** All methods must run in one transaction with the changes of the rows, beginning with `lock`. */
 export class Tombstones {
@@ -24,18 +36,15 @@ export class Tombstones {
   }
 
   /** Creates the table if it is missing, and makes other writers wait, so that no deletion passes an upsert unseen. */
-  lock(): Effect.Effect<unknown, SqlError.SqlError | string> {
+  lock(): Effect.Effect<unknown, SqlError.SqlError> {
     const sql = this.#sql
     // The second constraint provides the index by version.
     const create = sql`CREATE TABLE IF NOT EXISTS ${this.#table}
       (hash TEXT PRIMARY KEY, version BIGINT NOT NULL, UNIQUE (version, hash))`
-    return sql.onDialectOrElse({
-      pg: () => this.#lockInPostgres(create),
-      // SQLite has one writer, and a transaction waits for that role only if it writes before it reads.
-      sqlite: () => Effect.catch(sql`DELETE FROM ${this.#table} WHERE 0`, () => create),
-      orElse: () =>
-        Effect.fail("Projection.sqlTable supports PostgreSQL and SQLite. Implement write and names yourself")
-    })
+    // SQLite has one writer, and a transaction waits for that role only if it writes before it reads.
+    return isSqlite(sql)
+      ? Effect.catch(sql`DELETE FROM ${this.#table} WHERE 0`, () => create)
+      : this.#lockInPostgres(create)
   }
 
   #lockInPostgres(create: Effect.Effect<unknown, SqlError.SqlError>): Effect.Effect<void, SqlError.SqlError> {

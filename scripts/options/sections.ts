@@ -179,7 +179,9 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/room/options.ts", ["RoomLimits"]),
 
   "## Projections",
-  "[`Projection.sqlTable`](./projections.md) takes:",
+  "[`Projection.of`](./projections.md) takes:",
+  tableOf("adapters/projection/projection.ts", ["ProjectionOptions"]),
+  "`Projection.sqlTable` takes:",
   tableOf("adapters/projection/sqlTable.ts", ["SqlTableOptions"]),
   "`Projection.caughtUp` takes:",
   tableOf("adapters/projection/projection.ts", ["CaughtUpOptions"]),

@@ -72,7 +72,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     rule,
     edits: edit(
       "src/storage/indexes/hostedIndex.ts",
-      "!announcedIndexes(this.#core, member).includes(prefix)",
+      "!announcedIndexes(this.#core, member, sworm).includes(prefix)",
       "false"
     ),
     test: [TESTS, "while a host lacks it"]

@@ -37,7 +37,7 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     id: "projection-skips-busy-row",
     what: "a rebuild skips a process that keeps committing",
     rule,
-    edits: edit("src/storage/indexes/builder.ts", "[rows.newMarker(prefix, name)]", "[]"),
+    edits: edit("src/storage/indexes/builder.ts", "rows.addMarker(prefix, name)", "Effect.void"),
     test: [TESTS, "of a busy process"]
   },
   {
@@ -51,7 +51,7 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     id: "projection-trusts-new-table",
     what: "a writer doesn't check whether a deploy has exchanged its table",
     rule,
-    edits: edit("src/storage/projections/writer.ts", "let isSampled = false", "let isSampled = true"),
+    edits: edit("src/storage/projections/tableAccess.ts", "yield* checkSample(this.#writing)", ""),
     test: [TESTS, "from a wrong table"]
   }
 ]

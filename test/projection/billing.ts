@@ -72,10 +72,13 @@ export const plainProgram = ({ Process, Sworm }: typeof today = today) => {
 }
 
 /** The program with the projection. Its `layer` has no writer. */
-export const projectedProgram = (select = (total: number): typeof Row.Type | undefined => ({ total })) => {
+export const projectedProgram = (
+  select = (total: number): typeof Row.Type | undefined => ({ total }),
+  options?: Projection.ProjectionOptions
+) => {
   const program = plainProgram()
   const { Account, Billing, layer } = program
-  const Report = Projection.of(Account, "report", Row, ({ total }) => select(total))
+  const Report = Projection.of(Account, "report", Row, ({ total }) => select(total), options)
   return {
     ...program,
     Report,

@@ -3,6 +3,7 @@ import type { Effect, Stream } from "effect"
 import { type IndexUnavailable, InvalidInput } from "../../SwormError.ts"
 import type { ItemRange } from "../../protocol/rules/collections.ts"
 import { type IndexEntry, type IndexField, whyNoKey } from "../../protocol/rules/indexes.ts"
+import type { ProjectionIdentity } from "../../protocol/rules/projectionIdentity.ts"
 import { PROJECTED } from "../../protocol/rules/projections.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
@@ -11,6 +12,8 @@ import type { HostedType } from "./hostedSworm.ts"
 export interface DeclaredIndex {
   readonly name: string
   readonly keyOf: (state: never) => unknown
+  /** Only a projection has an identity. */
+  readonly identity?: ProjectionIdentity | undefined
 }
 
 /** The indexes of each process type. The type's `views` map is the key, because copies of a type share that map. */
@@ -26,10 +29,11 @@ export const declareIndex = (
   kind: "index" | "projection",
   type: { readonly name: string; readonly views: object },
   name: string,
-  keyOf: DeclaredIndex["keyOf"]
+  keyOf: DeclaredIndex["keyOf"],
+  identity?: ProjectionIdentity
 ): void => {
   const others = declaredIndexes().get(type.views) ?? []
-  const index = { name: kind === "index" ? name : PROJECTED + name, keyOf }
+  const index = { name: kind === "index" ? name : PROJECTED + name, keyOf, identity }
   if (!/^\P{Cc}{1,100}$/u.test(name) || others.some((other) => other.name === index.name)) {
     const detail = `give it a name of 1 to 100 printable characters that no other ${kind} of the type has`
     throw new InvalidInput({ what: `${kind} "${name}" of "${type.name}"`, detail })

@@ -4,14 +4,33 @@ import type { ProjectionId } from "../../protocol/rules/projections.ts"
 import type { Unavailable } from "../../SwormError.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
 
-/** A name with its projected row, which is `undefined` if the table should have no row for the name. */
-export type NamedRow = readonly [name: string, row: unknown]
+/**
+ * A name with its projected row, which is `undefined` if the table should have no row for the name. `isUnregistered` says
+ * that the reason is the deletion of the process.
+ */
+export type NamedRow = readonly [name: string, row: unknown, isUnregistered: boolean]
+
+/** How a SQL table handles the deletions of one write. */
+export interface DeletionRules {
+  /** A row with a lower version, or with none, is deleted only if its process was unregistered. */
+  readonly keepsRowsBelow: number
+  /** Is called with the name of a row that still exists after its deletion. */
+  readonly onSurvivor: (name: string) => void
+}
 
 /** The user's side of a projection. */
 export interface ProjectionTarget {
+  /** Names the table, as a part of the projection's identity. */
+  readonly table: string
+  /** Identifies the table across all databases, or is `null` if the table can't tell. */
+  readonly place: Effect.Effect<string | null, unknown>
   /** Computes the row of a state, and throws if that is impossible. */
   readonly rowOf: (state: never) => unknown
-  readonly write: (rows: ReadonlyArray<NamedRow>, version: number) => Effect.Effect<unknown, unknown>
+  readonly write: (
+    rows: ReadonlyArray<NamedRow>,
+    version: number,
+    rules: DeletionRules
+  ) => Effect.Effect<unknown, unknown>
   readonly names: Stream.Stream<string, unknown>
 }
 
@@ -25,6 +44,10 @@ export interface ProjectionStatus extends ProjectionId {
   readonly unknownRows: number
   /** Says which process blocks the backfill, or that the table can't be compared with the store. */
   readonly failure: string | null
+  /** What keeps a rebuild from beginning after a change of the identity, if anything does. */
+  readonly waitsFor?: "deploy" | "confirmation"
+  /** Another declared projection that writes to the same table, if there is one. */
+  readonly sharesTableWith?: ProjectionId
 }
 
 export const MAX_COUNTED_MARKERS = 1000

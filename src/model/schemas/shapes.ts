@@ -9,7 +9,7 @@ const MAX_PARTS = 300
 const MAX_VISITED_PARTS = 10_000
 const MAX_DEPTH = 20
 
-export const shapeOf = (schema: Schema.Top): Shape => {
+const describeSchema = (schema: Schema.Top): { readonly shape: Shape; readonly partCount: number } => {
   const ancestors: Array<SchemaAST.AST> = []
   let partCount = 0
   const describe = (ast: SchemaAST.AST): Shape => {
@@ -23,8 +23,16 @@ export const shapeOf = (schema: Schema.Top): Shape => {
     return shape
   }
   const shape = describe(SchemaAST.toEncoded(Schema.toCodecJson(schema).ast))
+  return { shape, partCount }
+}
+
+export const shapeOf = (schema: Schema.Top): Shape => {
+  const { partCount, shape } = describeSchema(schema)
   return partCount > MAX_PARTS ? { is: "cut", hash: hashOf(shape) } : shape
 }
+
+/** Returns the shape of a schema, however large it is. */
+export const fullShapeOf = (schema: Schema.Top): Shape => describeSchema(schema).shape
 
 const describeNode = (ast: SchemaAST.AST, describe: (ast: SchemaAST.AST) => Shape): Shape => {
   switch (ast._tag) {

@@ -82,5 +82,10 @@ export const mayDeleteUnknown = (right: DeletionRight, unknownRows: number, allR
 export const UNKNOWN_ROWS_ADVICE: string = "check that the program uses the right table and the right database. " +
   `If it does, delete the rows with "sworm projection rebuild --delete-unknown"`
 
+export const SHARED_TABLE_ADVICE = "give each projection a table of its own"
+
+export const describeSharedTable = (other: ProjectionId): string =>
+  `writes to the same table as the ${describeProjection(other)}, so it deletes only the rows of unregistered processes`
+
 export const describeUnknownRows = (count: number): string =>
   `has not deleted ${count === 1 ? "1 row" : `${count} rows`} of its table for which the store knows no process`

@@ -5,7 +5,7 @@ import { labelOf } from "../../model/hosted/hostedSworm.ts"
 import { describeLostQuorum, type LostQuorum } from "../../protocol/rules/lostQuorum.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
-import { describeProjection, describeUnknownRows } from "../../protocol/rules/projections.ts"
+import { describeProjection, describeSharedTable, describeUnknownRows } from "../../protocol/rules/projections.ts"
 import { whyBehind } from "../../storage/projections/status.ts"
 import { storeOutageReason } from "../../supervisor/undecodableNames.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
@@ -46,6 +46,7 @@ export type ObstacleKind =
   | "waiting name"
   | "lagging projection"
   | "unknown rows"
+  | "shared table"
   | "pause"
   | "quarantine"
   | "failing starts"
@@ -125,7 +126,9 @@ export const obstaclesOf = (
   }
   for (const projection of projections.monitored()) {
     add("lagging projection", whyBehind(projection))
-    if (projection.unknownRows > 0) {
+    if (projection.sharesTableWith !== undefined) {
+      add("shared table", `The ${describeProjection(projection)} ${describeSharedTable(projection.sharesTableWith)}`)
+    } else if (projection.unknownRows > 0) {
       add("unknown rows", `The ${describeProjection(projection)} ${describeUnknownRows(projection.unknownRows)}`)
     }
   }

@@ -3,13 +3,15 @@
  * the builds of all others.
  */
 import { Effect, type Scope } from "effect"
-import { indexesOf } from "../../model/hosted/declaredIndexes.ts"
+import { indexesOf, isProjection } from "../../model/hosted/declaredIndexes.ts"
 import type { Hosted } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
 import { indexPrefix } from "../../protocol/rules/indexes.ts"
-import { INDEXES_KEY } from "../../protocol/wire/entries.ts"
+import { LateBound } from "../../util/lateBound.ts"
 import type { DurableParts } from "../names/wiring.ts"
 import type { SnapshotParts } from "../snapshots/wiring.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { announceIndexes } from "./announcements.ts"
 import { invalidateBuild, readBuilds } from "./buildProgress.ts"
 import { HostedIndex } from "./hostedIndex.ts"
 import { RemoteQueries } from "./remoteQueries.ts"
@@ -37,6 +39,8 @@ type IndexingParts = Pick<SnapshotParts, "rows" | "sharing"> & Pick<DurableParts
  */
 export class IndexManager {
   readonly remote: RemoteQueries
+  /** Tells whether the projection with this prefix is going to rebuild itself. */
+  readonly awaitsRebuild: LateBound<(prefix: string) => Effect.Effect<boolean, StoreRequestFailure>> = new LateBound()
   readonly #core: Core
   readonly #parts: IndexingParts
   readonly #bySworm = new Map<string, ReadonlyArray<HostedIndex>>()
@@ -103,18 +107,19 @@ export class IndexManager {
         indexesOf(type).map((declared) => {
           const prefix = indexPrefix(sworm, type.name, declared.name)
           const notifyBuilder = Effect.suspend(() => this.remote.notifyBuilder(sworm, prefix))
+          const awaitsRebuild = isProjection(declared) ? this.awaitsRebuild.part(prefix) : Effect.succeed(false)
           return new HostedIndex(
             this.#core,
             sharing,
             { rows, durable, waker, sworm, type, declared, prefix },
-            notifyBuilder
+            { notifyBuilder, awaitsRebuild }
           )
         })
       )
       if (client !== undefined) hostedIndexes().set(client, ownIndexes)
       const hadIndexes = (this.#bySworm.get(sworm)?.length ?? 0) > 0
-      const prefixes = [...this.#bySworm.set(sworm, ownIndexes).values()].flat().map(({ index }) => index.prefix)
-      if (ownIndexes.length > 0 || hadIndexes) this.#core.parts.sections.write(INDEXES_KEY, prefixes)
+      this.#bySworm.set(sworm, ownIndexes)
+      if (ownIndexes.length > 0 || hadIndexes) announceIndexes(this.#core, sworm, this.#bySworm)
 
       this.#checkedSworms.delete(sworm)
       yield* Effect.ignore(Effect.interruptible(this.#voidUnknownIndexes(sworm)))

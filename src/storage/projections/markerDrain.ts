@@ -12,6 +12,7 @@ import type { ChangeMarker } from "../../protocol/rules/projections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
+import type { TableAccess } from "./tableAccess.ts"
 import {
   MAX_CONCURRENT_STATES,
   readExpectedRow,
@@ -35,26 +36,34 @@ const STUCK_PAGE_PAUSE_MS = 1000
 
 export class MarkerDrain {
   readonly #writing: WriterContext
+  readonly #table: Pick<TableAccess, "write">
   readonly #onProgress: () => void
-  /** The names whose rows have failed on their own. After a pause, each is retried alone, at the end of its page. */
+  /** The names whose rows have failed on their own. After a pause, they are retried at the end of their page. */
   readonly #failing = new Map<string, { readonly pauseMs: number; readonly retryAtMs: number }>()
   /** Shrinks after a failure, in order to isolate a row that the table rejects. */
   #batchSize = PROJECTION_PAGE_SIZE
+  /**
+   * The number of failing rows that the next retry writes together. A successful retry suggests that an outage has ended,
+   * so it doubles this number, and the remaining rows don't wait for the ends of their pauses.
+   */
+  #retrySize = 1
   /** The time that failed writes have taken in this pass. It is limited, so that a hanging table can't stall a pass. */
   #wastedMs = 0
 
-  constructor(writing: WriterContext, onProgress: () => void) {
+  constructor(writing: WriterContext, table: Pick<TableAccess, "write">, onProgress: () => void) {
     this.#writing = writing
+    this.#table = table
     this.#onProgress = onProgress
   }
 
-  /** Visits all markers once. */
-  readonly pass: Effect.Effect<void, StoreRequestFailure> = Effect.gen({ self: this }, function* () {
+  /** Visits all markers once, and returns whether it has found none. */
+  readonly pass: Effect.Effect<boolean, StoreRequestFailure> = Effect.gen({ self: this }, function* () {
     const { stored } = this.#writing
     this.#wastedMs = 0
     let last: ChangeMarker | undefined
     while (true) {
       const page = yield* stored.markers(last, MARKERS_PER_PAGE)
+      if (page.length === 0) return last === undefined
       last = page.at(-1)
       const byName = new Map<string, Array<ChangeMarker>>()
       for (const marker of page.toSorted((a, b) => a.atMs - b.atMs)) {
@@ -69,7 +78,7 @@ export class MarkerDrain {
       yield* stored.mergeMarkers(mergeable)
       const hasProgressed = finished.length + mergeable.length > 0
       if (hasProgressed) this.#onProgress()
-      if (page.length < MARKERS_PER_PAGE) return
+      if (page.length < MARKERS_PER_PAGE) return false
       if (!hasProgressed) yield* Effect.sleep(STUCK_PAGE_PAUSE_MS)
     }
   })
@@ -92,21 +101,29 @@ export class MarkerDrain {
 
   /** Returns the names whose rows the table has accepted, each with the version of its write. */
   #writeNames(names: ReadonlyArray<string>): Effect.Effect<ReadonlyMap<string, number>, StoreRequestFailure> {
-    const { stored, target } = this.#writing
+    const { stored } = this.#writing
     const { nowMs } = stored.core.parts
     const retryAtMs = (name: string): number => this.#failing.get(name)?.retryAtMs ?? Infinity
     return Effect.gen({ self: this }, function* () {
       const fresh = names.filter((name) => !this.#failing.has(name))
-      const due = names.filter((name) => retryAtMs(name) <= nowMs()).sort((a, b) => retryAtMs(a) - retryAtMs(b))
+      const failing = names.filter((name) => this.#failing.has(name)).sort((a, b) => retryAtMs(a) - retryAtMs(b))
+      const startedMs = nowMs()
+      const hasWork = (): boolean =>
+        fresh.length > 0 || (failing.length > 0 && (this.#retrySize > 1 || retryAtMs(failing[0]!) <= startedMs))
       const written = new Map<string, number>()
       let rejections = 0
-      while (fresh.length + due.length > 0 && rejections < MAX_REJECTIONS && this.#wastedMs < TABLE_TIMEOUT_MS / 2) {
+      while (hasWork() && rejections < MAX_REJECTIONS && this.#wastedMs < TABLE_TIMEOUT_MS / 2) {
         // A failed write may still arrive, so each attempt has a version of its own.
         const version = yield* stored.update()
-        const rows = yield* this.#readRows(fresh.length > 0 ? fresh.splice(0, this.#batchSize) : due.splice(0, 1))
+        const isRetry = fresh.length === 0
+        const rows = yield* this.#readRows(
+          isRetry ? failing.splice(0, this.#retrySize) : fresh.splice(0, this.#batchSize)
+        )
+        const retrySize = this.#retrySize
+        if (isRetry) this.#retrySize = 1
         if (rows.length === 0) continue
         const startMs = nowMs()
-        const exit = yield* Effect.exit(Effect.timeoutOrElse(Effect.suspend(() => target.write(rows, version)), {
+        const exit = yield* Effect.exit(Effect.timeoutOrElse(this.#table.write(rows, version), {
           duration: TABLE_TIMEOUT_MS,
           orElse: () => Effect.fail(TABLE_TIMEOUT_REASON)
         }))
@@ -116,11 +133,13 @@ export class MarkerDrain {
             written.set(name, version)
           }
           this.#batchSize = Math.min(PROJECTION_PAGE_SIZE, 2 * this.#batchSize)
+          if (isRetry && failing.length > 0) this.#retrySize = Math.min(PROJECTION_PAGE_SIZE, 2 * retrySize)
           rejections = 0
           continue
         }
         this.#wastedMs += nowMs() - startMs
-        if (rows.length > 1) {
+        if (rows.length > 1 && isRetry) failing.unshift(...rows.map(([name]) => name))
+        else if (rows.length > 1) {
           this.#batchSize = Math.ceil(rows.length / 4)
           fresh.unshift(...rows.map(([name]) => name))
         } else {
@@ -137,8 +156,8 @@ export class MarkerDrain {
   /** Reads the current rows, and postpones the names whose rows can't be computed. */
   #readRows(names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<NamedRow>, StoreRequestFailure> {
     const read = (name: string) =>
-      Effect.map(readExpectedRow(this.#writing, name), ({ row }): ReadonlyArray<NamedRow> => {
-        if (row._tag === "Success") return [[name, row.success]]
+      Effect.map(readExpectedRow(this.#writing, name), ({ isUnregistered, row }): ReadonlyArray<NamedRow> => {
+        if (row._tag === "Success") return [[name, row.success, isUnregistered]]
         this.#postpone(name, "compute", Cause.fail(row.failure))
         return []
       })

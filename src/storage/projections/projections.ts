@@ -4,45 +4,79 @@ import { isProjection } from "../../model/hosted/declaredIndexes.ts"
 import type { NodeProjections, ProjectionStatus, ProjectionTarget } from "../../model/hosted/projections.ts"
 import type { Core } from "../../node/core.ts"
 import {
+  identitiesDiffer,
+  type IdentityRecord,
+  requestRebuild,
+  UNKNOWN_IDENTITY
+} from "../../protocol/rules/projectionIdentity.ts"
+import {
   type ChangeMarker,
   describeProjection,
+  describeSharedTable,
   describeUnknownRows,
   type ProjectionId,
   projectionIdOf,
   projectionPrefix,
+  SHARED_TABLE_ADVICE,
   UNKNOWN_ROWS_ADVICE
 } from "../../protocol/rules/projections.ts"
 import { Unavailable } from "../../SwormError.ts"
+import { announcedIndexes, announceTable } from "../indexes/announcements.ts"
 import { invalidateBuild } from "../indexes/buildProgress.ts"
-import { announcedIndexes, type HostedIndex } from "../indexes/hostedIndex.ts"
+import type { HostedIndex } from "../indexes/hostedIndex.ts"
 import type { IndexManager } from "../indexes/indexManager.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { PollTrigger, pollWhileActive, type ProjectionTriggers } from "./pollTrigger.ts"
 import { findProjections, hostsWith, readStatus } from "./status.ts"
+import { observed, projectionHosts, readIdentity, updateIdentity } from "./storedIdentity.ts"
 import { PROJECTION_PAGE_SIZE, StoredProjection } from "./storedProjection.ts"
-import { PollTrigger, runWriter, type WriterTriggers } from "./writer.ts"
+import { runWriter } from "./writer.ts"
 
 const MONITOR_EVERY_MS = 15_000
 const CATCH_UP_POLL_MS = 200
-/** A rebuild competes with the steps of a running build for the build's item. */
-const MAX_VOID_RETRIES = 5
 
 const NO_STORE = "this node doesn't have the cluster's database. Use a node that hosts the sworm"
 const NO_HOST = "no host of the sworm declares it"
+const UNFINISHED_DEPLOY =
+  "its hosts have different versions of it, and it is rebuilt when they agree. Finish the deploy"
 const WRITER_ADVICE = "Check that a host has Projection.layer, and look for warnings in that host's log"
 
 export class Projections implements NodeProjections {
   readonly #core: Core
   readonly #rows: RowStore | undefined
   readonly #indexManager: IndexManager
-  readonly #triggers: WriterTriggers = { work: new PollTrigger(), progress: new PollTrigger() }
-  readonly #statusByPrefix = new Map<string, ProjectionStatus>()
+  readonly #triggers: ProjectionTriggers = {
+    work: new PollTrigger(),
+    progress: new PollTrigger(),
+    activity: new PollTrigger()
+  }
+  readonly #statusByPrefix = new Map<string, { readonly status: ProjectionStatus; readonly readMs: number }>()
 
   constructor(core: Core, rows: RowStore | undefined, indexManager: IndexManager) {
     this.#core = core
     this.#rows = rows
     this.#indexManager = indexManager
+    rows?.markerStored.listen(this.#triggers.activity.fire)
+    core.parts.changed.listen(this.#triggers.activity.fire)
+    indexManager.awaitsRebuild.connect((prefix) => {
+      const stored = new StoredProjection(core, rows!, projectionIdOf(prefix))
+      return Effect.map(
+        readIdentity(stored),
+        ({ record }) => observed(stored, this.#withOwnIdentity(stored, record)).isOutdated
+      )
+    })
+  }
+
+  /** Marks a record as outdated if this host has another identity, even before the host has offered the sworm. */
+  #withOwnIdentity({ id }: StoredProjection, record: IdentityRecord): IdentityRecord {
+    return identitiesDiffer(record, this.#hosted(id)?.identity ?? record) ? { ...record, isOutdated: true } : record
+  }
+
+  #wakeWriters(): void {
+    this.#triggers.work.fire()
+    this.#triggers.activity.fire()
   }
 
   #hosted(id: ProjectionId): HostedIndex | undefined {
@@ -72,13 +106,18 @@ export class Projections implements NodeProjections {
   }
 
   writer(id: ProjectionId, target: ProjectionTarget): Effect.Effect<void> | undefined {
-    const index = this.#hosted(id)?.index
-    return index &&
-      runWriter({ stored: new StoredProjection(this.#core, index.rows, id), type: index.type, target }, this.#triggers)
+    const hosted = this.#hosted(id)
+    if (hosted === undefined) return undefined
+    const { durable, prefix, rows, type } = hosted.index
+    const identity = { ...hosted.identity ?? UNKNOWN_IDENTITY, table: target.table }
+    announceTable(this.#core, prefix, target.table)
+    const notifyBuilder = Effect.suspend(() => this.#indexManager.remote.notifyBuilder(id.sworm, prefix))
+    const writing = { stored: new StoredProjection(this.#core, rows, id), type, target, identity, notifyBuilder }
+    return runWriter(writing, this.#triggers, () => durable.isPrivate)
   }
 
   caughtUp(id: ProjectionId, timeoutMs: number): Effect.Effect<void, Unavailable> {
-    const { progress, work } = this.#triggers
+    const { progress } = this.#triggers
     return this.#withProjection("wait for", id, (stored) => {
       let obstacle = "the store has not responded"
       /** Repeats a check, also if the store fails, until the check finds no obstacle. */
@@ -88,15 +127,17 @@ export class Projections implements NodeProjections {
           Effect.map(Effect.catch(check, ({ detail }) => Effect.succeed(detail)), (found) => {
             if (found === undefined) return true
             obstacle = found
-            work.fire()
+            this.#wakeWriters()
             return false
           })
         )
-      let unknownRows = 0
+      let refusal: string | undefined
       const checkBuild = Effect.gen({ self: this }, function* () {
         yield* this.#hosted(id)?.hurry ?? Effect.void
         const current = yield* readStatus(stored)
-        unknownRows = current.unknownRows
+        refusal = whyNeedsOperator(current)
+        if (current.waitsFor === "deploy") return UNFINISHED_DEPLOY
+        if (current.waitsFor === "confirmation" || current.sharesTableWith !== undefined) return undefined
         return {
           Following: undefined,
           Building: current.failure ?? `its backfill has not finished. ${WRITER_ADVICE}`,
@@ -109,25 +150,23 @@ export class Projections implements NodeProjections {
           duration: timeoutMs,
           orElse: () => Effect.fail({ detail: `after ${timeoutMs} ms, ${obstacle}` })
         }),
-        Effect.filterOrFail(
-          () => unknownRows === 0,
-          () => ({ detail: `it ${describeUnknownRows(unknownRows)}: ${UNKNOWN_ROWS_ADVICE}` })
-        )
+        Effect.flatMap(() => refusal === undefined ? Effect.void : Effect.fail({ detail: refusal }))
       )
     })
   }
 
   rebuild(id: ProjectionId, deleteUnknown: boolean): Effect.Effect<void, Unavailable> {
+    const { node, wallMs } = this.#core.parts
     return this.#withProjection("rebuild", id, (stored) =>
       Effect.gen({ self: this }, function* () {
         if (hostsWith(stored) === "none") return yield* Effect.fail({ detail: NO_HOST })
-        const discardBuild = Effect.flatMap(
-          stored.build(),
-          (build) => invalidateBuild(stored.rows, stored.prefix, build)
+        yield* stored.restartBuild((right) => deleteUnknown ? "all" : right === "all" ? "none" : right)
+        yield* updateIdentity(
+          stored,
+          (record) => requestRebuild(record, projectionHosts(this.#core, stored.prefix), node.boot, wallMs())
         )
-        yield* Effect.retry(discardBuild, { times: MAX_VOID_RETRIES })
-        yield* stored.requestComparison((right) => deleteUnknown ? "all" : right === "all" ? "none" : right)
         yield* this.#indexManager.remote.notifyBuilder(id.sworm, stored.prefix)
+        this.#triggers.activity.fire()
       }))
   }
 
@@ -154,37 +193,58 @@ export class Projections implements NodeProjections {
   }
 
   monitored(): ReadonlyArray<ProjectionStatus> {
-    return [...this.#statusByPrefix.values()]
+    // The monitor of a private store doesn't read an unchanged backlog again, so the lag is extended to the present.
+    return [...this.#statusByPrefix.values()].map(({ readMs, status }) => {
+      const unreadMs = Math.floor(Math.max(0, this.#core.parts.nowMs() - readMs - MONITOR_EVERY_MS))
+      return status.backlog === 0 ? status : { ...status, lagMs: status.lagMs + unreadMs }
+    })
   }
 
-  /** Monitors a hosted sworm's projections. The writer can't do that, since a missing writer must be noticed too. */
+  /**
+   * Monitors a hosted sworm's projections. The writer can't do that, since a missing writer must be noticed too. This must
+   * be called before the node changes a state, because a host with another identity may end before any other node sees it.
+   */
   host(sworm: string): Effect.Effect<void, never, Scope.Scope> {
     const projections = this.#indexManager.of(sworm).filter(({ index }) => isProjection(index.declared))
-    return Effect.forEach(projections, (hosted) => Effect.forkScoped(this.#monitor(hosted)), { discard: true })
+    return Effect.forEach(projections, (hosted) => {
+      const stored = new StoredProjection(this.#core, hosted.index.rows, projectionIdOf(hosted.prefix))
+      const compareIdentity = updateIdentity(stored, (record) => this.#withOwnIdentity(stored, record))
+      const monitor = this.#monitor(stored, () => hosted.index.durable.isPrivate)
+      return Effect.andThen(Effect.ignore(Effect.interruptible(compareIdentity)), Effect.forkScoped(monitor))
+    }, { discard: true })
   }
 
-  #monitor({ index: { prefix, rows, sworm } }: HostedIndex): Effect.Effect<never> {
+  #monitor(stored: StoredProjection, isPrivate: () => boolean): Effect.Effect<never> {
+    const { id: { sworm }, prefix } = stored
     const core = this.#core
     const { node, nowMs } = core.parts
-    const stored = new StoredProjection(core, rows, projectionIdOf(prefix))
     const forget = Effect.sync(() => void this.#statusByPrefix.delete(prefix))
     let allHostsHadItMs = nowMs()
     const refresh = Effect.suspend(() => {
       if (hostsWith(stored) === "all") allHostsHadItMs = nowMs()
       const isLeftToOtherHost = possibleHosts(core, sworm).some((host) =>
-        host.id < node.id && host.status === "alive" && announcedIndexes(core, host).includes(prefix)
+        host.id < node.id && host.status === "alive" && announcedIndexes(core, host, sworm).includes(prefix)
       )
       // A host without the projection leaves no markers, so its changes may have waited since that host appeared.
       const unmarkedMs = nowMs() - allHostsHadItMs
-      return isLeftToOtherHost ? forget : Effect.map(readStatus(stored), (status) => {
-        this.#statusByPrefix.set(prefix, { ...status, lagMs: Math.floor(Math.max(status.lagMs, unmarkedMs)) })
+      return isLeftToOtherHost ? Effect.as(forget, 0) : Effect.map(readStatus(stored), (status) => {
+        const lagMs = Math.floor(Math.max(status.lagMs, unmarkedMs))
+        this.#statusByPrefix.set(prefix, { status: { ...status, lagMs }, readMs: nowMs() })
+        return Infinity
       })
     })
-    return Effect.ensuring(
-      Effect.forever(Effect.andThen(Effect.ignore(refresh), Effect.sleep(MONITOR_EVERY_MS))),
-      forget
-    )
+    // The monitor has a trigger of its own for work, so that a waiting `caughtUp` doesn't hurry it.
+    const triggers = { ...this.#triggers, work: new PollTrigger() }
+    const refreshAll = pollWhileActive(triggers, isPrivate, MONITOR_EVERY_MS, Effect.orElseSucceed(refresh, () => 0))
+    return Effect.ensuring(refreshAll, forget)
   }
+}
+
+/** Says why a table differs from the store until an operator acts, if it does. */
+const whyNeedsOperator = ({ sharesTableWith, unknownRows, waitsFor }: ProjectionStatus): string | undefined => {
+  if (sharesTableWith !== undefined) return `it ${describeSharedTable(sharesTableWith)}: ${SHARED_TABLE_ADVICE}`
+  const subject = waitsFor === "confirmation" ? "it has changed, and its rebuild waits for a confirmation. It" : "it"
+  return unknownRows === 0 ? undefined : `${subject} ${describeUnknownRows(unknownRows)}: ${UNKNOWN_ROWS_ADVICE}`
 }
 
 /**

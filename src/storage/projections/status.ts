@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import { MAX_COUNTED_MARKERS, type ProjectionStatus } from "../../model/hosted/projections.ts"
 import type { Core } from "../../node/core.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
+import { isDeployUnfinished } from "../../protocol/rules/projectionIdentity.ts"
 import {
   describeProjection,
   MARKERS,
@@ -10,11 +11,12 @@ import {
   projectionIdOf,
   projectionPrefixIn
 } from "../../protocol/rules/projections.ts"
+import { announcedIndexes } from "../indexes/announcements.ts"
 import { readItems } from "../indexes/buildProgress.ts"
-import { announcedIndexes } from "../indexes/hostedIndex.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { observed, projectionHosts, readIdentity } from "./storedIdentity.ts"
 import type { StoredProjection } from "./storedProjection.ts"
 
 const MAX_LAG_MS = 60_000
@@ -22,24 +24,33 @@ const COMPARISON_FAILURE = "its table can't be compared with the store. The log 
 
 /** Says which hosts of its sworm have declared a projection. */
 export const hostsWith = ({ core, id, prefix }: StoredProjection): "none" | "some" | "all" => {
-  const flags = possibleHosts(core, id.sworm).map((host) => announcedIndexes(core, host).includes(prefix))
+  const flags = possibleHosts(core, id.sworm).map((host) => announcedIndexes(core, host, id.sworm).includes(prefix))
   return !flags.includes(true) ? "none" : flags.includes(false) ? "some" : "all"
 }
 
 export const readStatus = (stored: StoredProjection): Effect.Effect<ProjectionStatus, StoreRequestFailure> =>
   Effect.gen(function* () {
+    // The identity is read first, because a rebuild discards the build before it stores the new identity.
+    const { record: identity, sharers: [sharer] } = yield* readIdentity(stored)
     const { compared, hasComparisonFailed } = yield* stored.record()
     const { failure, generation, phase } = yield* stored.build()
     const markers = yield* stored.markers(undefined, MAX_COUNTED_MARKERS)
     const [hosts, nowMs] = [hostsWith(stored), stored.core.parts.wallMs()]
-    const isBuilt = phase === "whole" && compared?.generation === generation
+    const { isConfirmed, isOutdated } = observed(stored, identity)
+    const isBuilt = !isOutdated && phase === "whole" && compared?.generation === generation
+    const declaringHosts = projectionHosts(stored.core, stored.prefix)
+    const isHeld = identity.isOutdated && !isConfirmed && (compared?.unknownRows ?? 0) > 0 &&
+      declaringHosts.some(({ table }) => table === identity.table)
+    const waitsFor = isOutdated && isDeployUnfinished(declaringHosts) ? "deploy" : isHeld ? "confirmation" : undefined
     return {
       ...stored.id,
       status: hosts === "none" ? "Removed" : hosts === "some" ? "HostLacksIt" : isBuilt ? "Following" : "Building",
       backlog: markers.length,
       lagMs: Math.max(0, ...markers.map(({ atMs }) => nowMs - atMs)),
       unknownRows: compared?.unknownRows ?? 0,
-      failure: failure ?? (hasComparisonFailed ? COMPARISON_FAILURE : null)
+      failure: failure ?? (hasComparisonFailed ? COMPARISON_FAILURE : null),
+      ...waitsFor && { waitsFor },
+      ...sharer && { sharesTableWith: sharer }
     }
   })
 
@@ -49,9 +60,10 @@ export const findProjections = (
   rows: RowStore
 ): Effect.Effect<ReadonlyArray<ProjectionId>, StoreRequestFailure> =>
   Effect.gen(function* () {
-    const hosts = core.parts.directory.sworms().flatMap((sworm) => possibleHosts(core, sworm))
-    const announced = hosts.flatMap((host) => announcedIndexes(core, host))
-    const prefixes = new Set(announced.flatMap((prefix) => projectionPrefixIn(String(prefix)) ?? []))
+    const announced = core.parts.directory.sworms().flatMap((sworm) =>
+      possibleHosts(core, sworm).flatMap((host) => announcedIndexes(core, host, sworm))
+    )
+    const prefixes = new Set(announced.flatMap((prefix) => projectionPrefixIn(prefix) ?? []))
     for (let from = MARKERS;;) {
       const [marker] = yield* readItems(rows, from, endOfPrefix(MARKERS), 1)
       const prefix = marker && projectionPrefixIn(marker[0].slice(MARKERS.length))

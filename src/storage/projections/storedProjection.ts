@@ -13,7 +13,7 @@ import {
   type ProjectionId,
   projectionPrefix
 } from "../../protocol/rules/projections.ts"
-import { type Build, NO_BUILD, readBuilds, readItems } from "../indexes/buildProgress.ts"
+import { type Build, invalidateBuild, NO_BUILD, readBuilds, readItems } from "../indexes/buildProgress.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 
@@ -21,7 +21,7 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 export const PROJECTION_PAGE_SIZE = 500
 /** One transaction changes at most this many markers, so that the commits of processes don't wait for long. */
 const MARKERS_PER_UPDATE = 1000
-const MAX_UPDATE_ATTEMPTS = 5
+export const MAX_UPDATE_ATTEMPTS = 5
 const RECORD_KEY_PREFIX = "progress of "
 
 export interface ProjectionRecord {
@@ -154,6 +154,16 @@ export class StoredProjection {
     return Effect.forEach(
       Array.chunksOf(items, MARKERS_PER_UPDATE),
       (part) => this.update(({ version }) => ({ mergedAfter: version }), () => part)
+    )
+  }
+
+  /** Makes the builder mark all processes again, and the writer compare the table afterwards. */
+  restartBuild(rightAfter: (right: DeletionRight) => DeletionRight): FromStore<unknown> {
+    const discardBuild = Effect.flatMap(this.build(), (build) => invalidateBuild(this.rows, this.prefix, build))
+    // The steps of a running build compete for the build's item.
+    return Effect.andThen(
+      Effect.retry(discardBuild, { times: MAX_UPDATE_ATTEMPTS }),
+      this.requestComparison(rightAfter)
     )
   }
 

@@ -4,7 +4,7 @@
  */
 import { type Cause, Effect, Stream } from "effect"
 import { describeUnknownRows, mayDeleteUnknown, UNKNOWN_ROWS_ADVICE } from "../../protocol/rules/projections.ts"
-import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
+import { PROJECTION_PAGE_SIZE, type ProjectionRecord } from "./storedProjection.ts"
 import {
   MAX_CONCURRENT_STATES,
   readExpectedRow,
@@ -22,14 +22,15 @@ const COMPARE_UNKNOWN_EVERY_MS = 3_600_000
 const scanTable = Effect.fnUntraced(
   function* (writing: WriterContext, marks: "none" | "known" | "all", limit: number) {
     const { stored: { prefix, rows }, target } = writing
-    const counts = { all: 0, unknown: 0 }
+    const counts = { all: 0, unknown: 0, superfluous: 0 }
     const visit = (name: string) =>
       Effect.flatMap(readExpectedRow(writing, name), ({ isKnown, row }) => {
         counts.all++
         if (!isKnown) counts.unknown++
         const isSuperfluous = row._tag === "Success" && row.success === undefined
+        if (isSuperfluous) counts.superfluous++
         const mayMark = marks === "all" || (marks === "known" && isKnown)
-        return isSuperfluous && mayMark ? rows.writeItems([rows.newMarker(prefix, name)]) : Effect.void
+        return isSuperfluous && mayMark ? rows.addMarker(prefix, name) : Effect.void
       })
     yield* target.names.pipe(
       Stream.timeoutOrElse({ duration: TABLE_TIMEOUT_MS, orElse: () => Stream.fail(TABLE_TIMEOUT_REASON) }),
@@ -53,29 +54,58 @@ export const checkSample = (writing: WriterContext): Effect.Effect<void, unknown
     yield* writing.stored.requestComparison((right) => mayDeleteUnknown(right, unknown, all) ? right : "none")
   })
 
+/** Returns how long the result of a comparison remains valid. */
+export const remainingValidityMs = ({ compared }: ProjectionRecord, wallMs: number): number =>
+  compared === null
+    ? 0
+    : (compared.unknownRows > 0 ? COMPARE_UNKNOWN_EVERY_MS : COMPARE_EVERY_MS) - Math.abs(wallMs - compared.atMs)
+
+const warnOfUnknownRows = ({ stored }: WriterContext, count: number): void =>
+  warnOfProjection(stored, "unknown", `${describeUnknownRows(count)}: ${UNKNOWN_ROWS_ADVICE}`)
+
+/** Checks the table before an automatic rebuild, which would overwrite the rows of a wrong table. Marks nothing. */
+export const checkIfForeign = Effect.fnUntraced(function* (
+  writing: WriterContext
+): Effect.fn.Return<"own" | "foreign" | "still foreign", unknown> {
+  const { stored } = writing
+  const [before, atMs] = [yield* stored.record(), stored.core.parts.wallMs()]
+  if ((before.compared?.unknownRows ?? 0) > 0 && remainingValidityMs(before, atMs) > 0) return "still foreign"
+  const { all, unknown } = yield* scanTable(writing, "none", Infinity)
+  if (mayDeleteUnknown(before.mayDelete, unknown, all)) return "own"
+  warnOfUnknownRows(writing, unknown)
+  // No build has the generation -1, so the table is compared again after the rebuild.
+  const compared = { generation: -1, atMs, unknownRows: unknown }
+  yield* stored.update(({ requests }) => requests === before.requests ? { compared, mayDelete: "none" } : {})
+  return "foreign"
+})
+
 /** Compares the table after each build, on request, and once a day. Returns whether it has done so. */
 export const compareIfDue = (writing: WriterContext): Effect.Effect<boolean, unknown> =>
   Effect.gen(function* () {
     const { stored } = writing
-    const { compared, hasComparisonFailed, mayDelete, requests } = yield* stored.record()
+    const before = yield* stored.record()
+    const { compared, hasComparisonFailed, mayDelete, requests } = before
     const [{ generation, phase }, atMs] = [yield* stored.build(), stored.core.parts.wallMs()]
-    const isRecent = compared?.generation === generation &&
-      Math.abs(atMs - compared.atMs) < (compared.unknownRows > 0 ? COMPARE_UNKNOWN_EVERY_MS : COMPARE_EVERY_MS)
-    if (phase !== "whole" || isRecent) {
+    if (phase !== "whole" || (compared?.generation === generation && remainingValidityMs(before, atMs) > 0)) {
       if (hasComparisonFailed) yield* stored.update(() => ({ hasComparisonFailed: false }))
       return false
     }
 
-    const { all, unknown } = yield* scanTable(writing, "known", Infinity)
-    // A request during the scan may have withdrawn the right to delete.
-    if ((yield* stored.record()).requests !== requests) return false
+    const { all, superfluous, unknown } = yield* scanTable(writing, "none", Infinity)
     const isOwnTable = mayDeleteUnknown(mayDelete, unknown, all)
-    if (!isOwnTable) warnOfProjection(stored, "unknown", `${describeUnknownRows(unknown)}: ${UNKNOWN_ROWS_ADVICE}`)
-    else if (unknown > 0) yield* scanTable(writing, "all", Infinity)
+    const right = isOwnTable ? "few" : "none"
+    // The right changes before any row is marked, because it decides which of those rows a write deletes. A request during
+    // the scan may have withdrawn the right.
+    if (right !== mayDelete && mayDelete !== "all") {
+      yield* stored.update((record) => record.requests === requests ? { mayDelete: right } : {})
+    }
+    if ((yield* stored.record()).requests !== requests) return false
+    if (!isOwnTable) warnOfUnknownRows(writing, unknown)
+    if (superfluous > (isOwnTable ? 0 : unknown)) yield* scanTable(writing, isOwnTable ? "all" : "known", Infinity)
     const result = { generation, atMs, unknownRows: isOwnTable ? 0 : unknown }
     yield* stored.update((record) => ({
       hasComparisonFailed: false,
-      ...record.requests === requests && { compared: result, mayDelete: isOwnTable ? "few" : "none" }
+      ...record.requests === requests && { compared: result, mayDelete: right }
     }))
     return true
   })

@@ -1,7 +1,8 @@
-/** What the two tasks of a projection's writer share: `markerDrain.ts` and `tableComparison.ts`. */
+/** What the tasks of a projection's writer share. */
 import { type Cause, Effect, Result } from "effect"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { ProjectionTarget } from "../../model/hosted/projections.ts"
+import type { ProjectionIdentity } from "../../protocol/rules/projectionIdentity.ts"
 import { describeProjection } from "../../protocol/rules/projections.ts"
 import { isEmptyRow } from "../../protocol/rules/rows.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
@@ -18,11 +19,14 @@ export interface WriterContext {
   readonly stored: StoredProjection
   readonly type: HostedType
   readonly target: ProjectionTarget
+  readonly identity: ProjectionIdentity
+  readonly notifyBuilder: Effect.Effect<void>
 }
 
 export interface ExpectedRow {
   /** Whether the store has a process of the type under this name, or still remembers the name's deletion. */
   readonly isKnown: boolean
+  readonly isUnregistered: boolean
   /** The row that the table should have, if any, or the reason why the row can't be computed. */
   readonly row: Result.Result<unknown, unknown>
 }
@@ -33,14 +37,16 @@ export const readExpectedRow = (
 ): Effect.Effect<ExpectedRow, StoreRequestFailure> =>
   stored.rows.peek({ sworm: stored.id.sworm, name }).pipe(
     Effect.map((row): ExpectedRow => {
-      const isDeleted = row !== undefined && isEmptyRow(row)
-      if (isDeleted || row?.type !== type.name) return { isKnown: isDeleted, row: Result.succeed(undefined) }
+      const isUnregistered = row !== undefined && isEmptyRow(row)
+      if (isUnregistered || row?.type !== type.name) {
+        return { isKnown: isUnregistered, isUnregistered, row: Result.succeed(undefined) }
+      }
       const project = (state: unknown) => Result.try(() => target.rowOf(state as never))
-      return { isKnown: true, row: Result.flatMap(stateIn(row, type), project) }
+      return { isKnown: true, isUnregistered, row: Result.flatMap(stateIn(row, type), project) }
     }),
     Effect.catchIf(
       ({ isDamaged }) => isDamaged === true,
-      ({ detail }) => Effect.succeed({ isKnown: true, row: Result.fail(detail) })
+      ({ detail }) => Effect.succeed({ isKnown: true, isUnregistered: false, row: Result.fail(detail) })
     )
   )
 

@@ -39,6 +39,7 @@ import {
 import * as Fiberless from "../../util/fiberless.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { LateBound } from "../../util/lateBound.ts"
+import { Signal } from "../../util/signal.ts"
 import { type DescribedOperation, orMissing, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
@@ -107,6 +108,7 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
    * (`garbage`).
    */
   readonly head: RowHead
+  #hasMarker = false
 
   constructor(rows: RowStore, process: NamedProcess, base: RowBase, change: RowChange) {
     this.#rows = rows
@@ -175,7 +177,13 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
    */
   markerOf(prefix: string): ItemWrite | undefined {
     const { name, sworm } = this.#process
-    return this.#rows.lacksIndex.connected?.(sworm, prefix) ? undefined : this.#rows.newMarker(prefix, name)
+    if (this.#rows.lacksIndex.connected?.(sworm, prefix)) return undefined
+    this.#hasMarker = true
+    return this.#rows.newMarker(prefix, name)
+  }
+
+  onStored(): void {
+    if (this.#hasMarker) this.#rows.markerStored.emit()
   }
 
   /** The items that a transaction writes and removes together with the row. */
@@ -188,8 +196,10 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
   }
 }
 
-const toCommitResult = (isWritten: boolean, { head }: RowWrite): RowCommitted =>
-  Exit.succeed(isWritten ? { head, hasParts: true } : undefined)
+const toCommitResult = (isWritten: boolean, write: RowWrite): RowCommitted => {
+  if (isWritten) write.onStored()
+  return Exit.succeed(isWritten ? { head: write.head, hasParts: true } : undefined)
+}
 
 /**
  * Reads and conditionally replaces the rows of processes in the snapshot store. A row is a process's stored snapshot
@@ -210,6 +220,8 @@ export class RowStore {
   > = new LateBound()
   /** Tells whether this node hosts the sworm without the index that has this prefix. */
   readonly lacksIndex: LateBound<(sworm: string, prefix: string) => boolean> = new LateBound()
+  /** Is emitted after this node has stored a marker of a projection. */
+  readonly markerStored: Signal = new Signal()
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
@@ -412,6 +424,11 @@ export class RowStore {
   /** Returns an item that makes the projection with this prefix write the row of a name. */
   newMarker(prefix: string, name: string): ItemWrite {
     return encodeMarker(prefix, name, this.newId(), this.#core.parts.wallMs())
+  }
+
+  /** Stores such an item outside of a commit. */
+  addMarker(prefix: string, name: string): Effect.Effect<void, StoreRequestFailure> {
+    return Effect.map(this.writeItems([this.newMarker(prefix, name)]), this.markerStored.emit)
   }
 
   writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, StoreRequestFailure> {

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs"
 import * as today from "@sworm/sworm"
 import type * as Backend from "@sworm/sworm/backend"
 import * as Rows from "../../../src/model/rows/transactions.ts"
-import { billing, MemoryTable, namesOf, plainProgram } from "../../projection/billing.ts"
+import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "../../projection/billing.ts"
 import { type Library, open } from "../../projection/cluster.ts"
 import { importWithRelease, latest } from "../version.ts"
 
@@ -56,6 +56,24 @@ describe.each(["strict", "gossip"] as const)(
         await (step < 2 ? deploy(writingTo(table), [host]) : deploy(old.writingTo(table), [host], OLD))
         await run(add(...namesOf(20, 10 * step + 5)))
         await matches(table)
+      }
+    })
+
+    it("the upgrade rebuilds a projection only if it has a version, and only after the last old host", async () => {
+      const old = (await importWithRelease<{ billing: typeof billing }>(latest, "billing.ts", SOURCES)).billing
+      for (const version of [undefined, 1]) {
+        const table = new MemoryTable()
+        const { deploy, matches, run } = await open(backend, old.writingTo(table), ["a", "b"], OLD)
+        await run(add(...namesOf(10)))
+        await matches(table)
+        const before = new Map(table.rows)
+        const next = projectedProgram((total) => ({ total: version === undefined ? total : 10 * total }), { version })
+        await deploy(next.writingTo(table), ["a"])
+        same(await run(Effect.isSuccess(billing.caughtUp)), version === undefined)
+        await deploy(next.writingTo(table), ["b"])
+        await run(billing.caughtUp)
+        if (version === undefined) same(table.rows, before)
+        else same(Object.values(table.totals), new Array(10).fill(10))
       }
     })
 

@@ -1,0 +1,105 @@
+/**
+ * A writer's access to its table. Before each write, the stored identity must name this table, and the deletions are
+ * limited to the rows that are the projection's to delete.
+ */
+import { Effect } from "effect"
+import type { NamedRow } from "../../model/hosted/projections.ts"
+import { admitWriter, isOtherTable, type WriterIdentity } from "../../protocol/rules/projectionIdentity.ts"
+import type { ProjectionId } from "../../protocol/rules/projections.ts"
+import { isEmptyRow } from "../../protocol/rules/rows.ts"
+import { observed, readIdentity, type StoredIdentity, updateIdentity } from "./storedIdentity.ts"
+import { checkSample } from "./tableComparison.ts"
+import { MAX_CONCURRENT_STATES, warnOfProjection, type WriterContext } from "./writerContext.ts"
+
+/**
+ * Versions are timestamps. In a table that 0.5.0 has begun to fill, the rows from this version on, which is in the year
+ * 2004, count as the projection's own.
+ */
+const FIRST_TIMESTAMP_VERSION = 2 ** 40
+
+export class TableAccess {
+  readonly #writing: WriterContext
+  readonly #startedMs: number
+  #identity: WriterIdentity | undefined
+
+  constructor(writing: WriterContext) {
+    this.#writing = writing
+    this.#startedMs = Math.floor(writing.stored.core.parts.wallMs())
+  }
+
+  /** Returns the writer's identity. The first run looks at the table, and must succeed before any write. */
+  readonly identity: Effect.Effect<WriterIdentity, unknown> = Effect.gen({ self: this }, function* () {
+    if (this.#identity !== undefined) return this.#identity
+    const { identity, stored, target } = this.#writing
+    const isInherited = (yield* readIdentity(stored)).record.table === null &&
+      (yield* stored.record()).compared !== null
+    const sinceVersion = Math.max(1, isInherited ? Math.min(FIRST_TIMESTAMP_VERSION, this.#startedMs) : this.#startedMs)
+    const writer = { ...identity, place: yield* target.place, sinceVersion }
+    yield* this.#admit(writer)
+    yield* checkSample(this.#writing)
+    return this.#identity = writer
+  })
+
+  /** Brings the stored identity up to date with this writer and with the hosts, and returns it. */
+  readonly admit: Effect.Effect<StoredIdentity, unknown> = Effect.flatMap(
+    this.identity,
+    (writer) => this.#admit(writer)
+  )
+
+  readonly #admit = Effect.fnUntraced({ self: this }, function* (this: TableAccess, writer: WriterIdentity) {
+    const { stored } = this.#writing
+    // The right to delete must end before the identity names another table, so a move takes a second update.
+    let hasMoved = false
+    const admitted = yield* updateIdentity(stored, (record) => {
+      hasMoved = isOtherTable(record, writer)
+      return hasMoved ? record : observed(stored, admitWriter(record, writer))
+    })
+    if (!hasMoved) return admitted
+    yield* stored.requestComparison((right) => right === "all" ? right : "none")
+    return yield* updateIdentity(stored, (record) => observed(stored, admitWriter(record, writer)))
+  })
+
+  readonly write = Effect.fnUntraced(
+    { self: this },
+    function* (this: TableAccess, changes: ReadonlyArray<NamedRow>, version: number) {
+      const { stored, target } = this.#writing
+      const { record, sharers } = yield* this.admit
+      const rows = sharers.length === 0 ? changes : yield* this.#withoutSharedDeletions(changes, sharers)
+      if (rows.length === 0) return
+      // Until a comparison has shown that the table belongs to the projection, the table counts as foreign.
+      const keepsOlderRows = rows.some(([, row, isUnregistered]) => row === undefined && !isUnregistered) &&
+        (yield* stored.record()).mayDelete === "none"
+      const onSurvivor = (name: string): void =>
+        warnOfProjection(
+          stored,
+          "survivor",
+          `has deleted the row of "${name}", but the row is still in the table. Unless a trigger keeps it on purpose, ` +
+            "check that row-level security permits DELETE, and then rebuild the projection"
+        )
+      yield* target.write(rows, version, { keepsRowsBelow: keepsOlderRows ? record.sinceVersion : 0, onSurvivor })
+    }
+  )
+
+  /** In a shared table, a row is deleted only if none of the projections has a process with that name. */
+  readonly #withoutSharedDeletions = Effect.fnUntraced({ self: this }, function* (
+    this: TableAccess,
+    changes: ReadonlyArray<NamedRow>,
+    sharers: ReadonlyArray<ProjectionId>
+  ) {
+    const { stored } = this.#writing
+    const isUnused = (name: string) =>
+      Effect.map(
+        Effect.forEach(sharers, ({ sworm }) => stored.rows.peek({ sworm, name })),
+        (found) => found.every((row) => row === undefined || isEmptyRow(row))
+      )
+    const permitted = yield* Effect.filter(
+      changes,
+      ([name, row, isUnregistered]) =>
+        row === undefined && isUnregistered ? isUnused(name) : Effect.succeed(row !== undefined),
+      { concurrency: MAX_CONCURRENT_STATES }
+    )
+    // The next comparison deletes the remaining rows. It runs when the table is no longer shared.
+    if (permitted.length < changes.length) yield* stored.requestComparison((right) => right)
+    return permitted
+  })
+}

@@ -1,0 +1,59 @@
+/** Tests when a projection's table counts as outdated, and when its rebuild may begin. */
+import { expect, it } from "vitest"
+import {
+  admitWriter,
+  beginRebuild,
+  type IdentityRecord,
+  isDeployUnfinished,
+  NO_IDENTITY_RECORD,
+  observeHosts,
+  type ProjectionHost,
+  requestRebuild,
+  UNKNOWN_IDENTITY
+} from "../../src/protocol/rules/projectionIdentity.ts"
+
+const DAY_MS = 86_400_000
+const writer = { schema: "s", version: "", table: "t", place: "p", sinceVersion: 5 }
+const built = admitWriter(NO_IDENTITY_RECORD, writer)
+const hostsOf = (...changes: ReadonlyArray<Partial<ProjectionHost>>): ReadonlyArray<ProjectionHost> =>
+  changes.map((change, boot) => ({ schema: "s", version: "", table: "t", boot, ...change }))
+
+it.each<[string, IdentityRecord, ReadonlyArray<Partial<ProjectionHost>>, isOutdated: boolean, mustWait: boolean]>([
+  ["nothing has changed", built, [{}, {}], false, false],
+  ["a host has no writer", built, [{}, { table: null }], false, false],
+  ["one host has another schema", built, [{}, { schema: "x" }], true, true],
+  ["one host has another table", built, [{}, { table: "x" }], true, true],
+  ["all hosts have another version", built, [{ version: "2" }, { version: "2" }], true, false],
+  ["0.5.0 has built the table", NO_IDENTITY_RECORD, [{}], false, false],
+  ["a host has 0.5.0", built, [{}, UNKNOWN_IDENTITY], false, true],
+  ["the upgrade from 0.5.0 adds a version", NO_IDENTITY_RECORD, [{ version: "1" }, UNKNOWN_IDENTITY], true, true],
+  ["another identity has come and gone", { ...built, isOutdated: true }, [{}], true, false]
+])("the identity of a table if %s", (_, record, changes, isOutdated, mustWait) => {
+  const hosts = hostsOf(...changes)
+  expect([observeHosts(record, hosts, 0).isOutdated, isDeployUnfinished(hosts)]).toEqual([isOutdated, mustWait])
+})
+
+it("a writer of another table or database outdates the identity, and owns only the rows that it writes", () => {
+  const admit = (change: object) => admitWriter(built, { ...writer, sinceVersion: 9, ...change })
+  expect([admit({}), admit({ table: "x" }), admit({ place: "x" }), admit({ schema: "x" })]).toMatchObject([
+    { isOutdated: false, sinceVersion: 5 },
+    { isOutdated: true, sinceVersion: 9 },
+    { isOutdated: true, sinceVersion: 9 },
+    { isOutdated: true, sinceVersion: 5, schema: "s" }
+  ])
+})
+
+it("a request confirms only the rebuild that is already due", () => {
+  expect(requestRebuild(built, hostsOf({}), 0, 0).isConfirmed).toBe(false)
+  const confirmed = requestRebuild(built, hostsOf({ version: "2" }), 0, 0)
+  expect(confirmed.isConfirmed).toBe(true)
+  expect(beginRebuild(confirmed, { ...writer, version: "2" })).toEqual({ ...built, version: "2" })
+})
+
+it("a requested rebuild is repeated if all older hosts leave within a day", () => {
+  const requested = requestRebuild(built, hostsOf({}, {}, {}), 2, 0)
+  const isRepeated = (boots: ReadonlyArray<number>, wallMs: number) =>
+    observeHosts(requested, hostsOf(...boots.map((boot) => ({ boot }))), wallMs).isOutdated
+  expect([isRepeated([1, 2, 3], 1), isRepeated([2, 3], 1), isRepeated([2, 3], DAY_MS)]).toEqual([false, true, false])
+  expect(requestRebuild(built, hostsOf({}, {}), 0, 0).repeats).toEqual([])
+})
