@@ -1,0 +1,90 @@
+// The recommended cluster, with `Setup` and `keepMajority`, keeps its states through ordinary crashes and deploys.
+import { afterAll, assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { becomes } from "../released/banks.ts"
+import {
+  forget,
+  formCluster,
+  hasLogged,
+  type Library,
+  seesStatus,
+  startCluster,
+  startLibrary
+} from "../released/libraries.ts"
+import type { Title } from "../released/library.ts"
+import { needing, onNode } from "../support/needs.ts"
+import { survivors, three, timeout_ms } from "./harness.ts"
+import { named } from "./load.ts"
+import { freeAddress } from "./proxy.ts"
+
+const [deno, bun] = three
+const CRASHING_IDS = named("crash", 6)
+
+/** Books have no snapshots, so they stay on nodes that are never killed. Replicated books also move to each crashing node. */
+const TITLES: ReadonlyArray<Title> = [
+  ...["node-a", "node-b"].flatMap((id) => named("book", 5).map((name) => ({ name: `${name}@${id}` }))),
+  ...["node-a", "node-b", "node-c", ...CRASHING_IDS].map((id) => ({ name: `copy@${id}`, type: "Replicated" as const }))
+]
+
+needing(onNode).live(
+  "three nodes on Deno and Bun keep every state through a crash loop, a kill with `sworm forget`, and a rolling deploy",
+  () =>
+    Effect.gen(function* () {
+      const sworm = "Majority"
+      const [a, b, c] = yield* startCluster(
+        ["node-a", "node-b", "node-c"],
+        (id) => ({ sworm, runtime: id === "node-b" ? bun : deno })
+      )
+      for (const title of TITLES) yield* a.ask("register", title)
+      const lines: Array<string> = []
+      const appendToAll = Effect.fnUntraced(function* (node: Library, line: string) {
+        lines.push(line)
+        const append = (title: Title) => Effect.map(node.ask("append", { ...title, line }), (n) => [title.name, n])
+        const counts = yield* Effect.forEach(TITLES, append, { concurrency: "unbounded" })
+        assert.deepStrictEqual(counts, TITLES.map(({ name }) => [name, lines.length]), line)
+      })
+      yield* appendToAll(a, "the start")
+
+      const setup = { listen: yield* freeAddress }
+      for (const [at, id] of CRASHING_IDS.entries()) {
+        const node = yield* startLibrary(id, { sworm, setup, beside: [a, b, c], runtime: at % 2 === 0 ? bun : deno })
+        yield* formCluster([a, b, c, node])
+        yield* appendToAll(b, `beside ${id}`)
+        const holder = Effect.map(a.ask("read", { name: `copy@${id}`, type: "Replicated" }), ({ node }) => node)
+        yield* becomes(`a process has moved to "${id}"`, holder, id)
+        yield* node.kill
+      }
+      yield* appendToAll(c, "after the crash loop")
+      assert.deepStrictEqual(
+        [a, b, c].flatMap((node) => node.warnings()).filter((line) => /has lost its/.test(line)),
+        []
+      )
+
+      // The last crashed node still has a vote and the lowest id, so the two survivors lose the tie until the eviction.
+      yield* c.kill
+      yield* hasLogged(a, /has lost its majority.* can't reach "crash-5", "node-c"\./)
+      assert.include(yield* forget(a, c.id), "This side now has a majority")
+      yield* appendToAll(b, "after the eviction")
+
+      let nodes = [a, b, yield* startLibrary("node-d", { sworm, beside: [a, b], runtime: bun })]
+      for (const [at, old] of [...nodes].entries()) {
+        nodes.push(yield* startLibrary(`node-next-${at}`, { sworm, beside: nodes, runtime: old.runtime }))
+        yield* formCluster(nodes)
+        // The first node leaves just after another crash, when no process can move yet. The crashed node has the
+        // highest id, so it runs no process.
+        if (at === 0) {
+          const node = yield* startLibrary("spare", { sworm, setup, beside: nodes, runtime: bun })
+          yield* formCluster([...nodes, node])
+          yield* node.kill
+          yield* seesStatus(old, node.id, "dead")
+        }
+        yield* old.terminate
+        nodes = nodes.filter((node) => node !== old)
+        yield* appendToAll(nodes.at(-1)!, `without ${old.id}`)
+      }
+      for (const title of TITLES) assert.deepStrictEqual((yield* nodes[0]!.ask("read", title)).lines, lines, title.name)
+    }),
+  timeout_ms
+)
+
+afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))
