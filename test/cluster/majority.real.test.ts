@@ -70,10 +70,9 @@ needing(onNode).live(
       for (const [at, old] of [...nodes].entries()) {
         nodes.push(yield* startLibrary(`node-next-${at}`, { sworm, beside: nodes, runtime: old.runtime }))
         yield* formCluster(nodes)
-        // The first node leaves just after another crash, when no process can move yet. The crashed node has the
-        // highest id, so it runs no process.
+        // The first node leaves just after another crash, when no process can move yet.
         if (at === 0) {
-          const node = yield* startLibrary("spare", { sworm, setup, beside: nodes, runtime: bun })
+          const node = yield* startLibrary("crash-late", { sworm, setup, beside: nodes, runtime: bun })
           yield* formCluster([...nodes, node])
           yield* node.kill
           yield* seesStatus(old, node.id, "dead")

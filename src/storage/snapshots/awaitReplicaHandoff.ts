@@ -1,36 +1,52 @@
 /**
  * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds.
  */
-import { Effect } from "effect"
+import { Effect, Schedule } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import type { Core } from "../../node/core.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { Method } from "../../messaging/requests/table.ts"
 
 const TIMEOUT_MS = 2000
+/** The failure detector or the lease decides on a silent node within this time, with the timings of `Setup`. */
+const SILENT_HOLDER_TIMEOUT_MS = 15_000
+const PROBE_MS = 250
 const POLL_MS = 20
 const CONCURRENCY = 16
 
 /**
  * Waits until other nodes have replaced this leaving node as a replica, or until the time limit. Processes for which
- * too few other nodes exist are not waited for.
+ * too few other nodes exist are not waited for. A holder that has crashed replaces no replica, so this node waits until
+ * that holder counts as dead, and then passes the snapshots on itself.
  */
 export const awaitReplicaHandoff = Effect.fnUntraced(
   function* (core: Core, table: SnapshotTable): Effect.fn.Return<void> {
     const untilMs = core.parts.nowMs() + TIMEOUT_MS
+    const goneBefore = new Set(remoteHolders(core, table).filter((holder) => core.parts.directory.isGone(holder)))
+    // The shutdown's time limit may end the wait, so the snapshots that already have no instance go first.
     yield* handOverSnapshotsWithoutInstance(core, table)
     while (core.parts.nowMs() < untilMs && isStillListedAsReplica(core, table)) yield* Effect.sleep(POLL_MS)
+    // A holder may have crashed before it has listed its replicas, so all holders are asked.
+    const holders = remoteHolders(core, table).filter((holder) => !goneBefore.has(holder))
+    yield* Effect.forEach(holders, (holder) => awaitAliveOrGone(core, holder), { concurrency: "unbounded" })
+    if (holders.some((holder) => core.parts.directory.isGone(holder))) {
+      yield* handOverSnapshotsWithoutInstance(core, table)
+    }
   }
 )
 
 /**
- * Sends to another node the snapshots of processes that wait for a node that can decode their state. Such a process has
- * no instance that would replicate these snapshots again.
+ * Sends to another node the snapshots of processes that wait for their failover, or for a node that can decode their
+ * state. Such a process has no instance that would replicate these snapshots again.
  */
 const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
   const { directory, members, node, requests } = core.parts
-  const names = [...table.names()].filter(([sworm, name]) => directory.whyNot(sworm, name) !== undefined)
+  const names = [...table.names()].filter(([sworm, name]) => {
+    const holder = directory.view(sworm, name).claims[0]?.section
+    return directory.whyNot(sworm, name) !== undefined || (holder !== undefined && directory.isGone(holder))
+  })
   const others = members.view().active.filter(({ id }) => id !== node.id)
   if (names.length === 0 || others.length === 0) return Effect.void
   const handOverName = ([sworm, name]: typeof names[number], at: number): Effect.Effect<void> => {
@@ -43,6 +59,24 @@ const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Eff
     Effect.timeoutOption(Effect.forEach(names, handOverName, { concurrency: CONCURRENCY }), TIMEOUT_MS)
   )
 }
+
+/** Returns the nodes that run the processes of these snapshots, as far as a third node could take the snapshots. */
+const remoteHolders = ({ parts: { directory, members, node } }: Core, table: SnapshotTable): Array<SectionId> => {
+  const holders = new Set(
+    [...table.names()].flatMap(([sworm, name]) => directory.view(sworm, name).claims[0]?.section ?? [])
+  )
+  const hasTaker = (holder: SectionId): boolean =>
+    members.view().active.some(({ id }) => id !== node.id && id !== nodeOf(holder))
+  return [...holders].filter((holder) => holder !== node.section && hasTaker(holder))
+}
+
+/** Waits until a node responds or counts as gone. The request about no member's silence has no other effect. */
+const awaitAliveOrGone = ({ parts: { directory, requests } }: Core, section: SectionId): Effect.Effect<unknown> =>
+  requests.ask(nodeOf(section), Method.silence, [], PROBE_MS).pipe(
+    Effect.retry({ until: () => directory.isGone(section), schedule: Schedule.spaced(PROBE_MS) }),
+    Effect.timeout(SILENT_HOLDER_TIMEOUT_MS),
+    Effect.ignore
+  )
 
 const isStillListedAsReplica = (core: Core, table: SnapshotTable): boolean => {
   const { directory, node } = core.parts

@@ -134,7 +134,9 @@ export class HeldReplicas {
     if (listedReplicas === undefined) {
       const type = processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")
       // The snapshot stays if the process takes snapshots, because the process has not listed its new replicas yet.
-      return type?.options.snapshot === undefined && claim.mode === "live" && claim.epoch >= heldSnapshot.epoch
+      // A leaving node has closed the sworm, and can't tell.
+      return type !== undefined && type.options.snapshot === undefined && claim.mode === "live" &&
+        claim.epoch >= heldSnapshot.epoch
     }
     return heldSnapshot.holder === section
       ? !isNewer(heldSnapshot, listedReplicas) && !listedReplicas.nodes.includes(node.section)

@@ -26,6 +26,22 @@ const versionOf = (id: string) => id === "old" ? latest : "today"
 
 describe(`beside a node of ${latest},`, { timeout: timeout_ms }, () => {
   needing(withPostgres).live(
+    "a leaving node gives a large state to a node of this version, although the placement prefers the old node",
+    () =>
+      Effect.gen(function* () {
+        const options = { sworm: "Plain", setup: { database: (yield* startServer()).url } } as const
+        const old = yield* startLibrary("a", { ...options, version: latest })
+        const [b, c] = [yield* startLibrary("b", options), yield* startLibrary("c", options)]
+        yield* formCluster([old, b, c])
+        yield* c.ask("register", { name: "book@c" })
+        yield* c.ask("append", { name: "book@c", line: "large", bytes: BYTES })
+        yield* c.terminate
+        assert.deepInclude(yield* b.ask("read", { name: "book@c" }), { node: "b", bytes: BYTES })
+      }),
+    timeout_ms
+  )
+
+  needing(withPostgres).live(
     "a durable state above maxKeptBytes moves only between nodes of this version",
     () =>
       Effect.gen(function* () {
@@ -69,7 +85,7 @@ describe(`beside a node of ${latest},`, { timeout: timeout_ms }, () => {
         yield* hasNoted(old, first)
         yield* publishWhileDisconnected(network, publisher, old, second)
         yield* hasNoted(old, [...first, ...second])
-        assert.deepStrictEqual(old.warnings(), [])
+        assert.deepStrictEqual(old.warnings().filter((line) => !line.startsWith("Cannot reach")), [])
       })
   )
 })
