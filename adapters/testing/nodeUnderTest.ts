@@ -1,5 +1,7 @@
 /** One run of a node in a test cluster, from its start until it is killed or has stopped. */
 import { Cause, Context, Effect, Exit, type Fiber } from "effect"
+import { projectionsByClient } from "../../src/model/hosted/projections.ts"
+import { Registry } from "../../src/Registry.ts"
 import type { NodeRun } from "../../src/testing/simulation/World.ts"
 import { summaryOf, type TestRun } from "./testRun.ts"
 
@@ -9,6 +11,8 @@ export class NodeUnderTest<Services> {
   readonly run: NodeRun<Services>
   /** Why the node's layer has failed, if it has. */
   startFailure: Cause.Cause<unknown> | undefined
+  /** The services of the backend that the test cluster has provided. */
+  backend: Context.Context<Registry> | undefined
   readonly #test: TestRun
   /** For each effect of the test that runs on this node, the function that makes the test's side of it fail. */
   readonly #aborts = new Set<() => void>()
@@ -34,10 +38,16 @@ export class NodeUnderTest<Services> {
     })
   )
 
-  service<Id, Service>(key: Context.Key<Id, Service>): Service {
-    const service = Context.getOrUndefined(this.run.services!, key)
-    if (service === undefined) throw new Error(`The program of node "${this.name}" doesn't provide "${key.key}"`)
-    return service
+  /** Returns the client of a sworm. Throws unless the sworm runs on the backend of the test cluster. */
+  client<Id, Client>(sworm: Context.Key<Id, Client>): Client {
+    const client = Context.getOrUndefined(this.run.services!, sworm)
+    if (client === undefined) throw new Error(`The program of node "${this.name}" doesn't provide "${sworm.key}"`)
+    // Each engine has one such object, which therefore shows the engine of a client. A mock has a function instead.
+    const projections = projectionsByClient().get(client as object)
+    if (typeof projections === "object" && projections !== Context.get(this.backend!, Registry).projections) {
+      throw new Error(`"${sworm.key}" has a backend of its own. Pass the program without its backend or Setup layer`)
+    }
+    return client
   }
 
   /** Runs an effect on the node's machine, and returns its result to the test's machine. `label` names it in reports. */

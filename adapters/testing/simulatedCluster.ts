@@ -1,5 +1,5 @@
 /** Implements the `Cluster` of a test on a `World`. */
-import { Cause, type Context, Duration, Effect, Layer, Logger, Option, Scheduler, Scope } from "effect"
+import { Cause, Context, Duration, Effect, Layer, Logger, Option, Scheduler, Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
 import type { ProcessRef } from "../../src/SwormError.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
@@ -9,7 +9,7 @@ import { EtcdMemory } from "../etcd/mod.ts"
 import { layerOfNode, timeoutsOf } from "./backends.ts"
 import { bind } from "./boundClient.ts"
 import { NodeUnderTest } from "./nodeUnderTest.ts"
-import { summaryOf, TestRun } from "./testRun.ts"
+import { summaryOf, TestRun, textOf } from "./testRun.ts"
 import type { BackendName, Cluster, Program, TestNodeOptions, TestNodeServices, TestNodeSettings } from "./types.ts"
 
 const DATABASE = "database"
@@ -79,7 +79,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     })
     const layer = Layer.suspend(() => typeof program === "function" ? program(name) : program)
     return (layer as Layer.Layer<Services, unknown, TestNodeServices>).pipe(
-      Layer.provideMerge(node),
+      Layer.provideMerge(Layer.tap(node, (services) => Effect.sync(() => this.#nodes.get(name)!.backend = services))),
       Layer.provideMerge(Logger.layer([this.#loggerOf(name)])),
       Layer.provideMerge(Layer.succeed(Scheduler.Scheduler)(this.#test.schedulerOf(`node "${name}"`, machine))),
       Layer.tapCause((cause) => Effect.sync(() => this.#nodes.get(name)!.startFailure = cause))
@@ -88,7 +88,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
 
   #loggerOf(name: string): Logger.Logger<unknown, void> {
     return Logger.make(({ cause, logLevel, message }) => {
-      const text = (Array.isArray(message) ? message : [message]).map(String).join(" ")
+      const text = (Array.isArray(message) ? message : [message]).map(textOf).join(" ")
       const line = `${name}: ${text}${cause.reasons.length === 0 ? "" : ` (${summaryOf(cause)})`}`
       if (logLevel === "Warn" || logLevel === "Error" || logLevel === "Fatal") this.warnings.push(line)
       this.logs.push(line)
@@ -139,11 +139,11 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   }
 
   client<Id, Client>(sworm: Context.Key<Id, Client>, node?: string): Client {
-    let client = this.#running(node).service(sworm)
+    let client = this.#running(node).client(sworm)
     // While the node is down, its last client still builds effects. Those fail only if they run before it is back.
     const resolve = (): Client => {
       const running = this.#findRunning(node)
-      return client = running === undefined ? client : running.service(sworm)
+      return client = running === undefined ? client : running.client(sworm)
     }
     return bind(resolve, sworm.key, (label, effect) => this.#running(node).execute(label, effect)) as Client
   }
@@ -161,8 +161,15 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       return !run.machine.isHeld &&
         Option.exists(this.world.look(run, whereis) ?? Option.none(), ({ node }) => node === id)
     }
+    const requireSworm = Effect.sync(() => {
+      const node = this.#runningNodes.find(({ run }) => Context.getOrUndefined(run.services!, sworm) !== undefined)
+      if (node === undefined && this.#runningNodes.length > 0) {
+        throw new Error(`No running node provides "${sworm.key}"`)
+      }
+      node?.client(sworm)
+    })
     const label = `a node that runs ${JSON.stringify(name)} of ${sworm.key}`
-    return this.#test.until(label, () => this.#runningNodes.find(isOnNode)?.name)
+    return Effect.andThen(requireSworm, this.#test.until(label, () => this.#runningNodes.find(isOnNode)?.name))
   }
 
   // ---- nodes

@@ -2,7 +2,7 @@
  * Runs a test on a simulated machine of its own, so that virtual time passes whenever the test waits. Also keeps what the
  * report of a failed or stuck test needs.
  */
-import { Cause, Context, Effect, Exit, Formatter, Logger, Scheduler } from "effect"
+import { Cause, Context, Effect, Exit, type Fiber, Formatter, Logger, Scheduler } from "effect"
 import { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { Timeline } from "../../src/testing/simulation/Timeline.ts"
 import type { Trace } from "../../src/testing/simulation/Trace.ts"
@@ -13,18 +13,33 @@ const MAX_PAUSE_MS = 500
 const HISTORY_LINES = 30
 /** The number of steps without any virtual time after which some code is taken to loop forever. */
 const MAX_STEPS_PER_INSTANT = 100_000
+/**
+ * Bun and Vitest end a test after five real seconds, which may be before a large cluster has reached the virtual time limit.
+ * The report is therefore printed after this real time, if one wait has taken half of it.
+ */
+const EARLY_REPORT_MS = 3000
+/** The virtual time that the finalizers of a stuck test get. */
+const CLEANUP_MS = 1000
 
 /** Something that the test waits for. */
 interface PendingWait {
   label: string
   readonly sinceMs: number
+  readonly sinceRealMs: number
 }
 
 const secondsOf = (millis: number): string => `${(millis / 1000).toFixed(2)} s`
 
+/** Describes a logged value or an error. An error without a message is described by its fields. */
+export const textOf = (value: unknown): string => {
+  if (!(value instanceof Error)) return typeof value === "string" ? value : Formatter.format(value)
+  const { _tag, ...fields } = { ...value } as Record<string, unknown>
+  return value.message === "" ? `${value.name} ${Formatter.format(fields)}` : String(value)
+}
+
 /** Describes the first error of a cause in one line. */
 export const summaryOf = (cause: Cause.Cause<unknown>): string =>
-  String(Cause.squash(cause)).replace(/\s+/g, " ").trim()
+  textOf(Cause.squash(cause)).replace(/\s+/g, " ").trim()
 
 export class TestRun {
   readonly machine: Machine
@@ -33,6 +48,10 @@ export class TestRun {
   readonly #limitMs: number
   readonly #realIo = new RealIoWatch()
   readonly #waits = new Set<PendingWait>()
+  readonly #startedRealMs = performance.now()
+  #stepCount = 0
+  /** Prints the report while the test is still running. It is `undefined` once it has done so. */
+  #reportEarly: (() => void) | undefined
   #deadlineMs = 0
   #instant = { atMs: 0, stepCount: 0 }
 
@@ -51,10 +70,17 @@ export class TestRun {
 
   #onStep(): void {
     this.#realIo.onStep()
+    if (++this.#stepCount % 64 === 0 && this.#reportEarly !== undefined && this.#isSlow()) this.#reportEarly()
     if (this.#instant.atMs !== this.#timeline.nowMs) this.#instant = { atMs: this.#timeline.nowMs, stepCount: 0 }
     if (++this.#instant.stepCount < MAX_STEPS_PER_INSTANT) return
     const busyNames = this.#timeline.machines.filter(({ isRunnable }) => isRunnable).map(({ id }) => `"${id}"`)
     throw new Error(`Virtual time can't pass, because code on ${busyNames.join(", ")} loops without ever sleeping.`)
+  }
+
+  #isSlow(): boolean {
+    const [realMs, [oldestWait]] = [performance.now(), this.#waits]
+    return realMs - this.#startedRealMs > EARLY_REPORT_MS &&
+      realMs - (oldestWait?.sinceRealMs ?? realMs) > EARLY_REPORT_MS / 2
   }
 
   /** Returns the scheduler for the fibers of a machine. `subject` names the machine if its code does real I/O. */
@@ -64,29 +90,39 @@ export class TestRun {
 
   /** Runs the test. If the test fails or is stuck, the error begins with the reason, followed by `describeCluster()`. */
   async run<A>(test: Effect.Effect<A, unknown>, describeCluster: () => string): Promise<A> {
-    const exit = await this.#runUntilDeadline(test).catch((error: unknown) => Exit.die(error))
-    const realIo = this.#realIo.message
-    if (Exit.isSuccess(exit)) {
-      if (realIo !== undefined) console.warn(`TestCluster: ${realIo}`)
-      return exit.value
+    this.#reportEarly = () => {
+      this.#reportEarly = undefined
+      console.warn(["TestCluster: the test is slow or stuck.", describeCluster(), ...this.#report()].join("\n"))
     }
-    const cause = Cause.squash(exit.cause)
-    const reason = String(cause).replace(/^Error: /, "").trimEnd()
-    throw new Error(
-      [reason, ...realIo === undefined ? [] : [realIo], describeCluster(), ...this.#report()].join("\n"),
-      {
-        cause
-      }
-    )
-  }
-
-  async #runUntilDeadline<A>(test: Effect.Effect<A, unknown>): Promise<Exit.Exit<A, unknown>> {
     // Unlike the nodes, the test logs to the console.
     const context = this.machine.context.pipe(
       Context.omit(Logger.CurrentLoggers),
       Context.add(Scheduler.Scheduler, this.schedulerOf("the test", this.machine))
     )
     const fiber = Effect.runForkWith(context)(Effect.andThen(Effect.yieldNow, test))
+    const exit = await this.#runUntilDeadline(fiber).catch((error: unknown) => Exit.die(error))
+    const realIo = this.#realIo.message
+    if (Exit.isSuccess(exit)) {
+      if (realIo !== undefined) console.warn(`TestCluster: ${realIo}`)
+      return exit.value
+    }
+    const cause = Cause.squash(exit.cause)
+    const reason = textOf(cause).replace(/^Error: /, "").trimEnd()
+    const lines = [reason, ...realIo === undefined ? [] : [realIo], describeCluster(), ...this.#report()]
+    await this.#interrupt(fiber)
+    throw new Error(lines.join("\n"), { cause })
+  }
+
+  /** Runs the finalizers of a test that has not ended. */
+  async #interrupt(fiber: Fiber.Fiber<unknown, unknown>): Promise<void> {
+    if (fiber.pollUnsafe() !== undefined) return
+    this.machine.soon(() => fiber.interruptUnsafe())
+    this.#instant.stepCount = 0
+    // The simulation may fail again, for the reason that is already being reported.
+    await this.#timeline.pass(this.#timeline.nowMs + CLEANUP_MS, () => fiber.pollUnsafe() !== undefined).catch(() => {})
+  }
+
+  async #runUntilDeadline<A>(fiber: Fiber.Fiber<A, unknown>): Promise<Exit.Exit<A, unknown>> {
     const hasEnded = (): boolean => fiber.pollUnsafe() !== undefined
     this.renewDeadline()
     while (!hasEnded() && this.#timeline.nowMs < this.#deadlineMs) await this.#timeline.pass(this.#deadlineMs, hasEnded)
@@ -120,7 +156,7 @@ export class TestRun {
   /** Lists a wait in the report for as long as its effect runs. */
   waitingFor<A, E, R>(label: string, effect: (wait: PendingWait) => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.suspend(() => {
-      const wait = { label, sinceMs: this.#timeline.nowMs }
+      const wait = { label, sinceMs: this.#timeline.nowMs, sinceRealMs: performance.now() }
       this.#waits.add(wait)
       return Effect.ensuring(effect(wait), Effect.sync(() => this.#waits.delete(wait)))
     })

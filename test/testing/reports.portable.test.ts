@@ -1,6 +1,7 @@
 /** Tests what `TestCluster` says about a test that fails, is stuck, or makes a mistake. */
-import { Effect, Fiber, Layer } from "effect"
+import { Data, Effect, Fiber, Layer } from "effect"
 import { describe, expect, it, vi } from "vitest"
+import * as Setup from "@sworm/sworm/setup"
 import { TestCluster } from "@sworm/sworm/testing"
 import { TIMEOUT_MS } from "../engine/support.ts"
 import { Counter, countersOf } from "../support/counters.ts"
@@ -47,6 +48,33 @@ describe("the report of TestCluster", { timeout: TIMEOUT_MS }, () => {
     const options = { nodes: ["a"], timeLimit: "5 seconds" } as const
     expect(await reportOf(() => Effect.sleep("6 seconds"), options)).toContain("stuck")
     expect(await reportOf((cluster) => cluster.advance("6 seconds"), options)).toBe("The test has passed.")
+  })
+
+  it("has the fields of an error and of a logged object", async () => {
+    class Oops extends Data.TaggedError("Oops")<{ readonly id: number }> {}
+    expect(await reportOf(() => Effect.fail({ code: 42 }))).toContain('{"code":42}')
+    const test: Test = (cluster) => Effect.andThen(cluster.on("a", Effect.log("order", { id: 7 })), new Oops({ id: 1 }))
+    expect(await reportOf(test)).toMatch(/Oops \{"id":1\}.*a: order \{"id":7\}/s)
+  })
+
+  it("is printed early if a wait takes much real time, and the stuck test runs its finalizers", async () => {
+    const [warn, now] = [vi.spyOn(console, "warn").mockImplementation(() => {}), vi.spyOn(performance, "now")]
+    let [realMs, isFinalized] = [0, false]
+    now.mockImplementation(() => realMs += 500)
+    await reportOf((cluster) =>
+      Effect.ensuring(cluster.nodeOf(Counters, "typo"), Effect.sync(() => isFinalized = true))
+    )
+    const printed = warn.mock.calls.join()
+    vi.restoreAllMocks()
+    expect(printed).toMatch(/slow or stuck.*seed 1.*Waiting since/s)
+    expect(isFinalized).toBe(true)
+  })
+
+  it("names a program that has its own backend, or lacks the sworm", async () => {
+    const withBackend = Layer.provide(Live, Setup.layer({ database: ":memory:" })) as unknown as typeof Live
+    expect(await reportOf(add, { nodes: ["a"] }, withBackend)).toContain('"Counters" has a backend of its own')
+    expect(await reportOf((cluster) => cluster.nodeOf(Counters, "one"), {}, Layer.empty as unknown as typeof Live))
+      .toContain('No running node provides "Counters"')
   })
 
   it("says why a node did not start", async () => {
