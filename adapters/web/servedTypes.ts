@@ -61,7 +61,7 @@ export type NameOptionsOf<T extends Process.Any, C extends Creatable, Metadata> 
   & NameOptions<CreateSchema<T, C>["Type"], T["args"]["~type.make.in"], Metadata>
   & ([C] extends [Schema.Struct.Fields] ? { readonly create: unknown } : unknown)
 
-/** A process type for `Web.layerAll`, as returned by `Web.served`. `Self` is the type's sworm. */
+/** A process type for `Web.layerAll`, as returned by `Web.served` or `Web.servedQuery`. `Self` is what it needs. */
 export interface Served<out Self> {
   readonly sworm: Effect.Effect<unknown, never, Self>
   readonly exposed: AnyExposed
@@ -150,6 +150,8 @@ export const serveCalls = <Self>(
     const node = Option.getOrUndefined(yield* Effect.serviceOption(Node))?.id
     const services = yield* Effect.context<never>()
     const messageHeaders = new Set(headers.map((name) => name.toLowerCase()))
+    // All sworms of a program share its memory, so the first sworm decides for all of them. A live query has no sworm.
+    let firstSworm: CalledSworm | undefined
     for (const { exposed, options, sworm } of types) {
       const extension = exposed.extension as ServedExtension | undefined
       for (const name of extension?.headers ?? []) messageHeaders.add(name)
@@ -173,6 +175,7 @@ export const serveCalls = <Self>(
         windows
       } as CallRules
       const client = (yield* sworm) as CalledSworm
+      if (dispatchOf(client) !== undefined) firstSworm ??= client
       // The sworm's node is added to the readiness check here, because the sworm's layer may not expose that node to
       // the server.
       yield* (yield* CurrentNodes)?.add(dispatchOf(client)) ?? Effect.void
@@ -203,8 +206,6 @@ export const serveCalls = <Self>(
     const maxBytes = Math.max(0, ...types.map(({ exposed }) => exposed.maxBytes))
     const maxBytesOf = (message: unknown): number =>
       maxBytesByTag.get((Object(message) as { readonly tag?: unknown }).tag) ?? maxBytes
-    // All sworms of a program share its memory, so the first sworm decides for all of them.
-    const firstSworm = types[0] && (yield* types[0].sworm) as CalledSworm
     return {
       connections,
       streamTags,

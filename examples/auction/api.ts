@@ -60,5 +60,7 @@ export const Wallet = Process.make("Wallet", {
 export const Statement = View.of(Wallet, "Statement", WalletState, (wallet) => wallet)
 
 // pages can send no message but `Bid`
-export const LotApi = Remote.expose(Lot, ["Bid"], { views: [Bidding], create: offer, list: true })
+export const LotApi = Remote.expose(Lot, ["Bid"], { views: [Bidding], create: offer })
+/** The names of the latest lots. The name of a list is "open" or "closed". */
+export const LatestLots = Remote.query("LatestLots", Schema.Array(Schema.String))
 export const WalletApi = Remote.expose(Wallet, [], { views: [Statement] })

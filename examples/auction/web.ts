@@ -3,8 +3,9 @@ import { Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import * as Web from "@sworm/sworm/web"
 import { pageRoutes } from "../room/bundle.ts"
-import { LotApi, UserName, Wallet, WalletApi } from "./api.ts"
+import { LatestLots, LotApi, UserName, Wallet, WalletApi } from "./api.ts"
 import { Lots, Wallets } from "./auction.ts"
+import { latestLots } from "./lists.ts"
 import { tokenOf, userOf } from "./login.ts"
 
 const WELCOME_CENTS = 10_000
@@ -20,9 +21,12 @@ const Login = HttpRouter.add(
   })
 )
 
+const isLoggedIn: Web.Allow = ({ headers }) => Effect.succeed(userOf(headers) !== undefined)
+
 const Calls = Web.layerAll([
+  Web.servedQuery(LatestLots, latestLots, { allow: isLoggedIn }),
   Web.served(Lots, LotApi, {
-    allow: ({ headers }) => Effect.succeed(userOf(headers) !== undefined),
+    allow: isLoggedIn,
     // the page chooses the offer, but not the seller
     create: ({ headers, input }) => Effect.succeed({ args: { ...input, seller: userOf(headers)! } })
   }),

@@ -60,6 +60,7 @@ const sources: Readonly<Record<string, string>> = {
   web: `adapters/web/layer.ts#PathOptions ${SERVED}`,
   webPath: "adapters/web/layer.ts#PathOptions",
   served: SERVED,
+  servedQuery: "adapters/web/servedQuery.ts#QueryOptions",
   webHandlers: "adapters/web/handlers.ts#HandlersOptions",
   webServer: "adapters/web/server.ts#ServerOptions",
   expose: "adapters/remote/exposed.ts#ExposeOptions",

@@ -157,6 +157,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/web/rateLimits.ts", ["RateLimitOptions"]),
   "`Web.layer` and `Web.served` take the options of a process type:",
   tableOf("adapters/web/servedTypes.ts", ["ServedOptions", "NameOptions"]),
+  "[`Web.servedQuery`](./browsers.md#live-lists) takes `allow`, `recheckEvery` and these options:",
+  tableOf("adapters/web/servedQuery.ts", ["QueryOptions"]),
   "`Web.layerServer` takes:",
   tableOf("adapters/web/server.ts", ["ServerOptions"]),
   "`Web.handlers` takes:",

@@ -52,6 +52,7 @@ export const fileSystem: OptionShape = {directory: {}}
 export const web: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}, rateLimit: {fields: {perSecond: {}, presencePerSecond: {}, key: {}}}, allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}
 export const webPath: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}, rateLimit: {fields: {perSecond: {}, presencePerSecond: {}, key: {}}}}
 export const served: OptionShape = {allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}
+export const servedQuery: OptionShape = {every: {}, timeout: {}, maxOpen: {}, maxBytes: {}, allow: {}, recheckEvery: {}}
 export const webHandlers: OptionShape = {leaveTimeout: {}, silenceTimeout: {}, maxMessageBytes: {}, maxConnections: {}, maxUnsentBytes: {}}
 export const webServer: OptionShape = {listen: {}, readyPath: {}, notice: {}, leaveTimeout: {}, idleTimeout: {}, silenceTimeout: {}, maxMessageBytes: {}, maxConnections: {}, maxUnsentBytes: {}}
 export const expose: OptionShape = {views: {}, create: {}, list: {}, room: {}, maxBytes: {}}

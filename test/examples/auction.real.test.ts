@@ -70,7 +70,7 @@ needing(onNode, withChromium).describe("examples/auction", () => {
     const back = new Server("auction/node.ts", file, `http://127.0.0.1:${port + 2}`, String(port))
     onTestFinished(async () => void await back.stop(), LIMIT)
     await house.says(/paid before/)
-    for (const page of [sam, ada]) await shows(page, "article", "Sold to ada; paid to sam's bank")
+    for (const page of [sam, ada]) await shows(page, "article + article", "Sold to ada; paid to sam's bank")
     await shows(ada, "#wallet", "€87.50")
     assert.strictEqual(await ada.evaluate(`document.querySelectorAll("#wallet li").length`), 1)
     assert.deepStrictEqual(house.output.match(/\d+ cents to \w+: paid,/g), ["1250 cents to sam: paid,"])
@@ -82,7 +82,7 @@ needing(onNode, withChromium).describe("examples/auction", () => {
 
     const headers = { authorization: await sam.evaluate<string>(`sessionStorage.getItem("token")`) }
     assert.strictEqual((await fetch(`${url}/api/Wallet/ada/Statement`, { headers })).status, 403, "another's wallet")
-    assert.strictEqual((await fetch(`${url}/api/Lot/list`)).status, 403, "without a login")
+    assert.strictEqual((await fetch(`${url}/api/LatestLots/open/LatestLots`)).status, 403, "without a login")
     assert.strictEqual((await fetch(`${url}/login`, { method: "POST", body: `{"user":"a.b"}` })).status, 400)
   }, LIMIT)
 })

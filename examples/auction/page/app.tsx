@@ -1,10 +1,10 @@
 /** The page of the auction house, in React: the login, the user's wallet, and the latest lots. */
-import { StrictMode, useActionState, useEffect, useState } from "react"
+import { StrictMode, useActionState, useState } from "react"
 import { createRoot } from "react-dom/client"
 import { useView } from "@sworm/sworm/react"
-import { Statement } from "../api.ts"
+import { LatestLots, Statement } from "../api.ts"
 import { euros, LotCard } from "./lot.tsx"
-import { loggedInUser, logIn, logOut, lots, wallets } from "./server.ts"
+import { latest, loggedInUser, logIn, logOut, lots, wallets } from "./server.ts"
 
 const Login = ({ onDone }: { readonly onDone: (user: string) => void }) => {
   const [failure, submit, isWaiting] = useActionState((_: string, form: FormData) => {
@@ -70,22 +70,15 @@ const Offer = () => {
   )
 }
 
-const LatestLots = () => {
-  const [names, setNames] = useState<ReadonlyArray<string>>()
-  // a list is no view, so the page asks for it again and again
-  useEffect(() => {
-    const load = async (): Promise<void> => {
-      const { value } = await lots.list({ limit: 12 }).result()
-      if (value !== undefined) setNames(value.entries.map(({ name }) => name))
-    }
-    load()
-    const timer = setInterval(load, 1000)
-    return () => clearInterval(timer)
-  }, [])
+const Lots = () => {
+  const { value: open } = useView(latest.view(LatestLots.view, "open"))
+  const { value: closed = [] } = useView(latest.view(LatestLots.view, "closed"))
+  // a lot that has just closed can be in both lists
+  const names = new Set([...open ?? [], ...closed])
   return (
     <main>
-      {names?.length === 0 && <p>Nothing is on offer yet.</p>}
-      {names?.map((name) => <LotCard key={name} name={name} />)}
+      {open?.length === 0 && <p>Nothing is on offer.</p>}
+      {[...names].map((name) => <LotCard key={name} name={name} />)}
     </main>
   )
 }
@@ -98,7 +91,7 @@ const Page = () => {
         <Wallet user={user} />
         <Offer />
       </aside>
-      <LatestLots />
+      <Lots />
     </>
   )
 }

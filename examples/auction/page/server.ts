@@ -1,8 +1,8 @@
 /** The page's connection to its server. Each tab has a login of its own. */
 import * as Remote from "@sworm/sworm/remote"
-import { LotApi, WalletApi } from "../api.ts"
+import { LatestLots, LotApi, WalletApi } from "../api.ts"
 
-export const { lots, wallets } = Remote.client({ lots: LotApi, wallets: WalletApi }, {
+export const { latest, lots, wallets } = Remote.client({ latest: LatestLots, lots: LotApi, wallets: WalletApi }, {
   url: "/api",
   headers: () => ({ authorization: sessionStorage.getItem("token") ?? "" })
 })

@@ -1,0 +1,173 @@
+/** Repeats a live query for each name that has a follower on this server, and shares the results among the followers. */
+import { type Cause, type Context, Effect, Exit, Fiber, Latch, Metric, type Schema, Stream } from "effect"
+import { Buffer } from "node:buffer"
+import type { ViewFrame } from "../../src/model/schemas/viewFrame.ts"
+import { LatestValue } from "../../src/process/views/latestValue.ts"
+import type { ViewCodec } from "../../src/process/views/viewCodecs.ts"
+import { hash64 } from "../../src/protocol/rules/hash.ts"
+import { CallError } from "../../src/SwormError.ts"
+
+const openGauge = /* @__PURE__ */ Metric.gauge("sworm_query_open", {
+  description: "Names for which this web server repeats a live query"
+})
+
+const runCounter = /* @__PURE__ */ Metric.counter("sworm_query_runs_total", {
+  description: "Runs of a live query on this web server, by outcome"
+})
+
+export interface QueryRules {
+  /** The name of the query. */
+  readonly query: string
+  readonly read: (name: string) => Effect.Effect<unknown, unknown>
+  readonly codec: ViewCodec
+  readonly everyMs: number
+  readonly timeoutMs: number
+  readonly maxOpen: number
+  readonly maxBytes: number
+}
+
+export interface QueryRuntime {
+  readonly nowMs: () => number
+  /** Starts an effect with the services of the routes, so that no run sees the headers of a follower. */
+  readonly fork: (effect: Effect.Effect<unknown>) => void
+  readonly services: Context.Context<never>
+  readonly warn: (kind: string, text: string, cause?: Cause.Cause<unknown>) => void
+}
+
+interface OpenQuery {
+  readonly name: string
+  readonly latest: LatestValue
+  followerCount: number
+  /** Is open while the query has no follower. */
+  readonly unfollowed: Latch.Latch
+  /** Identifies the latest value, if the schema allows values that `LatestValue` can't compare. */
+  hash: string | undefined
+}
+
+export class OpenQueries {
+  readonly #rules: QueryRules
+  readonly #runtime: QueryRuntime
+  readonly #byName = new Map<string, OpenQuery>()
+  /** The details of the errors that clients may read. */
+  readonly details: { readonly tooMany: string; readonly tooLarge: string }
+
+  constructor(rules: QueryRules, runtime: QueryRuntime) {
+    this.#rules = rules
+    this.#runtime = runtime
+    this.details = {
+      tooMany: `the server already repeats the query "${rules.query}" for ${rules.maxOpen} names (maxOpen)`,
+      tooLarge: `the result of the query "${rules.query}" has more than ${rules.maxBytes} bytes (maxBytes)`
+    }
+  }
+
+  isOpen(name: string): boolean {
+    return this.#byName.has(name)
+  }
+
+  /** Streams the frames of one follower. The stream fails when a run fails, and the client then opens it again. */
+  frames(name: string, everyMs: number): Stream.Stream<ViewFrame, CallError> {
+    const join = Effect.suspend(() => {
+      const open = this.#byName.get(name) ?? this.#open(name)
+      if (open === undefined) {
+        return Effect.fail(new CallError({ name, reason: "MailboxFull", detail: this.details.tooMany }))
+      }
+      // The reader exists before the first run, so that it notices if that run fails immediately.
+      const pull = open.latest.frames(everyMs, true)
+      open.followerCount++
+      open.unfollowed.closeUnsafe()
+      if (!this.#byName.has(name)) this.#start(open)
+      return Effect.succeed({ open, pull })
+    })
+    const leave = ({ open }: { readonly open: OpenQuery }) =>
+      Effect.sync(() => void (--open.followerCount === 0 && open.unfollowed.openUnsafe()))
+    return Stream.unwrap(
+      Effect.map(Effect.acquireRelease(join, leave), ({ pull }) => Stream.fromPull(Effect.succeed(pull)))
+    )
+  }
+
+  #open(name: string): OpenQuery | undefined {
+    const [{ codec: { isJson }, maxOpen }, { nowMs, warn }] = [this.#rules, this.#runtime]
+    if (this.#byName.size >= maxOpen) {
+      return void warn("maxOpen", `A client was rejected, because ${this.details.tooMany}. Raise that option`)
+    }
+    const latest = new LatestValue({ nowMs, isJson })
+    return { name, latest, followerCount: 0, unfollowed: Latch.makeUnsafe(), hash: undefined }
+  }
+
+  /** Repeats the query. A name stays open until its last run has ended, so that two runs for one name never overlap. */
+  #start(open: OpenQuery): void {
+    const { everyMs, query } = this.#rules
+    const count = (change: number): void =>
+      Metric.withAttributes(openGauge, { query }).modifyUnsafe(change, this.#runtime.services)
+    const close = (): void => {
+      if (this.#byName.get(open.name) !== open) return
+      this.#byName.delete(open.name)
+      count(-1)
+    }
+    this.#byName.set(open.name, open)
+    count(1)
+    const repeat = Effect.gen({ self: this }, function* () {
+      while (open.followerCount > 0) {
+        yield* this.#run(open)
+        yield* Effect.timeoutOption(open.unfollowed.await, everyMs)
+      }
+      // The name closes in the same step as the check above, so that no follower joins a loop that has ended.
+      close()
+    })
+    this.#runtime.fork(Effect.ensuring(repeat, Effect.sync(close)))
+  }
+
+  readonly #run = Effect.fnUntraced({ self: this }, function* (this: OpenQueries, open: OpenQuery) {
+    const { codec, read, timeoutMs } = this.#rules
+    const encoded = Effect.flatMap(Effect.suspend(() => read(open.name)), codec.encode)
+    const fiber = yield* Effect.forkChild(Effect.map(encoded, (value) => this.#publish(open, value as Schema.Json)))
+    const exit = yield* Effect.timeoutOrElse(Fiber.await(fiber), {
+      duration: timeoutMs,
+      orElse: () => Effect.succeed(Exit.fail(`it has taken more than ${timeoutMs} ms (timeout)`))
+    })
+    if (Exit.isFailure(exit)) this.#fail(open, exit.cause)
+    // The followers already know of a timeout, while a run that can't be interrupted still delays the next run.
+    yield* Fiber.interrupt(fiber)
+  })
+
+  #publish(open: OpenQuery, value: Schema.Json): void {
+    const { codec, maxBytes } = this.#rules
+    const text = JSON.stringify(value) ?? ""
+    if (Buffer.byteLength(text) > maxBytes) {
+      this.#runtime.warn(
+        "maxBytes",
+        `The list of "${open.name}" has ended, because ${this.details.tooLarge}. Limit the query`
+      )
+      return this.#endStreams(
+        open,
+        "TooLarge",
+        new CallError({ name: open.name, reason: "Encoding", detail: this.details.tooLarge })
+      )
+    }
+    this.#countRun("Succeeded")
+    const hash = codec.isJson ? undefined : hash64(text)
+    if (hash === undefined || hash !== open.hash) open.latest.set(value)
+    open.hash = hash
+  }
+
+  #fail(open: OpenQuery, cause: Cause.Cause<unknown>): void {
+    this.#runtime.warn(
+      "failure",
+      `The query "${this.#rules.query}" has failed for "${open.name}", and is repeated`,
+      cause
+    )
+    this.#endStreams(open, "Failed", new CallError({ name: open.name, reason: "Timeout", detail: "" }))
+  }
+
+  /** Fails the present followers. Later followers wait for a current value. */
+  #endStreams(open: OpenQuery, outcome: "Failed" | "TooLarge", error: CallError): void {
+    this.#countRun(outcome)
+    open.hash = undefined
+    open.latest.clear()
+    open.latest.noteGap(error)
+  }
+
+  #countRun(outcome: "Succeeded" | "Failed" | "TooLarge"): void {
+    Metric.withAttributes(runCounter, { query: this.#rules.query, outcome }).updateUnsafe(1, this.#runtime.services)
+  }
+}

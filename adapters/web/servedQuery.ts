@@ -1,0 +1,108 @@
+/** Serves a live query in the place of a sworm's processes. */
+import { type Duration, Effect, type Schema, type Scope } from "effect"
+import { codecOf } from "../../src/process/views/viewCodecs.ts"
+import { InvalidInput } from "../../src/SwormError.ts"
+import { exactMs } from "../../src/util/clocks.ts"
+import { millisOfOption } from "../../src/util/durations.ts"
+import { forkInScope } from "../../src/util/forkInScope.ts"
+import * as Known from "../../src/util/knownOptions.ts"
+import { throttledWarnings } from "../../src/util/log.ts"
+import { mistakesIn } from "../../src/util/optionMistakes.ts"
+import { errorForMistakes } from "../../src/util/setupMistakes.ts"
+import { withoutSpan } from "../../src/util/traceContext.ts"
+import type { LiveQuery } from "../remote/query.ts"
+import type { CalledQuery } from "./calls.ts"
+import { OpenQueries } from "./openQueries.ts"
+import type { Served, ServedOptions } from "./servedTypes.ts"
+
+/** The options of `Web.servedQuery`. */
+export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEvery"> {
+  /** The pause between two runs for one name. Default 1 second. */
+  readonly every?: Duration.Input | undefined
+  /** The time after which a run counts as failed, and is interrupted. Default 5 seconds. */
+  readonly timeout?: Duration.Input | undefined
+  /** The maximum number of names for which this server repeats the query. Clients for further names wait. Default 1,000. */
+  readonly maxOpen?: number | undefined
+  /** The maximum size of a result as JSON, in bytes. A larger result ends the stores that follow it. Default 262,144. */
+  readonly maxBytes?: number | undefined
+}
+
+/**
+ * Implements a `Remote.query` for `Web.layerAll`. The server repeats `read` for each name that has a follower. The
+ * followers of one name share each run, so `read` gets only the name, and `allow` decides who may follow that name.
+ * Throws `InvalidInput` for an invalid option.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Schema } from "effect"
+ * import { SqlClient } from "effect/sql"
+ * import * as Remote from "@sworm/sworm/remote"
+ * import * as Web from "@sworm/sworm/web"
+ *
+ * const Row = Schema.Struct({ name: Schema.String })
+ * const Offers = Remote.query("Offers", Schema.Array(Row))
+ *
+ * const read = (city: string) =>
+ *   SqlClient.SqlClient.use((sql) =>
+ *     sql<typeof Row.Type>`SELECT name FROM offers WHERE city = ${city} LIMIT 9`
+ *   )
+ * export const Routes = Web.layerAll(
+ *   [Web.servedQuery(Offers, read, { allow: () => Effect.succeed(true) })],
+ *   { path: "/api" }
+ * )
+ * ```
+ */
+export const servedQuery = <S extends Schema.Top, R = never>(
+  exposed: LiveQuery<S>,
+  read: (name: string) => Effect.Effect<NoInfer<S["Type"]>, unknown, R>,
+  options: QueryOptions
+): Served<Exclude<R, Scope.Scope>> => {
+  const query = exposed.type.name
+  const mistake = errorForMistakes(mistakesIn("Web.servedQuery", Known.servedQuery, options))
+  if (mistake !== undefined) throw mistake
+  const { allow, every = "1 second", maxBytes = 256 * 1024, maxOpen = 1000, recheckEvery, timeout = "5 seconds" } =
+    options
+  const [everyMs, timeoutMs] = [millisOfOption("every", every), millisOfOption("timeout", timeout)]
+  const recheckMs = millisOfOption("recheckEvery", recheckEvery ?? 1)
+  for (
+    const [option, value] of Object.entries({
+      every: everyMs,
+      timeout: timeoutMs,
+      recheckEvery: recheckMs,
+      maxOpen,
+      maxBytes
+    })
+  ) {
+    if (!(value > 0)) {
+      throw new InvalidInput({ what: `option ${option} for "${query}"`, detail: "give a value above 0" })
+    }
+  }
+  const callee = Effect.gen(function* () {
+    const nowMs = exactMs(yield* Effect.clockWith(Effect.succeed))
+    const [fork, services] = [yield* forkInScope, yield* Effect.context<Exclude<R, Scope.Scope>>()]
+    const rules = {
+      query,
+      read: (name: string) => Effect.provideContext(Effect.scoped(read(name)), services),
+      codec: codecOf(exposed.view),
+      everyMs,
+      timeoutMs,
+      maxOpen,
+      maxBytes
+    }
+    const queries = new OpenQueries(rules, { nowMs, fork, services, warn: throttledWarnings(nowMs, fork) })
+    return {
+      keyOf: ({ name }) => Effect.succeed(name),
+      // A name that is not open causes a run, and therefore counts towards `lookupsPerSecond`.
+      whereis: (name) => queries.isOpen(name as string) ? Effect.succeedSome(name) : Effect.succeedNone,
+      frames: (name, everyMs) => queries.frames(name, everyMs),
+      isPublicDetail: (detail) => Object.values(queries.details).includes(detail)
+    } satisfies CalledQuery
+  })
+  // The layer of the routes provides the scope.
+  const sworm = Effect.updateContext(callee, withoutSpan<Exclude<R, Scope.Scope> | Scope.Scope>) as Effect.Effect<
+    unknown,
+    never,
+    Exclude<R, Scope.Scope>
+  >
+  return { sworm, exposed, options: { allow, recheckEvery } }
+}
