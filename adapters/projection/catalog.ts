@@ -1,6 +1,7 @@
 /** Reads what PostgreSQL and SQLite know about a projection's table. */
 import { Effect } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
+import { sharedByCopies } from "../../src/services/extensionPoints.ts"
 
 /**
  * The kinds of columns that need different parameters. `"short text"` has a maximum length. `"any"` is a column of SQLite
@@ -23,8 +24,6 @@ export interface TableColumn {
   /** The declared type, for messages. */
   readonly type: string
   readonly kind: ColumnFamily
-  /** Whether an `INSERT` fails unless it has a value for this column. */
-  readonly isRequired: boolean
 }
 
 export const isSqlite = (sql: SqlClient.SqlClient): boolean =>
@@ -48,44 +47,33 @@ const kindInSqlite = (type: string): ColumnFamily =>
     ? "any"
     : "other"
 
-type ColumnRow = { readonly name: string; readonly type: string; readonly required: unknown }
+type ColumnRow = { readonly name: string; readonly type: string }
 
 const columnsInSqlite = (sql: SqlClient.SqlClient, table: string) => {
   const [name, schema = null] = partsOfName(sql, table).toReversed()
   return Effect.map(
-    sql<
-      ColumnRow
-    >`SELECT name, type, "notnull" AND dflt_value IS NULL AND NOT (pk AND upper(type) = 'INTEGER') AS required
-      FROM pragma_table_info(${name}, ${schema})`,
-    (rows) => rows.map(({ name, required, type }) => ({ name, type, kind: kindInSqlite(type), isRequired: !!required }))
+    sql<ColumnRow>`SELECT name, type FROM pragma_table_info(${name}, ${schema})`,
+    (rows) => rows.map(({ name, type }) => ({ name, type, kind: kindInSqlite(type) }))
   )
 }
 
-// A domain counts as its base type. A trigger that runs before each INSERT (type 7) may fill any column.
+// A domain counts as its base type. An array of bytes or of JSON would change the elements of an array literal.
 const columnsInPostgres = (sql: SqlClient.SqlClient, table: string) =>
-  Effect.map(
-    sql<ColumnRow & { readonly kind: ColumnFamily }>`SELECT CAST(a.attname AS TEXT) AS name,
-        format_type(a.atttypid, a.atttypmod) AS type,
-        CASE WHEN b.typname IN ('jsonb', 'json', 'numeric') THEN CAST(b.typname AS TEXT)
-          WHEN b.typname = 'bytea' THEN 'bytes'
-          WHEN b.typcategory = 'S' THEN CASE WHEN greatest(a.atttypmod, t.typtypmod) < 0 THEN 'text' ELSE 'short text' END
-          WHEN b.typcategory = 'D' THEN 'time'
-          WHEN b.typcategory = 'A' THEN 'array'
-          ELSE 'other' END AS kind,
-        a.attnotnull AND NOT a.atthasdef AND a.attidentity = '' AND t.typdefault IS NULL AND NOT EXISTS (
-          SELECT 1 FROM pg_trigger g WHERE g.tgrelid = a.attrelid AND g.tgtype & 7 = 7
-        ) AS required
-      FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid
-      JOIN pg_type b ON b.oid = CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END
-      WHERE a.attrelid = CAST(CAST(${
-      quotedName(sql, table)
-    } AS TEXT) AS regclass) AND a.attnum > 0 AND NOT a.attisdropped`,
-    (rows) => rows.map(({ kind, name, required, type }) => ({ name, type, kind, isRequired: required === true }))
-  )
+  sql<TableColumn>`SELECT CAST(a.attname AS TEXT) AS name, format_type(a.atttypid, a.atttypmod) AS type,
+      CASE WHEN b.typname IN ('jsonb', 'json', 'numeric') THEN CAST(b.typname AS TEXT)
+        WHEN b.typname = 'bytea' THEN 'bytes'
+        WHEN b.typcategory = 'S' THEN CASE WHEN greatest(a.atttypmod, t.typtypmod) < 0 THEN 'text' ELSE 'short text' END
+        WHEN b.typcategory = 'D' THEN 'time'
+        WHEN b.typcategory = 'A' AND b.typname NOT IN ('_bytea', '_json', '_jsonb') THEN 'array'
+        ELSE 'other' END AS kind
+    FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid
+    JOIN pg_type b ON b.oid = CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END
+    WHERE a.attrelid = CAST(CAST(${
+    quotedName(sql, table)
+  } AS TEXT) AS regclass) AND a.attnum > 0 AND NOT a.attisdropped`
 
 /** The columns of a table, as they are now. A migration may change them at any time, so each write reads them. */
 export interface TableColumns {
-  readonly all: ReadonlyArray<TableColumn>
   readonly find: (name: string) => TableColumn | undefined
 }
 
@@ -93,19 +81,19 @@ export const readColumns = (sql: SqlClient.SqlClient, table: string): Effect.Eff
   Effect.map(isSqlite(sql) ? columnsInSqlite(sql, table) : columnsInPostgres(sql, table), (all) => {
     const keyOf = (name: string): string => isSqlite(sql) ? name.toLowerCase() : name
     const byKey = new Map(all.map((column) => [keyOf(column.name), column]))
-    return { all, find: (name) => byKey.get(keyOf(partsOfName(sql, name).join("."))) }
+    return { find: (name) => byKey.get(keyOf(partsOfName(sql, name).join("."))) }
   })
 
 /** A SQLite database in memory has no file, and belongs to one client. */
-const idsOfMemoryDatabases = new WeakMap<object, string>()
+const idsOfMemoryDatabases = /* @__PURE__ */ sharedByCopies("idsOfMemoryDatabases", () => new WeakMap<object, string>())
 
 const placeInSqlite = Effect.fnUntraced(function* (sql: SqlClient.SqlClient, table: string) {
   const [name, schema = "main"] = partsOfName(sql, table).toReversed().map((part) => part.toLowerCase())
   const [database] = yield* sql<
     { readonly file: string }
   >`SELECT file FROM pragma_database_list WHERE lower(name) = ${schema}`
-  if (!idsOfMemoryDatabases.has(sql)) idsOfMemoryDatabases.set(sql, crypto.randomUUID())
-  return [database?.file || idsOfMemoryDatabases.get(sql), name]
+  if (!idsOfMemoryDatabases().has(sql)) idsOfMemoryDatabases().set(sql, crypto.randomUUID())
+  return [database?.file || idsOfMemoryDatabases().get(sql), name]
 })
 
 /** The states with which a server that only resembles PostgreSQL, or restricts the function, refuses to name its cluster. */

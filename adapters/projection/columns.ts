@@ -1,5 +1,5 @@
 /** Converts the fields of a projected row to SQL parameters, by each field's schema and by its column's type. */
-import { DateTime, Option, Schema, SchemaAST } from "effect"
+import { Option, Schema, SchemaAST } from "effect"
 import { fullShapeOf, type Shape } from "../../src/services/extensionPoints.ts"
 import type { ColumnFamily } from "./catalog.ts"
 
@@ -63,7 +63,7 @@ const parameterInPostgres = (field: FieldKind, column: ColumnFamily, { encoded, 
   const value = isJson ? JSON.stringify(json) : column === "numeric" && typeof json === "number" ? String(json) : json
   if (typeof value !== "string") return value
   // The offset before the name of the time zone has the instant.
-  if (column === "time" && DateTime.isDateTime(encoded)) return value.replace(/\[.*\]$/, "")
+  if (column === "time") return value.replace(/\[.*\]$/, "")
   return toStorableText(column === "jsonb" ? toStorableJson(value) : value)
 }
 

@@ -1,5 +1,5 @@
 /** The parts of a projection's identity that its schema and its table contribute. */
-import { Context, type Effect, type Schema } from "effect"
+import { Context, type Schema } from "effect"
 import { fullShapeOf, orUndefined, payloadFingerprint, type Shape } from "../../src/services/extensionPoints.ts"
 
 /** Describes the fields and kinds of values. It omits the checks, whose names may change with a release of Effect. */
@@ -24,16 +24,19 @@ const structureOf = (shape: Shape): string => {
 export const hashOfSchema = (schema: Schema.Top): string =>
   payloadFingerprint(orUndefined(() => structureOf(fullShapeOf(schema))))
 
-/** What a SQL table can tell about itself. A custom store tells nothing. */
-export interface TableIdentity<R> {
-  /** The options that select the table. */
-  readonly table: string
-  /** Identifies the table across all databases. */
-  readonly place: Effect.Effect<string, unknown, R>
-}
-
-/** The field of a `ProjectedTable` that has its `TableIdentity`. A wrapper copies the field when it spreads the table. */
+/** The field of a SQL table that has the options which select it. A wrapper copies the field when it spreads the table. */
 export const TABLE_IDENTITY: unique symbol = Symbol.for("sworm/projection/table")
+
+type OnPlace = (place: string) => void
+
+/**
+ * Receives the text that identifies a SQL table across all databases. The table reports it while `names` runs, because a
+ * wrapper may provide that stream with a client of its own.
+ */
+export const PlaceListener: Context.Reference<OnPlace | undefined> = Context.Reference<OnPlace | undefined>(
+  "sworm/projection/place",
+  { defaultValue: () => undefined }
+)
 
 /** How a SQL table handles the deletions of the current write. */
 export interface CurrentDeletions {

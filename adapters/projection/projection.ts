@@ -12,7 +12,7 @@ import {
   type ProjectionId,
   projectionsByClient
 } from "../../src/services/extensionPoints.ts"
-import { CurrentDeletions, hashOfSchema, TABLE_IDENTITY, type TableIdentity } from "./identity.ts"
+import { CurrentDeletions, hashOfSchema, PlaceListener, TABLE_IDENTITY } from "./identity.ts"
 
 /** A row for each process of a type. */
 export interface Projection<Row, Type extends Process.Any = Process.Any> {
@@ -154,12 +154,18 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
       return yield* reject("its table needs the function write and the stream names")
     }
     const { keyOf } = declaredSworms().get(sworm.receiver)!
-    const { [TABLE_IDENTITY]: identity } = table as { readonly [TABLE_IDENTITY]?: TableIdentity<R> }
+    const { [TABLE_IDENTITY]: identity } = table as { readonly [TABLE_IDENTITY]?: string }
+    const readPlace = Effect.gen(function* () {
+      let place: string | null = null
+      yield* Effect.provideContext(
+        Stream.runHead(table.names),
+        Context.add(services, PlaceListener, (found) => void (place = found))
+      )
+      return place
+    })
     const writer = projectionsByClient().get(yield* sworm)?.writer(id, {
-      table: identity?.table ?? "",
-      place: identity === undefined
-        ? Effect.succeed(null)
-        : abandonable(Effect.provideContext(identity.place, services)),
+      table: identity ?? "",
+      place: identity === undefined ? Effect.succeed(null) : abandonable(readPlace),
       rowOf: (state) => {
         const row = projection.select(state)
         // Encoding throws for a row that doesn't match its schema, so that such a row never reaches the table.

@@ -75,18 +75,26 @@ export class RowWrites {
     }
   )
 
-  /** Fails unless the table can take the projection's rows. Any other table is the wrong one, and must lose no row. */
-  readonly requireWritable: TableRequest<unknown> = Effect.suspend((): TableRequest<unknown> => {
+  /** Runs a statement, and undoes its changes or its failure. */
+  #undone<A>(statement: TableRequest<A>): TableRequest<A> {
     const sql = this.#sql
-    const written = this.#columnNames.map(this.#columns.find)
-    const unfilled = this.#columns.all.find((column) => column.isRequired && !written.includes(column))
-    if (unfilled !== undefined) {
-      return Effect.fail(`the column "${unfilled.name}" is NOT NULL and has no default, but the row has no such field`)
-    }
-    // Planning a statement checks the columns, the unique key and the privileges, and fires no trigger.
-    const nulls = sql.csv(this.#columnNames.map(() => "NULL"))
-    return sql`EXPLAIN ${this.#upsertOf(sql`VALUES (${nulls})`)}`.unprepared
-  })
+    return sql`SAVEPOINT sworm_probe`.pipe(
+      Effect.andThen(Effect.result(statement)),
+      Effect.tap(sql`ROLLBACK TO SAVEPOINT sworm_probe`),
+      Effect.tap(sql`RELEASE SAVEPOINT sworm_probe`),
+      Effect.flatMap(Effect.fromResult)
+    )
+  }
+
+  /**
+   * Fails unless the table can take the projection's rows. Any other table is the wrong one, and must lose no row. The
+   * test writes one of these rows again, with only the projection's columns.
+   */
+  #requireWritable(rows: Statement.Fragment): TableRequest<unknown> {
+    const sql = this.#sql
+    const columns = sql.csv(this.#columnNames.map((column) => sql`t.${sql(column)}`))
+    return this.#undone(sql`${this.#upsertOf(sql`SELECT ${columns} FROM ${rows} LIMIT 1`)}`.unprepared)
+  }
 
   #hasName(names: ReadonlyArray<string>): Statement.Fragment {
     const sql = this.#sql
@@ -103,10 +111,7 @@ export class RowWrites {
     }
     const probe = sql`SELECT 1 FROM ${sql(table)} AS t WHERE false AND ${this.#hasName(names)}`.unprepared
     const halves = names.length === 1 ? [] : Array.splitAt(names, names.length >> 1)
-    return sql`SAVEPOINT sworm_names`.pipe(
-      Effect.andThen(Effect.catchIf(Effect.as(probe, true), isBadValue, () => Effect.succeed(false))),
-      Effect.tap(sql`ROLLBACK TO SAVEPOINT sworm_names`),
-      Effect.tap(sql`RELEASE SAVEPOINT sworm_names`),
+    return this.#undone(Effect.catchIf(Effect.as(probe, true), isBadValue, () => Effect.succeed(false))).pipe(
       Effect.flatMap((arePossible) =>
         arePossible
           ? Effect.succeed(names)
@@ -127,6 +132,7 @@ export class RowWrites {
         const [rowVersion, minVersion] = [sql`coalesce(t.${sql(versionColumn)}, 0)`, minVersionOf(names[0])]
         const rows = sql`${sql(table)} AS t WHERE ${this.#hasName(names)} AND ${rowVersion} <= ${version}
           ${minVersion > 0 ? sql`AND ${rowVersion} >= ${minVersion}` : sql``}`
+        yield* this.#requireWritable(rows)
         yield* sql`DELETE FROM ${rows}`.unprepared
         const [survivor] = yield* sql<NameRow>`SELECT CAST(t.${sql(nameColumn)} AS TEXT) AS name FROM ${rows} LIMIT 1`
           .unprepared

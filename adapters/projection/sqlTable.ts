@@ -5,7 +5,7 @@ import { Sworm, SwormError } from "../../mod.ts"
 import type { ProjectedChange, ProjectedTable, Projection } from "./projection.ts"
 import { readColumns, readPlace } from "./catalog.ts"
 import { columnsOf } from "./columns.ts"
-import { TABLE_IDENTITY, type TableIdentity } from "./identity.ts"
+import { PlaceListener, TABLE_IDENTITY } from "./identity.ts"
 import { RowWrites } from "./rowWrites.ts"
 import { defaultTombstones, Tombstones } from "./tombstones.ts"
 import { inInterruptibleTransaction } from "./transaction.ts"
@@ -66,7 +66,6 @@ export const sqlTable = <Row extends object>(
         const current = yield* deletions.withoutDeleted(changes, version)
         const deleted = current.filter(({ row }) => row === undefined).map(({ name }) => name)
         if (Array.isArrayNonEmpty(deleted)) {
-          yield* writes.requireWritable
           yield* deletions.add(deleted, version)
           yield* writes.delete(deleted, version)
         }
@@ -90,7 +89,8 @@ export const sqlTable = <Row extends object>(
   })
 
   const readNames = Effect.fnUntraced(function* (after: string | undefined) {
-    const sql = yield* SqlClient.SqlClient
+    const [sql, onPlace] = [yield* supportedClient, yield* PlaceListener]
+    if (onPlace !== undefined) onPlace(yield* readPlace(sql, table))
     const column = sql`t.${sql(nameColumn)}`
     const page = yield* sql<{ readonly name: string }>`SELECT CAST(${column} AS TEXT) AS name FROM ${sql(table)} AS t
       WHERE ${after === undefined ? sql`${column} IS NOT NULL` : sql`${column} > ${after}`}
@@ -99,10 +99,7 @@ export const sqlTable = <Row extends object>(
     return [names, names.length < NAMES_PER_PAGE ? Option.none() : Option.some(names.at(-1))] as const
   })
 
-  const identity: TableIdentity<SqlClient.SqlClient> = {
-    table: JSON.stringify([table, nameColumn, versionColumn]),
-    place: Effect.flatMap(supportedClient, (sql) => readPlace(sql, table))
-  }
+  const identity = JSON.stringify([table, nameColumn, versionColumn])
   const names = Stream.paginate(undefined as string | undefined, readNames)
   return Object.assign({ write, names }, { [TABLE_IDENTITY]: identity })
 }

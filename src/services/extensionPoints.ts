@@ -19,6 +19,7 @@ export type { ProjectionId } from "../protocol/rules/projections.ts"
 export type { Shape } from "../protocol/rules/schemaShapes.ts"
 export { millisOfOption } from "../util/durations.ts"
 export { orUndefined } from "../util/orUndefined.ts"
+export { sharedByCopies } from "../util/sharedByCopies.ts"
 
 // ---- for inboxes
 

@@ -34,7 +34,7 @@ const IN_JSON = {
   fraction: "1798968000.123456"
 }
 const IN_TEXT = { string: "it's \\ ok", bigint: "1152921504606846977", date: "2027-01-03T14:00:00.123Z", some: SOME }
-const INSTANTS = (text: string): Stored => ({ date: text, utc: text, zoned: text, none: null })
+const INSTANTS = (text: string): Stored => ({ date: text, utc: text, zoned: text, zonedText: text, none: null })
 
 const inPostgres: Expectations = {
   TEXT: {

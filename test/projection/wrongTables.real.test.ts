@@ -1,11 +1,12 @@
 // A node whose projection is pointed at a table that is not its own, or is shared, on SQLite and on PostgreSQL.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Logger, Schema, type Scope } from "effect"
+import { type Context, Effect, Layer, Logger, Schema, type Scope, Stream } from "effect"
 import { SqlClient } from "effect/sql"
 import type { Memory } from "@sworm/sworm"
 import * as Postgres from "@sworm/sworm/postgres"
 import * as Projection from "@sworm/sworm/projection"
 import * as Setup from "@sworm/sworm/setup"
+import { TestCluster } from "@sworm/sworm/testing"
 import { timeout_ms, waitUntil } from "../cluster/wait.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { layerSqliteClient } from "../sql/clients.ts"
@@ -116,6 +117,31 @@ describe.each(["SQLite", "PostgreSQL"])("a table in %s", (kind) => {
     yield* waitUntil("the monitor has noticed", Effect.map(kinds, (found) => found.includes("shared table")))
   })
 
+  test("keeps its rows if it has the right names, but rejects every row", function* () {
+    yield* create("typed", ", CHECK (total > 100)")
+    yield* query("INSERT INTO typed VALUES ('closed', 1, 700), ('open', 1, 700)")
+    const { run, warnings } = yield* startNode(open.writingTo(tableOf("typed")))
+    yield* run(
+      Effect.all([open.add("closed", "open"), open.add("closed"), Projection.rebuild(open.Billing, open.Report)])
+    )
+    yield* waitUntil("a row is rejected", Effect.sync(() => warnings.join().includes("can't write the row")))
+    yield* run(Effect.flip(Projection.caughtUp(open.Billing, open.Report, { timeout: "1 second" })))
+    same(yield* namesIn("typed"), ["closed", "open"])
+  })
+
+  test("is written through a wrapper that provides a client of its own", function* () {
+    yield* create("wrapped")
+    const [table, sql] = [tableOf("wrapped"), yield* Effect.context<SqlClient.SqlClient>()]
+    const wrapper = {
+      ...table,
+      write: (changes: Parameters<typeof table.write>[0]) => Effect.provideContext(table.write(changes), sql),
+      names: Stream.provideContext(table.names, sql)
+    }
+    const { run } = yield* startNode(Layer.provide(open.writingTo(wrapper), Layer.fresh(layerSqliteClient(":memory:"))))
+    yield* run(Effect.andThen(open.add("ada"), open.caughtUp))
+    same(yield* namesIn("wrapped"), ["ada"])
+  })
+
   test("logs a row that survives its deletion, and catches up", function* () {
     yield* create("kept")
     yield* kind === "SQLite"
@@ -145,6 +171,31 @@ it.live("two tables of one name in different databases are not shared", () =>
     yield* run(Effect.all([add("ada"), one.caughtUp, other.caughtUp]))
     same(yield* run(outcomeOf(one.caughtUp)), "caught up")
   })), timeout_ms)
+
+it("after a restart with another database, `caughtUp` waits until that database has all rows", async () => {
+  const programOn = (database: Context.Context<SqlClient.SqlClient>) =>
+    Layer.provide(open.writingTo(tableOf("report")), Layer.succeedContext(database))
+  const openDatabase = Effect.tap(
+    Layer.build(Layer.fresh(layerSqliteClient(":memory:"))),
+    (database) => Effect.provideContext(create("report"), database)
+  )
+  await Effect.runPromise(
+    Effect.scoped(
+      Effect.flatMap(
+        Effect.all([openDatabase, openDatabase]),
+        ([first, second]) =>
+          Effect.promise(() =>
+            TestCluster.run(programOn(first), { nodes: ["a"] }, function* (cluster) {
+              yield* cluster.on("a", Effect.andThen(open.add("ada", "bo"), open.caughtUp))
+              yield* cluster.restart("a", { program: programOn(second) })
+              yield* cluster.on("a", open.caughtUp)
+              same(yield* Effect.provideContext(namesIn("report"), second), ["ada", "bo"])
+            })
+          )
+      )
+    )
+  )
+}, timeout_ms)
 
 needing(withPostgres).describe("a table in PostgreSQL", () => {
   it.live("deletes the possible names of a batch, and counts the others as deleted", () =>

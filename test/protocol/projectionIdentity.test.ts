@@ -47,7 +47,7 @@ it("a request confirms only the rebuild that is already due", () => {
   expect(requestRebuild(built, hostsOf({}), 0, 0).isConfirmed).toBe(false)
   const confirmed = requestRebuild(built, hostsOf({ version: "2" }), 0, 0)
   expect(confirmed.isConfirmed).toBe(true)
-  expect(beginRebuild(confirmed, { ...writer, version: "2" })).toEqual({ ...built, version: "2" })
+  expect(beginRebuild(confirmed, { ...writer, version: "2" })).toEqual({ ...built, version: "2", hasChanged: true })
 })
 
 it("a requested rebuild is repeated if all older hosts leave within a day", () => {

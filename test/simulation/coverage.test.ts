@@ -142,9 +142,10 @@ const unsimulatedSets: Exemptions = {
   "postgres postgresOnClient postgresClient etcd etcdClient sql sqlite backup fileSystem":
     "They need real databases or files.",
   "webSockets dns kubernetes consul multicast etcdSource setup start": "They need a real network.",
-  "web webPath served webHandlers webServer expose connect promiseCall observe": "They need real HTTP.",
+  "web webPath served servedQuery webHandlers webServer expose connect promiseCall observe": "They need real HTTP.",
   "node backend": 'The set "memory" includes them.',
   "network": "A world makes its own network.",
+  "testCluster": "A test cluster is itself a simulation.",
   "spread placement": PURE
 }
 

@@ -9,7 +9,10 @@ const MAX_PARTS = 300
 const MAX_VISITED_PARTS = 10_000
 const MAX_DEPTH = 20
 
-const describeSchema = (schema: Schema.Top): { readonly shape: Shape; readonly partCount: number } => {
+const describeSchema = (
+  schema: Schema.Top,
+  describeOne: typeof describeNode
+): { readonly shape: Shape; readonly partCount: number } => {
   const ancestors: Array<SchemaAST.AST> = []
   let partCount = 0
   const describe = (ast: SchemaAST.AST): Shape => {
@@ -18,7 +21,7 @@ const describeSchema = (schema: Schema.Top): { readonly shape: Shape; readonly p
       return { is: "cut", hash: 0 }
     }
     ancestors.push(ast)
-    const shape = describeNode(ast, describe)
+    const shape = describeOne(ast, describe)
     ancestors.pop()
     return shape
   }
@@ -27,12 +30,21 @@ const describeSchema = (schema: Schema.Top): { readonly shape: Shape; readonly p
 }
 
 export const shapeOf = (schema: Schema.Top): Shape => {
-  const { partCount, shape } = describeSchema(schema)
+  const { partCount, shape } = describeSchema(schema, describeNode)
   return partCount > MAX_PARTS ? { is: "cut", hash: hashOf(shape) } : shape
 }
 
-/** Returns the shape of a schema, however large it is. */
-export const fullShapeOf = (schema: Schema.Top): Shape => describeSchema(schema).shape
+/** Returns the shape of a schema, however large it is. Unlike the shape that nodes compare, it also describes enums. */
+export const fullShapeOf = (schema: Schema.Top): Shape =>
+  describeSchema(
+    schema,
+    (ast, describe) =>
+      ast._tag === "Enum"
+        ? unionOf(
+          ast.enums.map(([, value]): Shape => ({ is: "only", type: typeof value, value: JSON.stringify(value) }))
+        )
+        : describeNode(ast, describe)
+  ).shape
 
 const describeNode = (ast: SchemaAST.AST, describe: (ast: SchemaAST.AST) => Shape): Shape => {
   switch (ast._tag) {

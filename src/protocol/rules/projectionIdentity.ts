@@ -11,7 +11,7 @@ export interface ProjectionIdentity {
   readonly schema: string | null
   /** The option `version`, which is empty if the projection has none. */
   readonly version: string
-  /** Names the table. A host without a writer has no table. */
+  /** Names the table. It is empty for a custom store. A host without a writer has no table. */
   readonly table: string | null
 }
 
@@ -42,6 +42,8 @@ export interface IdentityRecord extends ProjectionIdentity {
   readonly isOutdated: boolean
   /** Whether that rebuild may begin although the table looks foreign. */
   readonly isConfirmed: boolean
+  /** Whether the identity has ever changed, so that a program of 0.5.0 would have an earlier one. */
+  readonly hasChanged: boolean
   readonly repeats: ReadonlyArray<RebuildToRepeat>
 }
 
@@ -51,6 +53,7 @@ export const NO_IDENTITY_RECORD: IdentityRecord = {
   sinceVersion: 0,
   isOutdated: false,
   isConfirmed: false,
+  hasChanged: false,
   repeats: []
 }
 
@@ -99,6 +102,18 @@ export const requestRebuild = (
   return { ...observed, isConfirmed: observed.isOutdated, repeats }
 }
 
+/**
+ * Whether the stored identity can't be trusted until a writer has started. The program may have another database under the
+ * same table name, or a writer of 0.5.0 may have run in between, which knows no identities.
+ */
+export const awaitsWriter = (
+  record: IdentityRecord,
+  hosts: ReadonlyArray<ProjectionHost>,
+  writerBoot: number | undefined
+): boolean =>
+  !isDeployUnfinished(hosts) && !hosts.some(({ boot }) => boot === writerBoot) &&
+  hosts.some(({ table }) => table !== null && (table !== "" || record.hasChanged))
+
 /** A writer, and the table to which it writes. */
 export interface WriterIdentity extends ProjectionIdentity {
   readonly place: string | null
@@ -130,5 +145,6 @@ export const beginRebuild = (record: IdentityRecord, writer: WriterIdentity): Id
   schema: writer.schema,
   version: writer.version,
   isOutdated: false,
-  isConfirmed: false
+  isConfirmed: false,
+  hasChanged: true
 })

@@ -4,6 +4,7 @@ import { isProjection } from "../../model/hosted/declaredIndexes.ts"
 import type { NodeProjections, ProjectionStatus, ProjectionTarget } from "../../model/hosted/projections.ts"
 import type { Core } from "../../node/core.ts"
 import {
+  awaitsWriter,
   identitiesDiffer,
   type IdentityRecord,
   requestRebuild,
@@ -134,6 +135,11 @@ export class Projections implements NodeProjections {
       let refusal: string | undefined
       const checkBuild = Effect.gen({ self: this }, function* () {
         yield* this.#hosted(id)?.hurry ?? Effect.void
+        // This is read first, because a writer stores its boot after it has checked the identity.
+        const [{ writerBoot }, { record }] = [yield* stored.record(), yield* readIdentity(stored)]
+        if (awaitsWriter(record, projectionHosts(this.#core, stored.prefix), writerBoot)) {
+          return `no writer has reached its table. ${WRITER_ADVICE}`
+        }
         const current = yield* readStatus(stored)
         refusal = whyNeedsOperator(current)
         if (current.waitsFor === "deploy") return UNFINISHED_DEPLOY

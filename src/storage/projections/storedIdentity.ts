@@ -32,6 +32,7 @@ const ItemJson = Schema.fromJsonString(Schema.Struct({
     sinceVersion: Schema.Int,
     isOutdated: Schema.Boolean,
     isConfirmed: Schema.Boolean,
+    hasChanged: Schema.Boolean,
     repeats: Schema.Array(Schema.Struct({ boot: Schema.Finite, untilMs: Schema.Finite }))
   })
 }))

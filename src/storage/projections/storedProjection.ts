@@ -42,6 +42,8 @@ export interface ProjectionRecord {
   readonly compared: { readonly generation: number; readonly atMs: number; readonly unknownRows: number } | null
   /** Whether the writer's last attempt to check the table's names has failed. The monitor may run on another node. */
   readonly hasComparisonFailed: boolean
+  /** The boot of the last node whose writer has checked the table's identity. A writer of 0.5.0 drops this field. */
+  readonly writerBoot?: number
 }
 
 const RecordJson = Schema.fromJsonString(Schema.Struct({
@@ -50,7 +52,8 @@ const RecordJson = Schema.fromJsonString(Schema.Struct({
   requests: Schema.Int,
   mayDelete: Schema.Literals(["none", "few", "all"]),
   compared: Schema.NullOr(Schema.Struct({ generation: Schema.Int, atMs: Schema.Finite, unknownRows: Schema.Int })),
-  hasComparisonFailed: Schema.Boolean
+  hasComparisonFailed: Schema.Boolean,
+  writerBoot: Schema.optionalKey(Schema.Finite)
 }))
 
 const NO_RECORD: ProjectionRecord = {

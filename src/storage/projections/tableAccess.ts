@@ -9,7 +9,13 @@ import type { ProjectionId } from "../../protocol/rules/projections.ts"
 import { isEmptyRow } from "../../protocol/rules/rows.ts"
 import { observed, readIdentity, type StoredIdentity, updateIdentity } from "./storedIdentity.ts"
 import { checkSample } from "./tableComparison.ts"
-import { MAX_CONCURRENT_STATES, warnOfProjection, type WriterContext } from "./writerContext.ts"
+import {
+  MAX_CONCURRENT_STATES,
+  TABLE_TIMEOUT_MS,
+  TABLE_TIMEOUT_REASON,
+  warnOfProjection,
+  type WriterContext
+} from "./writerContext.ts"
 
 /**
  * Versions are timestamps. In a table that 0.5.0 has begun to fill, the rows from this version on, which is in the year
@@ -20,10 +26,14 @@ const FIRST_TIMESTAMP_VERSION = 2 ** 40
 export class TableAccess {
   readonly #writing: WriterContext
   readonly #startedMs: number
+  readonly #onStarted: () => void
   #identity: WriterIdentity | undefined
+  /** Whether the table has accepted a row of this writer. */
+  hasAcceptedRow = false
 
-  constructor(writing: WriterContext) {
+  constructor(writing: WriterContext, onStarted: () => void) {
     this.#writing = writing
+    this.#onStarted = onStarted
     this.#startedMs = Math.floor(writing.stored.core.parts.wallMs())
   }
 
@@ -31,12 +41,21 @@ export class TableAccess {
   readonly identity: Effect.Effect<WriterIdentity, unknown> = Effect.gen({ self: this }, function* () {
     if (this.#identity !== undefined) return this.#identity
     const { identity, stored, target } = this.#writing
-    const isInherited = (yield* readIdentity(stored)).record.table === null &&
-      (yield* stored.record()).compared !== null
+    const readPlace = Effect.timeoutOrElse(target.place, {
+      duration: TABLE_TIMEOUT_MS,
+      orElse: () => Effect.fail(TABLE_TIMEOUT_REASON)
+    })
+    const [{ record }, { compared, writerBoot }] = [yield* readIdentity(stored), yield* stored.record()]
+    const isInherited = record.table === null && compared !== null
     const sinceVersion = Math.max(1, isInherited ? Math.min(FIRST_TIMESTAMP_VERSION, this.#startedMs) : this.#startedMs)
-    const writer = { ...identity, place: yield* target.place, sinceVersion }
+    const writer = { ...identity, place: yield* readPlace, sinceVersion }
+    if (record.hasChanged && writerBoot === undefined) {
+      yield* updateIdentity(stored, (old) => ({ ...old, isOutdated: true }))
+    }
     yield* this.#admit(writer)
     yield* checkSample(this.#writing)
+    yield* stored.update(() => ({ writerBoot: stored.core.parts.node.boot }))
+    this.#onStarted()
     return this.#identity = writer
   })
 
@@ -77,6 +96,7 @@ export class TableAccess {
             "check that row-level security permits DELETE, and then rebuild the projection"
         )
       yield* target.write(rows, version, { keepsRowsBelow: keepsOlderRows ? record.sinceVersion : 0, onSurvivor })
+      this.hasAcceptedRow ||= rows.some(([, row]) => row !== undefined)
     }
   )
 

@@ -20,16 +20,16 @@ const COMPARE_UNKNOWN_EVERY_MS = 3_600_000
 
 /** Counts the first `limit` rows of the table, and marks the superfluous ones, as far as `marks` allows. */
 const scanTable = Effect.fnUntraced(
-  function* (writing: WriterContext, marks: "none" | "known" | "all", limit: number) {
+  function* (writing: WriterContext, marks: "none" | "unregistered" | "known" | "all", limit: number) {
     const { stored: { prefix, rows }, target } = writing
     const counts = { all: 0, unknown: 0, superfluous: 0 }
     const visit = (name: string) =>
-      Effect.flatMap(readExpectedRow(writing, name), ({ isKnown, row }) => {
+      Effect.flatMap(readExpectedRow(writing, name), ({ isKnown, isUnregistered, row }) => {
         counts.all++
         if (!isKnown) counts.unknown++
         const isSuperfluous = row._tag === "Success" && row.success === undefined
         if (isSuperfluous) counts.superfluous++
-        const mayMark = marks === "all" || (marks === "known" && isKnown)
+        const mayMark = { none: false, unregistered: isUnregistered, known: isKnown, all: true }[marks]
         return isSuperfluous && mayMark ? rows.addMarker(prefix, name) : Effect.void
       })
     yield* target.names.pipe(
@@ -63,14 +63,14 @@ export const remainingValidityMs = ({ compared }: ProjectionRecord, wallMs: numb
 const warnOfUnknownRows = ({ stored }: WriterContext, count: number): void =>
   warnOfProjection(stored, "unknown", `${describeUnknownRows(count)}: ${UNKNOWN_ROWS_ADVICE}`)
 
-/** Checks the table before an automatic rebuild, which would overwrite the rows of a wrong table. Marks nothing. */
+/** Checks the table before an automatic rebuild, which would overwrite the rows of a wrong table. */
 export const checkIfForeign = Effect.fnUntraced(function* (
   writing: WriterContext
 ): Effect.fn.Return<"own" | "foreign" | "still foreign", unknown> {
   const { stored } = writing
   const [before, atMs] = [yield* stored.record(), stored.core.parts.wallMs()]
   if ((before.compared?.unknownRows ?? 0) > 0 && remainingValidityMs(before, atMs) > 0) return "still foreign"
-  const { all, unknown } = yield* scanTable(writing, "none", Infinity)
+  const { all, unknown } = yield* scanTable(writing, "unregistered", Infinity)
   if (mayDeleteUnknown(before.mayDelete, unknown, all)) return "own"
   warnOfUnknownRows(writing, unknown)
   // No build has the generation -1, so the table is compared again after the rebuild.
@@ -80,7 +80,7 @@ export const checkIfForeign = Effect.fnUntraced(function* (
 })
 
 /** Compares the table after each build, on request, and once a day. Returns whether it has done so. */
-export const compareIfDue = (writing: WriterContext): Effect.Effect<boolean, unknown> =>
+export const compareIfDue = (writing: WriterContext, hasAcceptedRow: boolean): Effect.Effect<boolean, unknown> =>
   Effect.gen(function* () {
     const { stored } = writing
     const before = yield* stored.record()
@@ -90,6 +90,8 @@ export const compareIfDue = (writing: WriterContext): Effect.Effect<boolean, unk
       if (hasComparisonFailed) yield* stored.update(() => ({ hasComparisonFailed: false }))
       return false
     }
+    // A table that has the right names, but rejects every row, may still be the wrong one.
+    if (mayDelete === "none" && !hasAcceptedRow && (yield* stored.markers(undefined, 1)).length > 0) return false
 
     const { all, superfluous, unknown } = yield* scanTable(writing, "none", Infinity)
     const isOwnTable = mayDeleteUnknown(mayDelete, unknown, all)

@@ -17,11 +17,11 @@ export const runWriter = (
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
     const { stored } = writing
-    const table = new TableAccess(writing)
     const onProgress = (): void => {
       triggers.progress.fire()
       triggers.activity.fire()
     }
+    const table = new TableAccess(writing, onProgress)
     const drain = new MarkerDrain(writing, table, onProgress)
     // A pass fails only with the store, and `StoreRequests` has logged that failure.
     const drainMarkers = Effect.match(drain.pass, {
@@ -31,7 +31,9 @@ export const runWriter = (
     const maintainTable = Effect.gen(function* () {
       const { record, sharers } = yield* table.admit
       if (sharers.length > 0) return 0
-      if (yield* record.isOutdated ? rebuildIfReady(writing, table, record) : compareIfDue(writing)) onProgress()
+      if (
+        yield* record.isOutdated ? rebuildIfReady(writing, table, record) : compareIfDue(writing, table.hasAcceptedRow)
+      ) onProgress()
       if (!isPrivate() || (yield* stored.build()).phase !== "whole") return 0
       return remainingValidityMs(yield* stored.record(), stored.core.parts.wallMs())
     }).pipe(Effect.catchCause((cause) =>

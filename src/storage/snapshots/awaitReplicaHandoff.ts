@@ -49,14 +49,21 @@ const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Eff
   })
   const others = members.view().active.filter(({ id }) => id !== node.id)
   if (names.length === 0 || others.length === 0) return Effect.void
-  const handOverName = ([sworm, name]: typeof names[number], at: number): Effect.Effect<void> => {
-    const { id } = core.hosts.of(sworm).find((host) => host.id !== node.id) ?? others[at % others.length]!
-    const send = (snapshot: Snapshot) =>
-      Effect.ignore(requests.ask(id, Method.keep, { sworm, name, snapshot }, TIMEOUT_MS))
-    return Effect.forEach(table.of(keyOf(sworm, name)), send, { discard: true })
-  }
+  const silentIds = new Set<string>()
+  const send = Effect.fnUntraced(function* (sworm: string, name: string, snapshot: Snapshot) {
+    const hostIds = core.hosts.of(sworm).map(({ id }) => id).filter((id) => id !== node.id)
+    // Another node may have crashed as well, or have no room.
+    for (const id of new Set([...hostIds, ...others.map((other) => other.id)])) {
+      if (silentIds.has(id)) continue
+      const reply = yield* Effect.option(requests.ask(id, Method.keep, { sworm, name, snapshot }, TIMEOUT_MS))
+      if (reply._tag === "None") silentIds.add(id)
+      else if (reply.value.outcome !== "full") return
+    }
+  })
+  const handOverName = ([sworm, name]: typeof names[number]): Effect.Effect<void> =>
+    Effect.forEach(table.of(keyOf(sworm, name)), (snapshot) => send(sworm, name, snapshot), { discard: true })
   return Effect.asVoid(
-    Effect.timeoutOption(Effect.forEach(names, handOverName, { concurrency: CONCURRENCY }), TIMEOUT_MS)
+    Effect.timeoutOption(Effect.forEach(names, handOverName, { concurrency: CONCURRENCY }), 3 * TIMEOUT_MS)
   )
 }
 

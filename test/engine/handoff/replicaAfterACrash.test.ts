@@ -11,13 +11,15 @@ const Counter = Process.make("Counter", { state: Schema.Int, snapshot: "eachCall
 
 const cases = (["gossip", "etcd"] as const).flatMap((backend) =>
   [steer, Placement.keepMajority(steer)].flatMap((placement) =>
-    [0, 5000].map((afterMs) => ({ backend, placement, afterMs }))
+    [0, 5000].map((afterMs) => ({ backend, placement, afterMs, killed: ["d"] }))
   )
 )
+// The first node that the replica tries has crashed as well, a little later.
+cases.push({ backend: "etcd", placement: steer, afterMs: 3000, killed: ["d", "b"] })
 
 it.each(cases)(
   "the state survives a leave $afterMs ms after the crash, on $backend with $placement.name",
-  ({ afterMs, backend, placement }) => {
+  ({ afterMs, backend, killed, placement }) => {
     class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false, placement }) {}
     const handlers = Counters.toLayer(Counter, {
       init: () => Effect.succeed(0),
@@ -26,10 +28,9 @@ it.each(cases)(
     const options = { backend, database: false, nodes: ["a", "b", "c", "d"] }
     return TestCluster.run(Layer.provide(Counters.layer, handlers), options, function* (cluster) {
       // The placement puts this process on "d", and its replica on "a".
-      const counter = cluster.client(Counters, "b").ensure(Counter, "one@d", {})
+      const counter = cluster.client(Counters, "c").ensure(Counter, "one@d", {})
       yield* counter.Add()
-      yield* cluster.kill("d")
-      yield* cluster.advance(afterMs)
+      for (const node of killed) yield* Effect.andThen(cluster.kill(node), cluster.advance(afterMs))
       yield* cluster.stop("a")
       expect(yield* counter.Add()).toBe(2)
     })

@@ -77,6 +77,20 @@ describe.each(["strict", "gossip"] as const)(
       }
     })
 
+    it("a projection with a version is rebuilt again if the old release has run in between, unseen by any host", async () => {
+      const old = (await importWithRelease<{ billing: typeof billing }>(latest, "billing.ts", SOURCES)).billing
+      const table = new MemoryTable()
+      const next = projectedProgram((total) => ({ total: 10 * total }), { version: 2 }).writingTo(table)
+      const { deploy, run } = await open(backend, next, ["a"])
+      await run(Effect.andThen(add("n0"), billing.caughtUp))
+      await deploy(old.writingTo(table), ["a"], OLD)
+      await run(Effect.andThen(add("n0"), Effect.sleep("20 seconds")))
+      same(table.totals, { n0: 2 })
+      await deploy(next, ["a"])
+      await run(billing.caughtUp)
+      same(table.totals, { n0: 20 })
+    })
+
     it("a client of either version queries an index through the hosts of the other version", async () => {
       const withIndex = (library: typeof today) => {
         const program = plainProgram(library)
