@@ -24,10 +24,7 @@ export const writeChunks = async (dist: string, entries: ReadonlyArray<string>):
     paths: { "#ws": "ws" },
     generatedCode: "es2015",
     hoistTransitiveImports: false,
-    minifyInternalExports: false,
-    // The source maps point to the package's file for each module, so they need no copy of the sources.
-    sourcemap: true,
-    sourcemapExcludeSources: true
+    minifyInternalExports: false
   })
   await build.close()
 }

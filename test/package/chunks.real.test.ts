@@ -1,7 +1,7 @@
 // Builds the package, and checks that runtimes load its chunks while bundlers get a file for each module.
 import { execFileSync } from "node:child_process"
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
-import { dirname, join } from "node:path"
+import { join } from "node:path"
 import { beforeAll, describe, expect, it } from "vitest"
 import { makeConsumer } from "../../scripts/package/consumer.ts"
 import { root, runScript } from "../../scripts/run.ts"
@@ -59,19 +59,12 @@ needing(onNode).describe("the built package", () => {
     expect(added.length, added.join("\n")).toBeLessThan(70)
   })
 
-  it("has each module in one chunk only", () => {
-    const modules = readdirSync(join(folder, PACKAGE), { recursive: true, encoding: "utf8" })
-      .filter((path) => path.endsWith(".js.map"))
-      .flatMap((map) =>
-        (JSON.parse(read(join(PACKAGE, map))).sources as Array<string>).map((source) => join(dirname(map), source))
-      )
-    expect(modules).toContain("src/Process.js")
-    expect(modules.filter((module, at) => modules.indexOf(module) !== at)).toEqual([])
-  })
-
-  it("names the module in a stack trace if source maps are enabled", { timeout }, () => {
-    const stack = evaluate("node", `process.setSourceMapsEnabled(true)\n${printStack}`)
-    expect(stack).toMatch(/@sworm\/sworm\/src\/Process\.js:\d+/)
+  it("has shared code in one chunk only, and no source maps", () => {
+    const files = readdirSync(join(folder, PACKAGE), { recursive: true, encoding: "utf8" })
+    const chunks = files.filter((path) => /^chunks\/.*\.js$/.test(path)).map((path) => read(join(PACKAGE, path)))
+    expect(chunks.filter((chunk) => chunk.includes("class Directory {"))).toHaveLength(1)
+    expect(chunks.filter((chunk) => chunk.includes("sourceMappingURL"))).toEqual([])
+    expect(files.filter((path) => path.endsWith(".map"))).toEqual([])
   })
 
   describe.each(runtimeNames)("on %s", { timeout }, (name) => {
