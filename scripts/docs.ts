@@ -1,5 +1,5 @@
-// The site: `build` writes the generated pages, builds docs/.vitepress/dist and looks for broken links. `serve` does the same
-// and then serves the result. `dev` serves the sources and follows changes. `SITE_BASE` sets the site's path on its server.
+// Writes the site's generated pages, builds docs/.vitepress/dist and looks for broken links. `--serve` then serves the result.
+// `--dev` serves the sources instead, and follows changes. `SITE_BASE` sets the site's path on its server.
 import { join } from "node:path"
 import process from "node:process"
 import { badSiteLinks } from "./links.ts"
@@ -14,7 +14,9 @@ const runTool = (path: string, args: ReadonlyArray<string>): Promise<Outcome> =>
   return run(command, [...largeHeapFlags(name), ...argsFor(join(root, "node_modules", path), args)])
 }
 
-const [command, ...options] = process.argv.slice(2)
+const args = process.argv.slice(2)
+const command = args.includes("--dev") ? "dev" : args.includes("--serve") ? "serve" : "build"
+const options = args.filter((arg) => arg !== `--${command}`)
 const folder = join(root, "docs/.vitepress/dist")
 if (command === "serve") console.log("Building the site, which takes a minute or two.")
 const api = await runTool("typedoc/bin/typedoc", ["--options", "docs/typedoc.json", "--logLevel", "Error"])
@@ -29,5 +31,5 @@ if (bad.length > 0) process.exitCode = 1
 else if (command === "serve") {
   console.log(`Read the manual at ${addressOf(await serveSite(folder, siteBase))} (press Ctrl+C to stop the server).`)
 } else {
-  console.log('The site is in docs/.vitepress/dist, and needs a web server. To read it, run the task "docs:serve".')
+  console.log("The site is in docs/.vitepress/dist, and needs a web server. To read it, add the option --serve.")
 }

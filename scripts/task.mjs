@@ -19,15 +19,7 @@ const tasks = {
   demo: ["examples/flights/demo.ts"],
   sworm: ["adapters/cli/main.ts"],
   bench: ["bench/run.ts"],
-  test: ["scripts/test.ts", "quick"],
-  "test:long": ["scripts/test.ts", "long"],
-  "test:real": ["scripts/test.ts", "real"],
-  "test:ci": ["scripts/test.ts", "ci"],
-  "test:all": ["scripts/test.ts", "all"],
-  "test:node": ["scripts/test.ts", "node"],
-  "test:deno": ["scripts/test.ts", "deno"],
-  "test:bun": ["scripts/test.ts", "bun"],
-  "test:etcd": ["scripts/test.ts", "all", "test/etcd", "test/conformance/etcd"],
+  test: ["scripts/test.ts"],
   sim: ["scripts/sim.ts"],
   "sim:mutants": ["scripts/mutants.ts"],
   soak: ["scripts/soak.ts"],
@@ -35,9 +27,21 @@ const tasks = {
   fmt: ["scripts/fmt.ts"],
   build: ["scripts/build.ts"],
   release: ["scripts/release.ts"],
-  docs: ["scripts/docs.ts", "build"],
-  "docs:serve": ["scripts/docs.ts", "serve"],
-  "docs:dev": ["scripts/docs.ts", "dev"]
+  docs: ["scripts/docs.ts"]
+}
+
+/** Released names for a task with flags. They keep working, but the manual doesn't list them. */
+const aliases = {
+  "test:long": [...tasks.test, "--suite", "long"],
+  "test:real": [...tasks.test, "--suite", "real"],
+  "test:ci": [...tasks.test, "--suite", "ci"],
+  "test:all": [...tasks.test, "--suite", "all"],
+  "test:node": [...tasks.test, "--suite", "all", "--runtime", "node"],
+  "test:deno": [...tasks.test, "--suite", "all", "--runtime", "deno"],
+  "test:bun": [...tasks.test, "--suite", "all", "--runtime", "bun"],
+  "test:etcd": [...tasks.test, "--suite", "all", "test/etcd", "test/conformance/etcd"],
+  "docs:serve": [...tasks.docs, "--serve"],
+  "docs:dev": [...tasks.docs, "--dev"]
 }
 
 const denoFlags = ["run", "-A", "--quiet"]
@@ -61,7 +65,7 @@ const runtime = () => {
 }
 
 const [name = "", ...rest] = process.argv.slice(2)
-const task = tasks[name]
+const task = tasks[name] ?? aliases[name]
 if (task === undefined) {
   console.error(`task: there is no task "${name}": ${Object.keys(tasks).join(", ")}`)
   process.exit(1)

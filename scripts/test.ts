@@ -1,43 +1,29 @@
-// `node scripts/test.ts COMMAND [PATH …] [OPTION …]` runs tests. Paths select the test files that contain them, and options
-// go to vitest. The last line is `N passed, N failed`, with `, N skipped` if there are any.
-//   quick             the quick suite, or the selected files of any suite; this is `npm test`
-//   long, real        that suite
-//   ci                the tests that `.ci/run` adds to `npm test`
-//   all               all suites and the simulations, or the selected files on all runtimes
-//   node, deno, bun   all suites on that runtime
+// `node scripts/test.ts [PATH …] [OPTION …]` is `npm test`. It runs the quick suite, or the test files of any suite whose
+// paths contain a PATH. The last line is `N passed, N failed`, with `, N skipped` if there are any.
+//   --suite quick|long|real       that suite
+//   --suite ci                    the tests that `.ci/run` adds to the quick suite
+//   --suite all                   all suites and the simulations, or the selected files on all runtimes
+//   --runtime node|deno|bun|all   the runtime of the tests (default: node)
+// All other options go to vitest.
 import process from "node:process"
-import { suiteOf, suites, testFiles } from "../test/suites.ts"
+import { testFiles } from "../test/suites.ts"
 import { toolRuntime } from "./run.ts"
-import { runtimeNames } from "./runtimes.ts"
-import { allPlan, ciPlan, type Stage, stagesOn, withoutNode } from "./test/plans.ts"
+import { type Stage, withoutNode } from "./test/plans.ts"
 import type { Result } from "./test/result.ts"
+import { InvalidTestArguments, selectTests, type TestSelection } from "./test/selection.ts"
 import { runSimulation, runTests } from "./test/stages.ts"
 
-const stop = (message: string): never => {
-  console.error(`test: ${message}`)
-  return process.exit(2)
-}
-
-const [command = "", ...args] = process.argv.slice(2)
-const firstOption = args.findIndex((arg) => arg.startsWith("-"))
-const [paths, options] = firstOption < 0 ? [args, []] : [args.slice(0, firstOption), args.slice(firstOption)]
-
-const matches = (file: string, path: string): boolean => file.includes(path.replaceAll("\\", "/").replace(/^\.\//, ""))
-const files = testFiles().filter((file) => paths.length === 0 || paths.some((path) => matches(file, path)))
-for (const path of paths) if (!files.some((file) => matches(file, path))) stop(`no test file has "${path}" in its path`)
-
-const runtime = runtimeNames.find((name) => name === command)
-
-const planOf = (): ReadonlyArray<Stage> => {
-  if (runtime !== undefined) return stagesOn(runtime, files)
-  if (command === "ci") return ciPlan(files)
-  if (command === "all") {
-    return paths.length === 0 ? allPlan(files) : runtimeNames.flatMap((name) => stagesOn(name, files))
+const select = (): TestSelection => {
+  try {
+    return selectTests(process.argv.slice(2), testFiles())
+  } catch (error) {
+    if (!(error instanceof InvalidTestArguments)) throw error
+    console.error(`test: ${error.message}`)
+    return process.exit(2)
   }
-  if (command === "quick" && paths.length > 0) return stagesOn("node", files)
-  if (!suites.some((suite) => suite === command)) return stop(`there is no command "${command}"`)
-  return stagesOn("node", files.filter((file) => suiteOf(file) === command))
 }
+
+const { files, hasRuntime, options, stages: selected } = select()
 
 const titleOf = (stage: Stage): string => "runtime" in stage ? `${stage.runtime}, ${stage.title}` : stage.title
 
@@ -71,12 +57,12 @@ const printCounts = (title: string, reasons: ReadonlyArray<string>): void => {
 }
 
 const substitute = toolRuntime().name
-const replacesNode = substitute !== "node" && runtime === undefined
-const stages = replacesNode ? withoutNode(planOf(), substitute) : planOf()
+const replacesNode = substitute !== "node" && !hasRuntime
+const stages = replacesNode ? withoutNode(selected, substitute) : selected
 const plan = stages.filter((stage) => !("files" in stage) || stage.files.length > 0)
 const planned = new Set(plan.flatMap((stage) => "files" in stage ? stage.files : []))
 if (planned.size < files.length) {
-  console.log(`Running ${planned.size} of ${files.length} test files. The task "test:all" runs all of them.`)
+  console.log(`Running ${planned.size} of ${files.length} test files. The option "--suite all" runs all of them.`)
 }
 if (replacesNode) console.log(`The tests run on ${substitute}. With Node 22.18 or later, they would run on Node.`)
 const [tested, simulated] = await Promise.all([

@@ -13,7 +13,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: ["test:all", "test:deno", "test:bun", "sim:mutants"]
+        command:
+          - npm test -- --suite all
+          - npm test -- --suite all --runtime deno
+          - npm test -- --suite all --runtime bun
+          - npm run sim:mutants
     runs-on: ubuntu-latest
     # .ci/servers needs Debian's packages and root. The init process reaps the programs that tests kill.
     container:
@@ -33,7 +37,21 @@ jobs:
           init-shell: none
       - run: .ci/servers >> "$GITHUB_PATH"
       - run: npm run check
-      - run: npm run ${{ matrix.script }}
+      - run: ${{ matrix.command }}
+
+  # Users get the newest Effect that the peer range allows, whatever the lock file says.
+  newest-effect:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+      - run: .ci/newest-effect
+      - run: npm test
 
   # The test suites need Linux. This job checks only what a new user runs first on the other systems.
   smoke:

@@ -112,7 +112,7 @@ export const ciPlan = (files: Files): ReadonlyArray<Stage> => {
   return [...stagesOn("node", listed), ...onOtherRuntimes([...quick, ...listed]), generatedPrograms(600), rooms(50)]
 }
 
-/** The stages of `npm run test:all`. */
+/** The stages of `npm test -- --suite all`. */
 export const allPlan = (files: Files): ReadonlyArray<Stage> => [
   ...stagesOn("node", files),
   ...onOtherRuntimes(files),

@@ -71,7 +71,7 @@ needing(onNode).describe("the site", () => {
   const open = (path: string, view: Parameters<Browser["open"]>[1]): Promise<Page> => browser!.open(urlOf(path), view)
 
   beforeAll(async () => {
-    const { code, output } = await runScript("scripts/docs.ts", ["build"], { capture: true, env: { SITE_BASE: BASE } })
+    const { code, output } = await runScript("scripts/docs.ts", [], { capture: true, env: { SITE_BASE: BASE } })
     assert.strictEqual(code, 0, output)
     server = await serve()
     if (chromium !== undefined) browser = await Browser.start()

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs"
 import { describe, expect, it } from "vitest"
 import { runtimeNames } from "../../scripts/runtimes.ts"
 import { allPlan, ciList, ciPlan, type Stage, withoutNode } from "../../scripts/test/plans.ts"
+import { selectTests } from "../../scripts/test/selection.ts"
 import { dependsOnRuntime, suiteOf, testFiles } from "../suites.ts"
 
 const files = testFiles()
@@ -42,8 +43,38 @@ describe("the suites", () => {
   })
 })
 
+describe("the arguments of `npm test`", () => {
+  const some = ["test/a/one.test.ts", "test/a/two.long.test.ts", "test/b/three.real.test.ts"]
+  const select = (args: string) => selectTests(args.split(" ").filter(Boolean), some)
+
+  it.each([
+    ["", "node one"],
+    ["test/a", "node one, node two"],
+    ["--suite real", "node three"],
+    ["test/a --suite=long", "node two"],
+    ["--runtime bun", "bun one"],
+    ["--runtime deno --suite all", "deno one, deno two, deno three"],
+    ["--runtime all test/b", "node three, deno three, bun three"],
+    ["--suite all test/b", "node three, deno three, bun three"]
+  ])("'%s' selects: %s", (args, expected) => {
+    const runs = runsOf(select(args).stages).map((run) => run.replace(/test\/\w\/(\w+).*/, "$1"))
+    expect(runs.toSorted()).toEqual(expected.split(", ").toSorted())
+  })
+
+  it("go to vitest unless they are its own", () => {
+    expect(select("test/a -t title --suite long --bail=1").options).toEqual(["-t", "title", "--bail=1"])
+  })
+
+  it.each([
+    ["--suite slow", "--suite must be one of: quick, long, real, ci, all"],
+    ["--runtime", "--runtime must be one of"],
+    ["--suite ci --runtime bun", "chooses its own runtimes"],
+    ["test/c", 'no test file has "test/c"']
+  ])("'%s' is rejected", (args, message) => expect(() => select(args)).toThrow(message))
+})
+
 describe("the commands", () => {
-  it("`npm run test:all` runs every file, and also on Deno and Bun if the file depends on the runtime", () => {
+  it("`npm test -- --suite all` runs every file, and also on Deno and Bun if the file depends on the runtime", () => {
     const wanted = files.flatMap((file) =>
       (dependsOnRuntime(file) ? runtimeNames : ["node"]).map((runtime) => `${runtime} ${file}`)
     )

@@ -73,7 +73,7 @@ needing(onNode, onLinux).it("npm test prints only failures and totals into a pip
     it("${title}", () => { console.log("log of", "${title}"); expect([${value}]).toEqual([1]) })`
   const project = projectWith({ "test/good.test.ts": testOf("good", 1), "test/bad.test.ts": testOf("bad", 2) })
   symlinkSync(join(root, "node_modules"), join(project, "node_modules"))
-  const { status, stderr, stdout } = node(project, "scripts/test.ts", "quick")
+  const { status, stderr, stdout } = node(project, "scripts/test.ts")
   const output = (stdout + stderr).replace(/; still running .*/g, "")
   expect(status).toBe(1)
   expect(output).not.toContain("\x1b")
