@@ -20,6 +20,18 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     test: [TESTS, "lose no change if a write that lacks this change"]
   },
   {
+    id: "projection-removes-by-last-batch",
+    what:
+      "a writer removes the markers of a page by the version of its last batch, although a merge preceded that batch",
+    rule,
+    edits: edit(
+      "src/storage/projections/markerDrain.ts",
+      "Math.min(...written.values())",
+      "Math.max(...written.values())"
+    ),
+    test: ["test/projection/twoWriters.test.ts", "between two batches"]
+  },
+  {
     id: "projection-merges-into-removed-marker",
     what: "a writer merges markers into one that another writer has removed",
     rule,

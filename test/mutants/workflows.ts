@@ -32,6 +32,13 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     test: [reasons, "a secret in"]
   },
   {
+    id: "abandoned-pass-retries",
+    what: "a call in a finalizer of an abandoned pass is retried without end",
+    rule: "workflows",
+    edits: edit("adapters/workflow/retry.ts", " || pass?.isAbandoned === true", ""),
+    test: ["test/workflow/abandonedCalls.test.ts", "once its execution has moved away"]
+  },
+  {
     id: "part-of-unstored-log",
     what: "a part of a log gets entries of a turn whose commit is refused",
     rule: "logs",
