@@ -7,6 +7,8 @@ import { type App, Stage, startCluster, steer, type TestNode } from "./support.t
 /** Each takes one connection at a time, as cameras do. */
 export class CameraRack {
   readonly stage = new Stage()
+  /** The address and the picture that each `init` has seen. */
+  readonly inits: Array<string> = []
   readonly #connected = new Map<string, string>()
   /** Nodes that no camera lets in. */
   readonly shut = new Set<string>()
@@ -66,7 +68,10 @@ export type Client = Sworm.SwormClient<typeof Camera>
 const appOn = (rack: CameraRack, node: string): App<Cameras, Client> => {
   const implement = (type: typeof Camera) =>
     Cameras.toLayer(type, ({ args }) => rack.connect(args.address, node), {
-      init: ({ handoff, held }) => Effect.andThen(held.snap, Effect.succeed(handoff ?? 0)),
+      init: Effect.fnUntraced(function* ({ args, handoff, held }) {
+        rack.inits.push(`${args.address}: ${yield* held.snap}`)
+        return handoff ?? 0
+      }),
       handlers: {
         Snap: Effect.fnUntraced(function* (_, { held, state }) {
           yield* Ref.update(state, (n) => n + 1)

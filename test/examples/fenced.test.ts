@@ -1,7 +1,7 @@
 // The example of a process with a storage of its own: two copies after a split, and one database.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, ManagedRuntime } from "effect"
-import { Fenced } from "@sworm/sworm"
+import { Fenced, Handoff } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { AccountLayer, Accounts } from "../../examples/fenced/account.ts"
 import { deposit, homeOf, open, read, refOf } from "../../examples/fenced/bank.ts"
@@ -20,18 +20,22 @@ const withAccounts = async (test: TestCluster.TestBody<Accounts>): Promise<void>
 const balance = (cents: number, deposits: number) => ({ cents, deposits })
 
 describe("examples/fenced", () => {
-  it("keeps every deposit from any node, also after the loss of a node", () =>
+  it("keeps every deposit from any node, also after a move and the loss of a node", () =>
     withAccounts(function* (cluster) {
       for (const name of names) {
         yield* cluster.on("a", open(name))
         yield* cluster.on("a", deposit(name, 1))
         assert.deepStrictEqual(yield* cluster.on("b", deposit(name, 20)), balance(21, 2))
+        const to = (yield* cluster.on("a", homeOf(name))) === "a" ? "b" : "a"
+        yield* cluster.on("a", Handoff.Handoff.use((handoff) => handoff.move("Accounts", name, to)))
+        assert.deepStrictEqual(yield* cluster.on(to, deposit(name, 4000)), balance(4021, 3))
+        assert.strictEqual(yield* cluster.on(to, homeOf(name)), to)
       }
       yield* cluster.kill("b")
       for (const name of names) {
         yield* cluster.eventually(cluster.on("a", homeOf(name)), (home) => home === "a")
         yield* cluster.eventually(cluster.on("a", read(name)))
-        assert.deepStrictEqual(yield* cluster.on("a", deposit(name, 300)), balance(321, 3))
+        assert.deepStrictEqual(yield* cluster.on("a", deposit(name, 300)), balance(4321, 4))
       }
     }))
 

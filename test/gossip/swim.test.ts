@@ -949,7 +949,7 @@ describe("the nodes of a SWIM cluster", () => {
     assert.strictEqual(a.digest, b.digest)
   })
 
-  it("[P82] probe each member within two rounds", () => {
+  it("[P82] probe each member within two rounds, in random order", () => {
     const cluster = formed(1, ...five)
     const before = cluster.sent.length
     cluster.run(2 * 4 * config.probeIntervalMs + 1000)
@@ -957,6 +957,12 @@ describe("the nodes of a SWIM cluster", () => {
       const probed = cluster.sent.slice(before).filter(([, from, , { _tag }]) => from === id && _tag === "Ping")
       assert.deepStrictEqual([...new Set(probed.map(([, , to]) => to))].sort(), five.filter((other) => other !== id))
     }
+    cluster.run(10 * 4 * config.probeIntervalMs)
+    const targets = cluster.sent.slice(before).flatMap(([, from, to, { _tag }]) =>
+      from === five[0] && _tag === "Ping" ? [to] : []
+    )
+    // In a fixed order, each of the four members would always be followed by the same one.
+    assert.isAbove(new Set(targets.slice(1).map((to, at) => `${targets[at]} ${to}`)).size, 8)
   })
 
   it("[P78] pass each update on a limited number of times", () => {

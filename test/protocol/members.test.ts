@@ -375,12 +375,18 @@ describe("[P83] a membership update of each kind", () => {
   const present = { boot: 3, incarnation: 5 }
 
   it.each(kinds)(
-    "[P83] %s: is applied if it is new, and ignored if it is repeated, older or about an earlier boot",
+    "[P83] %s: is applied and passed on if it is new, and ignored if it is repeated, older or about an earlier boot",
     (status) => {
       const a = knowing(update("b"), update("x", { ...present, incarnation: 4 }))
       const tell = (change: Partial<Update>) =>
         changed(a.receive("b", { _tag: "Gossip", updates: [update("x", { status, ...change })] }, 0)).length
+      let seq = 0
+      const passedOn = () =>
+        only(a.receive("b", { _tag: "Ping", seq: ++seq, updates: [] }, 0), "Ack").updates.find(({ id }) => id === "x")
+      while (passedOn() !== undefined) assert.isBelow(seq, 100)
       assert.strictEqual(tell(present), 1, "new")
+      // A death that only one node has reported counts as a suspicion.
+      assert.deepInclude(passedOn(), { ...present, status: status === "dead" ? "suspect" : status })
       assert.strictEqual(tell(present), 0, "the same again")
       assert.strictEqual(tell({ boot: 3, incarnation: 4 }), 0, "older")
       assert.strictEqual(tell({ boot: 2, incarnation: 99 }), 0, "of an earlier boot, replayed")

@@ -137,17 +137,19 @@ describe("group commit", () => {
       }
     }))
 
-  it.effect("skips writes that were interrupted while queued, and fails writes after it has closed", () =>
+  it.effect("skips writes that were interrupted while queued, and fails queued and later writes when it closes", () =>
     Effect.gen(function* () {
-      const { commits, transactions, write } = yield* Effect.scoped(Effect.gen(function* () {
+      const { commits, queued, transactions, write } = yield* Effect.scoped(Effect.gen(function* () {
         const started = yield* start()
         const running = yield* Effect.forkChild(started.write("running"), { startImmediately: true })
         const interrupted = yield* Effect.forkChild(started.write("interrupted"), { startImmediately: true })
         yield* Fiber.interrupt(interrupted)
         yield* Fiber.join(running)
-        return started
+        const queued = yield* Effect.forkChild(started.write("queued"), { startImmediately: true })
+        return { ...started, queued }
       }))
       assert.deepStrictEqual(transactions, [["running"]])
+      assert.include(String(queued.pollUnsafe()), "closed")
       assert.include((yield* Effect.flip(write("late"))).message, "closed")
       assert.include((yield* Effect.flip(commits.write(put, []))).message, "closed")
     }))

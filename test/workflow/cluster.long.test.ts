@@ -4,6 +4,8 @@ import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
 import { Activity, DurableClock, DurableDeferred, DurableQueue } from "effect/workflow"
 import { Registry } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
+import { isEmptyRow } from "../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../src/protocol/wire/rows.ts"
 import { KEY, Notes, untilResult, workflowOf } from "./support.ts"
 import { backends, Cluster } from "./world.ts"
 
@@ -248,7 +250,7 @@ describe("a release with another schema", () => {
 })
 
 describe("an execution of 1,000 steps of 1 KB", () => {
-  it("writes as much for its last steps as for its first, replays them after a restart, and its log expires", async () => {
+  it("writes as much for its last steps as for its first, replays them after a restart, and leaves only an empty row", async () => {
     const notes = new Notes()
     const body = Effect.gen(function* () {
       let total = 0
@@ -257,12 +259,12 @@ describe("an execution of 1,000 steps of 1 KB", () => {
     })
     const cluster = await new Cluster(() => Flow.toLayer(() => body), { keepFor: "1 minute" }).form("a")
     const bytes = Array.from({ length: 10 }, () => 0)
-    const stored = new Set<unknown>()
+    const stored = new Map<unknown, Uint8Array>()
     cluster.world.stores.observe(({ args: [, name, data], method, store }) => {
       if (store !== "snapshots" || name === "used by cluster") return
       if (method === "remove") stored.delete(name)
       if (!(data instanceof Uint8Array)) return
-      stored.add(name)
+      stored.set(name, data)
       bytes[Math.min(9, Math.floor(notes.lines.length / 100))]! += data.byteLength
     })
     await cluster.get("a", Effect.flatMap(start, (id) => untilResult(Flow, id, "Suspended")))
@@ -275,7 +277,10 @@ describe("an execution of 1,000 steps of 1 KB", () => {
     ])
     await cluster.until(
       "the store has no parts of it",
-      () => ![...stored].some((name) => String(name).startsWith("log "))
+      () => ![...stored.keys()].some((name) => String(name).startsWith("log "))
     )
+    const id = await cluster.get("a", Flow.executionId(KEY))
+    await cluster.until("its row is empty", () => isEmptyRow(decodeRow(stored.get(id)!)))
+    assert.sameMembers([...stored.keys()], [id, "store id"])
   })
 })

@@ -56,14 +56,19 @@ describe("draining a node", () => {
     }, TIMEOUT_MS)
   }
 
-  it("at the same time as another one leaves both empty, with all processes on the remaining nodes", async () => {
-    const cluster = clusterOf({ placement: Placement.rendezvous })
+  it("at the same time as another one moves no process to that one, and both end empty", async () => {
+    const stage = new Stage()
+    const cluster = clusterOf({ placement: Placement.rendezvous }, stage)
     await cluster.form("a", "b", "c", "d")
     for (let i = 0; i < 60; i++) await register(cluster, "a", `thing-${i}`)
+    const toMove = cluster.running("b", "c").map((line) => line.split(" on ")[0]!)
+    stage.lines.length = 0
     const both = [cluster.begin("a", drain({ node: "b" })), cluster.begin("a", drain({ node: "c" }))]
     for (const one of both) assert.isTrue(Exit.isSuccess(await cluster.ended(one)))
     assert.deepStrictEqual(cluster.running("b", "c"), [])
     assert.strictEqual(cluster.running("a", "d").length, 60)
+    // A process that went through the other drained node would have started twice.
+    sameNames(stage.lines.filter((line) => line.startsWith("init")), toMove.map((name) => `init ${name}`))
   }, TIMEOUT_MS)
 
   it("ends immediately if there is no other node, keeps all processes running, and reports why", async () => {

@@ -136,12 +136,12 @@ itVirtual("`stop` isn't called for a process that is still opening its resource"
     yield* stage.open("opening")
   }).pipe(Effect.scoped))
 
-it("moving a process whose resource opens immediately logs no warning", async () => {
+it("a resource that opens immediately is open when the moved process serves, without a warning", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     let opened = 0
     const implementation = Roaming.toLayer(Camera, () => Effect.sync(() => ++opened), {
       init: ({ handoff }) => Effect.succeed(handoff ?? 0),
-      handlers: { ...handlers, Snap: () => Effect.succeed("") }
+      handlers: { ...handlers, Snap: (_, { held }) => Effect.succeed(`resource ${held}`) }
     })
     const cluster = new EngineCluster<Roaming, Client>({
       service: Roaming,
@@ -153,7 +153,9 @@ it("moving a process whose resource opens immediately logs no warning", async ()
     await cluster.form("a", "b")
     await cluster.get("a", (cameras) => cameras.register("cam@a", Camera, { address: "garden" }))
     await cluster.ended(cluster.moving("cam@a", "b", "a"))
-    await cluster.until("it has moved", () => opened > 1)
+    // Rebalancing may already have moved the process back, so the latest resource is the one that counts.
+    const picture = await cluster.get("b", (cameras) => cameras.client(Camera, "cam@a").Snap())
+    assert.deepStrictEqual([picture, opened > 1], [`resource ${opened}`, true])
     assert.deepStrictEqual([...cluster.world.nodes.values()].flatMap(({ machine }) => machine.warnings), [])
   }
 }, TIMEOUT_MS)

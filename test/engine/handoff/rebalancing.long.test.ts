@@ -84,7 +84,7 @@ describe("[D17] movesPerSecond", () => {
 })
 
 it(
-  "[R6] a leaving node hands over all its processes, and pauses only a limited number at a time",
+  "[R6] a leaving node moves each process once with its state, and pauses only a limited number at a time",
   async () => {
     const stage = new Stage()
     const arrives = ({ handoff }: { readonly handoff: number | undefined }) =>
@@ -100,6 +100,7 @@ it(
     Effect.runSync(stage.open("init"))
     await cluster.until("it has left", () => leaving.exit !== undefined)
     assert.strictEqual(cluster.running("b").length, 150)
+    assert.deepStrictEqual([stage.count("at init"), stage.count("stop Moved")], [150, 150])
   },
   TIMEOUT_MS
 )
@@ -235,6 +236,19 @@ describe("changed labels of a node", () => {
     )
     assert.isTrue(Exit.isSuccess(await setLabels(cluster, "c", { role: "worker" })))
     await cluster.until("it has its share", () => cluster.running("c").length > 0 && cluster.running().length === 30)
+  }, TIMEOUT_MS)
+
+  it("move only a share of the processes, all to the node itself, if they raise its weight", async () => {
+    const cluster = clusterOf({}, { placement: Placement.weighted() })
+    await cluster.form("a", "b", "c")
+    await register(cluster, "a", numbered(60, "any"))
+    const before = cluster.running()
+    await setLabels(cluster, "b", { weight: "2" })
+    await cluster.pass(30_000)
+    const arrivals = cluster.running().filter((line) => !before.includes(line))
+    assert.deepStrictEqual(arrivals.filter((line) => !line.endsWith("on b")), [])
+    // The share of "b" grows from a third to a half, which is about 10 processes.
+    assert.closeTo(arrivals.length, 10, 7)
   }, TIMEOUT_MS)
 
   it("move all processes off the node if they set its weight to 0 for `Placement.weighted`", async () => {

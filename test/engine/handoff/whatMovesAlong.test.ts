@@ -8,21 +8,26 @@ import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 const clusterOf = (stage = new Stage()): EngineCluster<Things> =>
   new EngineCluster(thingsOf(stage, { redistribution: "passive" }))
 
-it("[R6] casts that wait when their process moves are handled exactly once each", async () => {
-  const stage = new Stage()
-  const cluster = clusterOf(stage)
+it("[R6] casts that wait when their process moves are handled on the new node, once each and in order", async () => {
+  const [onA, onB] = [new Stage(), new Stage()]
+  const cluster = new EngineCluster((id) => thingsOf(id === "a" ? onA : onB, { redistribution: "passive" }))
   await cluster.form("a", "b")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
   const passing = cluster.begin("b", (things) => things.client(Thing, "one@a").Pass({ door: "door", then: "nothing" }))
-  await cluster.until("it waits", () => stage.count("at door") === 1)
-  for (let i = 0; i < 5; i++) await cluster.get("a", (things) => things.cast(Thing, "one@a", "Add", { by: 1 }))
+  await cluster.until("it waits", () => onA.count("at door") === 1)
+  const doors = ["1", "2", "3", "4", "5"]
+  for (const door of doors) {
+    for (const stage of [onA, onB]) Effect.runSync(stage.open(door))
+    await cluster.get("a", (things) => things.cast(Thing, "one@a", "Pass", { door, then: "nothing" }))
+  }
   const moving = cluster.moving("one@a", "b", "a")
   await cluster.pass(100)
-  Effect.runSync(stage.open("door"))
+  Effect.runSync(onA.open("door"))
   assert.isTrue(Exit.isSuccess(await cluster.ended(moving)))
   await cluster.ended(passing)
-  await cluster.until("it is there", () => cluster.running().join() === "one@a on b")
-  assert.strictEqual(await cluster.get("b", (things) => things.client(Thing, "one@a").Get()), 5)
+  await cluster.get("b", (things) => things.client(Thing, "one@a").Get())
+  const handled = [onA, onB].map(({ lines }) => lines.filter((line) => line.startsWith("at ")))
+  assert.deepStrictEqual(handled, [["at door"], doors.map((door) => `at ${door}`)])
 }, TIMEOUT_MS)
 
 it(

@@ -60,10 +60,16 @@ describe("[P79] a node that is repeatedly declared dead and returns", () => {
     await cluster.until("a second node takes part", () => cluster.syncedOn("a").length >= 2, 3000)
   }, TIMEOUT_MS)
 
-  it("stays synced in a cluster of only two nodes", async () => {
+  it("keeps running its processes in a cluster of only two nodes", async () => {
     const cluster = new EngineCluster(thingsOf(new Stage()), { seed: 4 })
     await cluster.form("a", "b")
+    await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
     for (let times = 1; times <= 4; times++) await flap(cluster, "b", ["a"])
-    await cluster.always("b takes part", () => cluster.syncedOn("a").includes("b"), 5000)
+    await cluster.until("its process is back", () => cluster.running().join() === "one@b on b", 10_000)
+    await cluster.always(
+      "b takes part",
+      () => cluster.syncedOn("a").includes("b") && cluster.running("b").length === 1,
+      5000
+    )
   }, TIMEOUT_MS)
 })

@@ -249,14 +249,25 @@ describe("discovery", () => {
     await cluster.together()
   }, TIMEOUT_MS)
 
-  it("[P70] causes hardly any traffic if it keeps returning nodes that are already connected", async () => {
+  it("[P70] causes no dial and hardly any traffic if it keeps returning nodes that are already connected", async () => {
     const framesOf = async (told: ReadonlyArray<string>): Promise<number> => {
       let answer = ["a", "b", "c"].map(at)
       const cluster = clusterOf({ discovery: () => ({ addresses: Effect.sync(() => answer) }) })
       await cluster.form("a", "b", "c")
       answer = [...told]
+      const dialled: Array<string> = []
+      for (const [id, transport] of cluster.transports) {
+        const { connect } = transport
+        const noting: typeof connect = (address) => {
+          // A node keeps trying its own address, which may belong to a load balancer.
+          if (address !== at(id)) dialled.push(`${id} dials ${address}`)
+          return connect(address)
+        }
+        Object.assign(transport, { connect: noting })
+      }
       const before = cluster.world.network.delivered()
       await cluster.pass(60_000)
+      assert.deepStrictEqual(dialled, [])
       return cluster.world.network.delivered() - before
     }
     const [untold, told] = [await framesOf([]), await framesOf(["a", "b", "c"].map(at))]

@@ -66,6 +66,27 @@ it(
   TIMEOUT_MS
 )
 
+it("a call that is queued at the loser of a conflict is handled by the surviving instance", async () => {
+  const stages = new Map([["a", new Stage()], ["b", new Stage()]])
+  const cluster = new EngineCluster<Things>((id) => thingsOf(stages.get(id)!, { redistribution: "passive" }))
+  await cluster.form("a", "b")
+  await cluster.part(["a"], ["b"])
+  const calls = []
+  for (const [id, stage] of stages) {
+    await cluster.get(id, (things) => Effect.andThen(things.register("one", Thing, { start: 0 }), stage.open("queued")))
+    for (const door of ["busy", "queued"]) {
+      calls.push(cluster.begin(id, (things) => things.client(Thing, "one", client).Pass({ door, then: "nothing" })))
+      await cluster.until("a handler blocks the mailbox", () => stage.count("at busy") === 1)
+    }
+  }
+  await cluster.heal()
+  await cluster.pass(100)
+  for (const stage of stages.values()) Effect.runSync(stage.open("busy"))
+  for (const call of calls) assert.deepStrictEqual(await cluster.ended(call), Exit.void)
+  await cluster.until("one instance stays", () => cluster.running().length === 1 && cluster.isAgreed())
+  assert.strictEqual(stages.get(cluster.whereis("a", "one")!)!.count("at queued"), 2)
+}, TIMEOUT_MS)
+
 it.each([1, 2, 3, 4, 5, 6])(
   "calls that are made while a conflict is resolved either succeed or fail with OutcomeUnknown (seed %i)",
   async (seed) => {

@@ -1,6 +1,6 @@
 // Requests between nodes that the other node can't answer.
 import { assert, describe } from "@effect/vitest"
-import { Context, Effect, Layer } from "effect"
+import { Context, Duration, Effect, Layer } from "effect"
 import { Node, Transport } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { type Exchange, makeExchange } from "../../../src/messaging/requests/exchange.ts"
@@ -35,13 +35,19 @@ const typed = (exchange: Exchange) => makeRequests(exchange, { member: () => und
 const named = { sworm: "S", name: "name" }
 
 describe("[U4] a request between nodes", () => {
-  itVirtual("whose method the other node doesn't know fails with that reason", () =>
-    Effect.gen(function* () {
-      const { asker } = yield* two
-      const { detail, reason } = yield* Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))
-      assert.strictEqual(reason, "Died")
-      assert.include(detail, `no method ${Method.restart.number}`)
-    }))
+  itVirtual(
+    "whose method the other node doesn't know fails immediately with that reason",
+    () =>
+      Effect.gen(function* () {
+        const { asker } = yield* two
+        const [took, { detail, reason }] = yield* Effect.timed(
+          Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))
+        )
+        assert.isBelow(Duration.toMillis(took), 50)
+        assert.strictEqual(reason, "Died")
+        assert.include(detail, `no method ${Method.restart.number}`)
+      })
+  )
 
   itVirtual("whose handler dies on the other node fails with Died", () =>
     Effect.gen(function* () {

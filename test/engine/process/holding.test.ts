@@ -1,6 +1,6 @@
 // Acquired resources: opened before the process serves, and closed before another copy opens them.
 import { assert } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { Camera, CameraRack, type Client, cluster } from "../cameras.ts"
 import { type TestNode, until } from "../support.ts"
@@ -8,7 +8,7 @@ import { type TestNode, until } from "../support.ts"
 const holder = (node: TestNode<Client>) =>
   Effect.map(node.things.whereis("cam@a"), (ref) => ref._tag === "Some" ? ref.value.node : "")
 
-itVirtual("handlers and the stop hook get the args and the acquired resource", () =>
+itVirtual("`init`, handlers and the stop hook get the args and the acquired resource", () =>
   Effect.gen(function* () {
     const rack = new CameraRack()
     const { a, b } = yield* cluster(rack, ["a", "b"])
@@ -16,6 +16,7 @@ itVirtual("handlers and the stop hook get the args and the acquired resource", (
     const camera = b.things.client(Camera, "cam@a")
     assert.strictEqual(yield* camera.Snap(), "garden by a")
     assert.strictEqual(yield* camera.Args(), "garden")
+    assert.deepStrictEqual(rack.inits, ["garden: garden by a"])
     yield* a.things.unregister("cam@a")
     assert.deepStrictEqual(rack.stage.lines, [
       "garden open on a",
@@ -25,7 +26,7 @@ itVirtual("handlers and the stop hook get the args and the acquired resource", (
   }).pipe(Effect.scoped))
 
 itVirtual(
-  "a move closes the resource on the old node before it opens on the new one, and keeps the state",
+  "a move closes the resource on the old node before it opens on the new one, and keeps the state, while callers wait",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
@@ -33,9 +34,14 @@ itVirtual(
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       const camera = a.things.client(Camera, "cam@a")
       yield* camera.Snap()
-      yield* a.handoff.move("Cameras", "cam@a", "b")
-      assert.strictEqual(yield* camera.Snap(), "garden by b")
-      assert.strictEqual(yield* b.things.client(Camera, "cam@a").Count(), 2)
+      rack.slowMs.set("b", 500)
+      const moving = yield* Effect.forkChild(a.handoff.move("Cameras", "cam@a", "b"))
+      yield* rack.stage.happened("garden closed on a")
+      assert.notInclude(rack.stage.lines, "garden open on b")
+      const pictures = yield* Effect.all([camera.Snap(), b.things.client(Camera, "cam@a").Snap()], { concurrency: 2 })
+      assert.deepStrictEqual(pictures, ["garden by b", "garden by b"])
+      yield* Fiber.join(moving)
+      assert.strictEqual(yield* b.things.client(Camera, "cam@a").Count(), 3)
       assert.deepStrictEqual(rack.stage.lines, [
         "garden open on a",
         "garden Moved: garden by a",
@@ -78,18 +84,25 @@ itVirtual(
 )
 
 itVirtual(
-  "a process whose resource no node can acquire after a move is listed by `givenUp`, with the reason",
+  "a process whose resource no node can acquire after a move restarts up to its limit, pauses, and keeps its state",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
       const { a, b } = yield* cluster(rack, ["a", "b"])
       yield* a.things.register("cam@a", Camera, { address: "garden" })
+      yield* a.things.client(Camera, "cam@a").Snap()
       rack.shut.add("a").add("b")
       yield* a.handoff.move("Cameras", "cam@a", "b")
       yield* until(
         "it is given up",
         Effect.map(b.things.givenUp, ([first]) => first?.detail.includes("no way from a") === true)
       )
+      // The limit is two restarts, and the first pause lasts a second.
+      yield* Effect.sleep(500)
+      assert.deepStrictEqual([rack.stage.count("garden shut to b"), rack.stage.count("garden shut to a")], [1, 3])
+      rack.shut.clear()
+      yield* until("it runs again", Effect.map(b.things.givenUp, ({ length }) => length === 0))
+      assert.strictEqual(yield* b.things.client(Camera, "cam@a").Count(), 1)
     }).pipe(Effect.scoped)
 )
 

@@ -10,7 +10,8 @@ import { type App, steer, TIMEOUT_MS } from "../support.ts"
 const state = Schema.Array(Schema.String)
 const protocol = [
   Rpc.make("Pay", { payload: { id: Schema.String }, primaryKey: ({ id }) => id, success: Schema.Int }),
-  Rpc.make("All", { success: state })
+  Rpc.make("All", { success: state }),
+  Rpc.make("Crash")
 ] as const
 
 const Kept = Process.make("Kept", { state, protocol, snapshot: "eachCall", idleTimeout: "1 second" })
@@ -33,7 +34,8 @@ const stateless = {
   init: () => Effect.void,
   handlers: {
     Pay: ({ id }: { readonly id: string }) => Effect.sync(() => till.push(id)),
-    All: () => Effect.sync(() => [...till])
+    All: () => Effect.sync(() => [...till]),
+    Crash: () => Effect.die("asked to")
   }
 }
 
@@ -42,7 +44,8 @@ const implementation = {
   handlers: {
     Pay: ({ id }: { readonly id: string }, { state }: Self) =>
       Ref.modify(state, (all) => [all.length + 1, [...all, id]]),
-    All: (_: unknown, { state }: Self) => Ref.get(state)
+    All: (_: unknown, { state }: Self) => Ref.get(state),
+    Crash: () => Effect.die("asked to")
   }
 }
 const appOf = (service: typeof Books): App<Books, Client> => ({
@@ -72,6 +75,7 @@ const form = async (type: Type, options: EngineClusterOptions = {}) => {
   return {
     cluster,
     pay: (on: string, id: string) => cluster.get(on, (books) => client(books).Pay({ id })),
+    crash: (on: string) => cluster.ask(on, (books) => client(books).Crash()),
     all: (on: string) => cluster.get(on, (books) => client(books).All())
   }
 }
@@ -94,9 +98,11 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     assert.deepStrictEqual(await all("b"), ["y", "x"])
   })
 
-  it("survive failovers and a move even if the process has no state, as long as it has snapshots", async () => {
-    const { all, pay, cluster } = await form(Gate)
+  it("survive a crash, failovers and a move even if the process has no state, as long as it has snapshots", async () => {
+    const { all, crash, pay, cluster } = await form(Gate)
     assert.deepStrictEqual([await pay("b", "x"), await pay("a", "y")], [1, 2])
+    assert.isTrue(Exit.isFailure(await crash("b")))
+    assert.deepStrictEqual([await pay("a", "x"), await pay("b", "y")], [1, 2])
     cluster.world.crash("a")
     assert.deepStrictEqual([await pay("b", "x"), await pay("c", "y")], [1, 2])
     const [from, to] = cluster.whereis("b", ONE) === "b" ? ["b", "c"] : ["c", "b"]

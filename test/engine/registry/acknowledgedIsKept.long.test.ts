@@ -288,7 +288,7 @@ it("[H14] exactly one of two concurrent registrations succeeds, even if placemen
 
 describe("[H15] registrations while nodes join and leave", () => {
   it.each(seeds)(
-    "[H15] succeed at most once if two nodes register a name concurrently (seed %i)",
+    "[H15] succeed once if two nodes register a name concurrently, and the other node finds the name taken (seed %i)",
     async (seed) => {
       const cluster = clusterOf({ seed, weather: { delay: { minMs: 1, maxMs: 15 } } })
       await cluster.form("a", "b", "c")
@@ -307,9 +307,7 @@ describe("[H15] registrations while nodes join and leave", () => {
       for (const running of asking) exits.push(await cluster.ended(running))
       for (const [i, name] of names.entries()) {
         const pair = exits.slice(2 * i, 2 * i + 2)
-        const failures = pair.filter(Exit.isFailure).map(failureOf)
-        assert.isAtMost(pair.filter(Exit.isSuccess).length, 1, name)
-        for (const failure of failures) assert.include(["NameTaken", "Unavailable"], failure)
+        assert.sameMembers(pair.map(failureOf), [undefined, "NameTaken"], name)
       }
       await cluster.until("each runs once", () => {
         const copies = cluster.running().map((copy) => copy.split(" on ")[0])

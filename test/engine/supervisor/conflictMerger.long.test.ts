@@ -148,7 +148,7 @@ describe("a partition", () => {
     TIMEOUT_MS
   )
 
-  it("[P69] keeps each adopted name on its own side, and all nodes agree on the names after it heals", async () => {
+  it("[P69] keeps each adopted name on its own side, and all nodes know all adopted names after it heals", async () => {
     const cluster = clusterOf(new Stage())
     await cluster.form("a", "b", "c")
     for (const id of ["a", "b", "c"]) {
@@ -163,8 +163,8 @@ describe("a partition", () => {
     sameNames(cluster.names("a"), ["of a"])
     sameNames(cluster.names("b"), ["of b", "of c"])
     await cluster.heal()
-    const ended = () => ["a", "b", "c"].every((id) => cluster.isAgreed() && cluster.names(id).length <= 3)
-    await cluster.until("they agree", ended)
+    for (const id of ["a", "b", "c"]) await cluster.until("all are known again", has(id, all))
+    await cluster.until("they agree", () => cluster.isAgreed())
   }, TIMEOUT_MS)
 })
 

@@ -57,8 +57,8 @@ const formed = async (names?: "durable") => {
   }
 }
 
-describe("a log line reports", () => {
-  it("a dropped cast to a paused process, as do an event and a metric", async () => {
+describe("an event, a metric and a log line report", () => {
+  it("a dropped cast to a paused process", async () => {
     const { lines, namesIn, cluster } = await formed("durable")
     await cluster.get(
       "a",
@@ -74,7 +74,7 @@ describe("a log line reports", () => {
     assert.lengthOf(lines(/cast was dropped, "Add" to "one@a"/), 1)
   })
 
-  it("a state that reset drops, as do an event and a metric", async () => {
+  it("a state that reset drops", async () => {
     const { lines, namesIn, cluster } = await formed("durable")
     await cluster.get("a", (lots) => lots.register("one@a", Kept, {}))
     await cluster.get("a", (lots) => lots.client(Kept, "one@a").Add())
@@ -85,21 +85,26 @@ describe("a log line reports", () => {
     assert.lengthOf(lines(/"one@a" of "Lots" has dropped a state: it was reset/), 1)
   })
 
-  it("a state that a conflict drops, as does an event", async () => {
+  it("a state that a conflict drops", async () => {
     const { lines, namesIn, cluster } = await formed()
     await cluster.get("a", (lots) => lots.register("one@a", Plain, {}))
     await cluster.part(["a"], ["b"])
     await cluster.get("b", (lots) => lots.client(Plain, "one@a").Add())
+    const before = countOf("sworm_states_dropped")
     await cluster.heal()
     await cluster.pass(2000)
     assert.deepStrictEqual(namesIn("StateDropped"), ["one@a"])
+    assert.strictEqual(countOf("sworm_states_dropped") - before, 1)
     assert.lengthOf(lines(/"one@a" .* the state from "a" is kept, and replaces the state from "b"/), 1)
   })
 
   it("the dropped state of a process that refuses to move when its node leaves", async () => {
-    const { lines, cluster } = await formed()
+    const { lines, namesIn, cluster } = await formed()
     await cluster.get("a", (lots) => lots.register("one@a", Stayer, {}))
+    const before = countOf("sworm_states_dropped")
     await cluster.leave("a")
+    assert.deepStrictEqual(namesIn("StateDropped"), ["one@a"])
+    assert.strictEqual(countOf("sworm_states_dropped") - before, 1)
     assert.lengthOf(lines(/"one@a" of "Lots" has dropped a state: .*ignore/), 1)
   })
 })

@@ -121,6 +121,17 @@ describe("the engine's internal timers (alarms)", () => {
     assert.deepStrictEqual(rung.toSorted(), expected.toSorted())
   })
 
+  it("keep a system timer running only while an alarm is set", () => {
+    const { add, alarms, runTo, timers } = make()
+    add(100, "fires")
+    const cancelled = add(200, "is cancelled")
+    runTo(100)
+    assert.lengthOf(timers, 1)
+    alarms.cancel(cancelled)
+    runTo(200)
+    assert.lengthOf(timers, 0)
+  })
+
   it.effect("fire to the millisecond on Effect's clock, whether they are due in seconds or in days", () =>
     Effect.gen(function* () {
       const clock = yield* Clock.Clock

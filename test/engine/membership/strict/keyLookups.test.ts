@@ -11,12 +11,13 @@ const open = Effect.gen(function* () {
   const memory = yield* Memory.make
   const own = yield* memory.client({ name: "own", retryFor: 0, requestTimeout: "1 second" })
   const other = yield* memory.client({ name: "other" })
-  const counts = { transactions: 0 }
+  const counts = { transactions: 0, keys: 0 }
   const gate: { now: Effect.Effect<void> } = { now: Effect.void }
   const client: EtcdClient = {
     ...own,
     txn: (transaction) => {
       counts.transactions++
+      counts.keys += transaction.then?.length ?? 0
       return Effect.andThen(gate.now, own.txn(transaction))
     }
   }
@@ -62,7 +63,7 @@ describe("linearizable look-ups", () => {
       assert.strictEqual(counts.transactions, 2)
     }))
 
-  it.effect("don't affect each other when one is cancelled, even if they are for the same name", () =>
+  it.effect("aren't sent once cancelled, and a cancelled one doesn't affect another for the same name", () =>
     Effect.gen(function* () {
       const { counts, gate, look, other } = yield* open
       const free = Deferred.makeUnsafe<void>()
@@ -79,7 +80,8 @@ describe("linearizable look-ups", () => {
       yield* Fiber.interrupt(first)
       yield* Deferred.succeed(free, undefined)
       assert.strictEqual(yield* Fiber.join(asking[1]!), "there")
-      assert.strictEqual(counts.transactions, 2)
+      // The requests are for "first" and for "name".
+      assert.deepStrictEqual(counts, { transactions: 2, keys: 2 })
     }))
 
   it.effect("fail when their node stops, and aren't interrupted", () =>

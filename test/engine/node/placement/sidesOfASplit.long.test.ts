@@ -8,12 +8,13 @@ import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../../support.ts"
 const ids = ["a", "b", "c", "d", "e"]
 const names = ids.map((id) => `one@${id}`)
 
-const clusterOf = (placement: Placement.Placement) =>
-  new EngineCluster(thingsOf(new Stage(), { placement }), { seed: 5 })
-
 /** All five host one name each, then the cluster falls apart. */
-const parted = async (placement: Placement.Placement, ...sides: ReadonlyArray<ReadonlyArray<string>>) => {
-  const cluster = clusterOf(placement)
+const parted = async (
+  placement: Placement.Placement,
+  sides: ReadonlyArray<ReadonlyArray<string>>,
+  stage = new Stage()
+) => {
+  const cluster = new EngineCluster(thingsOf(stage, { placement }), { seed: 5 })
   // starts the nodes in order, so that a is the oldest
   for (const id of ids) {
     cluster.start(id)
@@ -46,7 +47,7 @@ describe("[H20] in a network partition", () => {
   it.each(policies)(
     "only the side that the quorum policy selects keeps running (%s)",
     async (_, placement, sides, goesOn) => {
-      const cluster = await parted(placement, ...sides)
+      const cluster = await parted(placement, sides)
       const never = (): void => {
         for (const name of names) {
           const at = cluster.running().filter((line) => line.startsWith(`${name} on`))
@@ -90,21 +91,21 @@ describe("[H20] in a network partition", () => {
     }
   })
 
-  it("a call from a suspended node that returns after a failover takes effect at most once", async () => {
-    const cluster = await parted(Placement.quorum(3, steer))
+  it("a suspended node handles no message after the others have taken over its processes", async () => {
+    const stage = new Stage()
+    Effect.runSync(stage.open("door"))
+    const cluster = await parted(Placement.quorum(3, steer), [], stage)
     cluster.world.hold("e", true)
+    // This call is the node's first task when it resumes, before any timer or update can stop its outdated instance.
+    const call = cluster.begin("e", (things) => things.client(Thing, "one@e").Pass({ door: "door", then: "nothing" }))
     await cluster.until("the others have it", () => cluster.running("a", "b", "c", "d").length === names.length)
     cluster.world.hold("e", false)
-    const asked = cluster.begin(
-      "e",
-      (things) => Effect.exit(things.client(Thing, "one@e", { timeout: 500 }).Add({ by: 1 }))
+    const exit = await cluster.ended(call)
+    await cluster.until(
+      "it is home again",
+      () => cluster.running("e").length === 1 && cluster.isTogether() && cluster.isAgreed()
     )
-    await cluster.until("it is settled", () => cluster.running().length === names.length && cluster.isAgreed())
-    const exit = await cluster.ended(asked)
-    assert.strictEqual(exit._tag, "Success")
-    await cluster.until("it is home again", () => cluster.running("e").length === 1)
-    // the call counts only if the surviving copy has handled it
-    const value = await cluster.get("a", (things) => things.client(Thing, "one@e").Get())
-    assert.include([1, 2], value)
+    assert.notInclude(stage.lines, "at door")
+    assert.match(String(exit), /\(Stopped\): its node has lost the quorum.*The call was not executed/)
   }, TIMEOUT_MS)
 })

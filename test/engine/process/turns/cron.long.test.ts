@@ -118,9 +118,12 @@ describe.each([true, false])("a cron timer, with durable: %s,", (durable) => {
     same(seconds(), [0, 61])
   })
 
-  it("rejects a date that doesn't exist, and has no due time once it is cancelled", async () => {
-    const { cluster } = await open(durable, "a handler")
-    same(await cluster.get("a", (jobs) => jobs.client(Job, NAME).Ask()), [5, 7, null])
+  it("rejects a date that doesn't exist, and neither fires nor has a due time once it is cancelled", async () => {
+    const { cluster, job } = await open(durable, "a handler")
+    const due = await cluster.get("a", (jobs) => jobs.client(Job, NAME).Ask())
+    await cluster.pass(2 * MINUTE_MS)
+    assert.lengthOf(job.runsMs, 1)
+    same(due, [5, 7, null])
     const set = await cluster.ask("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "0 0 30 2 *" }))
     assert.include(String(set), "no date matches")
   })

@@ -77,6 +77,21 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await lines("a"), Exit.succeed(["first"]))
   })
 
+  it("is unregistered with a definite outcome, even if that races with a call that wakes it", async () => {
+    const { add, asleep, cluster } = await open(WITH, "a", "b")
+    const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
+    for (const name of names) await add(name)
+    await asleep()
+    cluster.world.stores.change({ delay: { minMs: 2, maxMs: 2 } })
+    for (const [headStartMs, name] of names.entries()) {
+      const call = cluster.begin("b", (rooms) => rooms.client(Sleeper, name).Lines())
+      await cluster.get("a", (rooms) => Effect.delay(rooms.unregister(name), headStartMs))
+      await cluster.ended(call)
+    }
+    assert.deepStrictEqual(cluster.running(), [])
+    assert.isEmpty(await cluster.get("b", (rooms) => Stream.runCollect(rooms.stored())))
+  })
+
   it("can be unregistered from another node while it sleeps, and leaves the name store", async () => {
     const { add, asleep, cluster } = await open(WITH, "a", "b")
     const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)

@@ -9,14 +9,19 @@ const Lamp = Process.make("Lamp", { protocol: [] })
 class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], names: "durable" }) {}
 const host = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, { init: () => Effect.void, handlers: {} }))
 
-itVirtual("unregistering a durable name fails until a host can store the deletion", () =>
-  Effect.gen(function* () {
-    yield* Effect.provide(Effect.flatMap(Lamps, (lamps) => lamps.register("hall", Lamp, {})), host)
-    const unregister = (yield* Registry.Registry).unregister("Lamps", "hall")
-    assert.include((yield* Effect.flip(unregister)).message, 'no node that hosts "Lamps" is available')
-    yield* Effect.provide(unregister, host)
-    assert.isEmpty(yield* (yield* NameStore.NameStore).list("Lamps", { limit: 1 }))
-  }).pipe(Effect.provide(Layer.provideMerge(Memory.layer, NameStore.layerMemory))))
+itVirtual(
+  "unregistering a durable name fails, and deletes nothing, until a host can store the deletion",
+  () =>
+    Effect.gen(function* () {
+      yield* Effect.provide(Effect.flatMap(Lamps, (lamps) => lamps.register("hall", Lamp, {})), host)
+      const unregister = (yield* Registry.Registry).unregister("Lamps", "hall")
+      assert.include((yield* Effect.flip(unregister)).message, 'no node that hosts "Lamps" is available')
+      const stored = (yield* NameStore.NameStore).list("Lamps", { limit: 1 })
+      assert.lengthOf(yield* stored, 1)
+      yield* Effect.provide(unregister, host)
+      assert.isEmpty(yield* stored)
+    }).pipe(Effect.provide(Layer.provideMerge(Memory.layer, NameStore.layerMemory)))
+)
 
 it("unregistering a durable name fails, and deletes nothing, while all hosts are dead", async () => {
   const cluster = new EngineCluster((id) => ({ service: Lamps, layer: id === "caller" ? Lamps.layerClient : host }), {

@@ -197,6 +197,25 @@ describe("[H23] if the snapshot store fails", { timeout: TIMEOUT_MS }, () => {
       await added(cluster, "b", "z")
     })
 
+    it(`during a read (${how}), an outdated instance doesn't overwrite a newer stored state`, async () => {
+      const store = await memory()
+      const cluster = await form(store, "a", "b")
+      await register(cluster, "a")
+      await added(cluster, "b", "x")
+      await cluster.part(["a"], ["b"])
+      await added(cluster, "b", "newer")
+      store.isRude = isRude
+      store.failing = ["get"]
+      const outdated = await add(cluster, "a", "outdated")
+      crashAll(cluster)
+      store.failing = []
+      cluster.world.network.heal()
+      await cluster.form("a", "b")
+      await register(cluster, "b")
+      assert.deepStrictEqual(await get(cluster, "a"), ["x", "newer"])
+      assert.strictEqual(failureOf(outdated), "CallError")
+    })
+
     it(`during a registration (${how}), the registration fails, and succeeds once the store works again`, async () => {
       const store = await memory()
       const cluster = await form(store, "a", "b")
@@ -342,7 +361,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     await added(cluster, "b", "y")
   })
 
-  it("has every change that any instance has acknowledged during a partition, even after the loss of all nodes", async () => {
+  it("is changed by no other instance once the newest one has written during a partition, and survives the loss of all nodes", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")
@@ -350,15 +369,16 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     cluster.world.network.partition(["a"], ["b", "c"])
     cluster.world.network.partition(["b"], ["c"])
     await cluster.until("all run it", () => cluster.running().length === 3)
-    const acknowledged = ["x"]
-    for (const op of ["1", "2", "3", "4"]) {
-      for (const id of ["b", "c"]) if (Exit.isSuccess(await add(cluster, id, op + id))) acknowledged.push(op + id)
+    // Of two instances with the same epoch, the one on the node with the higher id counts as newer.
+    const [newest, ...outdated] = ["c", "b", "a"].sort((x, y) => cluster.epoch(y, ONE)! - cluster.epoch(x, ONE)!)
+    for (const op of ["1", "2"]) {
+      await added(cluster, newest!, op)
+      for (const id of outdated) assert.strictEqual(failureOf(await add(cluster, id, op + id)), "CallError", op + id)
     }
-    assert.isAtLeast(acknowledged.length, 5)
     crashAll(cluster)
     cluster.world.network.heal()
     await cluster.form("a", "b", "c")
     await register(cluster, "b")
-    assert.includeMembers([...await get(cluster, "a")], acknowledged)
+    assert.deepStrictEqual(await get(cluster, "a"), ["x", "1", "2"])
   })
 })

@@ -1,7 +1,18 @@
 // [H23] Faults between a call and the storage of its state, and between a state and its replicas.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Stream } from "effect"
-import { add, clusterOf, get, isSafe, keptBy, type LedgersClient, Often, Once, register } from "../../ledgers.ts"
+import {
+  add,
+  clusterOf,
+  get,
+  isSafe,
+  keptBy,
+  keptOn,
+  type LedgersClient,
+  Often,
+  Once,
+  register
+} from "../../ledgers.ts"
 import { failureOf } from "../../engineCluster.ts"
 import { countOf, TIMEOUT_MS } from "../../support.ts"
 
@@ -269,11 +280,13 @@ describe("[H23] a node that holds a replica of a state", { timeout: TIMEOUT_MS }
     }
   )
 
-  it("doesn't supply the state of a deleted process to a new process of the same name", async () => {
+  it("frees the replica's space when its process is deleted, and supplies no state to a new process of that name", async () => {
     const { holder, replica, cluster } = await begun(8)
     await cluster.ended(cluster.moving("one", others(holder, replica)[0]!, holder))
     await cluster.get(replica, add(Once, "one", "second"))
+    assert.isTrue(IDS.some((id) => keptOn(cluster, id) > 0))
     await cluster.get(replica, (ledgers) => ledgers.unregister("one"))
+    await cluster.until("no node holds a snapshot", () => IDS.every((id) => keptOn(cluster, id) === 0), 1000)
     await cluster.get("a", register(Once, "one"))
     assert.deepStrictEqual(await cluster.get("a", get(Once, "one")), [])
   })

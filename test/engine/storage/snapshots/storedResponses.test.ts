@@ -7,7 +7,7 @@ import { itVirtual } from "../../../support/virtualTime.ts"
 import { until } from "../../support.ts"
 
 describe("remembered responses in a snapshot store", () => {
-  itVirtual("aren't all rewritten with each call, survive a restart, and are deleted with their process", () => {
+  itVirtual("are written once to records of their own, survive a restart, and are deleted with their process", () => {
     const Account = Process.make("Account", {
       state: Schema.Int,
       protocol: [
@@ -22,9 +22,11 @@ describe("remembered responses in a snapshot store", () => {
     })
     const memory = SnapshotStore.makeMemory()
     const records = new Set<string>()
+    const rewritten = new Set<string>()
     let written = 0
     const put: SnapshotStore.SnapshotStore["put"] = (sworm, name, data) => {
       written += data.byteLength
+      if (records.has(`${sworm}\n${name}`)) rewritten.add(name)
       records.add(`${sworm}\n${name}`)
       return memory.put(sworm, name, data)
     }
@@ -48,6 +50,8 @@ describe("remembered responses in a snapshot store", () => {
       }))
       assert.isBelow(written / CALLS, 10_000)
       assert.isAbove(records.size, 10)
+      // Only the process's row is replaced.
+      assert.deepStrictEqual([...rewritten].filter((name) => name.includes("ada")), ["ada"])
       yield* cluster(Effect.gen(function* () {
         const accounts = yield* Accounts
         yield* accounts.register("ada", Account, {})
