@@ -1,7 +1,8 @@
 /** The options of an inbox and of a message, with their checks. */
-import { DateTime, Duration, Option } from "effect"
+import { type DateTime, Duration, Option } from "effect"
 import { SwormError } from "../../mod.ts"
 import { errorForMistakes, mistakesIn } from "../../src/services/extensionPoints.ts"
+import { epochMillisOf } from "./dueTime.ts"
 
 const DAY_MS = 86_400_000
 const MAX_REMEMBERED_DAYS = 3650
@@ -26,7 +27,10 @@ export interface InboxOptions {
 export interface InboxSendOptions<Args> {
   /** Identifies the message among those of its receiver. Another message with this id is ignored. Required. */
   readonly id: string
-  /** The earliest time of the delivery, as a date or in ms since 1970. Default: now. */
+  /**
+   * The earliest time of the delivery, as a date or in ms since 1970. A date with a time zone, such as one of Luxon, keeps
+   * its instant. Plain parts and strings without an offset are in UTC. Default: now.
+   */
   readonly at?: DateTime.DateTime.Input | undefined
   /**
    * Registers the receiver with these args if it does not exist when the message is delivered. Without this option,
@@ -68,15 +72,15 @@ export const settingsOf = (options: InboxOptions): InboxSettings => {
   return { retryForMs, rememberIdsMs, capacity }
 }
 
-/** `DateTime` reads a duration, `{ days: 1 }` or `{ hour: 9 }` as a date in 1970, which would be due immediately. */
-const lacksYear = (at: unknown): boolean =>
-  typeof at === "object" && at !== null && !(at instanceof Date || "epochMilliseconds" in at || "year" in at)
+const checkedDueMs = (at: DateTime.DateTime.Input): number => {
+  const dueMs = epochMillisOf(at)
+  if (Number.isNaN(new Date(dueMs).getTime())) throw invalidOption("at of a message", "a date, or ms since 1970")
+  return Math.ceil(dueMs)
+}
 
 /** Returns when a message is due. Throws `InvalidInput` for an unknown option or an invalid time. */
 export const dueMsOf = (options: InboxSendOptions<unknown>): number => {
   rejectUnknown("a message", { id: {}, at: {}, start: {} }, options)
   const { at = 0 } = options
-  const dueMs = lacksYear(at) ? NaN : Option.getOrUndefined(DateTime.make(at))?.epochMilliseconds ?? NaN
-  if (Number.isNaN(new Date(dueMs).getTime())) throw invalidOption("at of a message", "a date, or ms since 1970")
-  return Math.ceil(dueMs)
+  return checkedDueMs(at)
 }

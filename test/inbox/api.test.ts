@@ -85,6 +85,23 @@ describe("an inbox", () => {
     (at) => assert.strictEqual(dueMsOf({ id: "1", at }), Date.UTC(2030, 0))
   )
 
+  const parts = { year: 2030, month: 1, day: 1, hour: 9 }
+  const nineInNewYork = Date.UTC(2030, 0, 1, 14)
+  it.each<[string, object]>([
+    ["Effect", DateTime.makeZonedUnsafe(parts, { timeZone: "America/New_York", adjustForTimeZone: true })],
+    ["Luxon", { ...parts, valueOf: () => nineInNewYork }],
+    ["Day.js", { year: () => 2030, valueOf: () => nineInNewYork }],
+    ["Temporal", { ...parts, epochMilliseconds: nineInNewYork, valueOf: assert.fail }],
+    ["@internationalized/date", { ...parts, toAbsoluteString: () => "2030-01-01T14:00:00.000Z" }]
+  ])("keeps the instant of a zoned date of %s", (_, at) => assert.strictEqual(dueMsOf({ id: "1", at }), nineInNewYork))
+
+  it.each<[string, object | string]>([
+    ["plain parts", parts],
+    ["a string without an offset", "2030-01-01T09:00"],
+    ["a plain date of Temporal, whose valueOf throws", { ...parts, valueOf: assert.fail }],
+    ["parts whose valueOf is a sort key", { ...parts, valueOf: () => 2030_01_01_09 }]
+  ])("reads the time in UTC from %s", (_, at) => assert.strictEqual(dueMsOf({ id: "1", at }), Date.UTC(2030, 0, 1, 9)))
+
   const id = "1"
   it.each<[RegExp, Effect.Effect<unknown, { readonly _tag: string; readonly message: string }, unknown>]>([
     [/id of a message/, seatInbox.send(seat, "Book", booking, { id: "" })],
@@ -94,6 +111,7 @@ describe("an inbox", () => {
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: "5 minutes" })],
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: Duration.days(1) as never })],
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: { hour: 9 } })],
+    [/option at/, seatInbox.send(seat, "Book", booking, { id, at: { year: NaN, valueOf: () => NaN } as never })],
     [/24576 are allowed/, seatInbox.send(seat, "Book", { ...booking, note: "x".repeat(25_000) }, { id })],
     [/only reads/, seatInbox.send(seat, "Price", undefined, { id })],
     [/has middleware/, seatInbox.send(seat, "Block", undefined, { id })],

@@ -200,11 +200,19 @@ const checkedId = (id: string): string => {
   throw invalidInput("id of a timer", id, `a string of at most ${MAX_ID_BYTES} bytes`)
 }
 
+/** Whether a duration, such as one of Luxon or Temporal, has units without a fixed length, which Effect ignores. */
+const hasCalendarUnits = (input: unknown): boolean =>
+  typeof input === "object" && input !== null &&
+  ["years", "quarters", "months"].some((unit) => Reflect.get(input, unit))
+
 /**
- * Converts a delay or a period to ms, or throws. `NaN` is rejected because Effect turns it into zero, with which the
- * timer would fire immediately.
+ * Converts a delay or a period to ms, or throws. `NaN` and months are rejected because Effect turns them into zero, with
+ * which the timer would fire immediately.
  */
 const toMillis = (what: "delay" | "period", input: Duration.Input): number => {
+  if (hasCalendarUnits(input)) {
+    throw invalidInput(what, input, "weeks or smaller units. For months and years, use timers.at or a cron schedule")
+  }
   const hasNaN = (typeof input === "object" ? Object.values(input ?? {}) : [input]).some(Number.isNaN)
   const duration = hasNaN ? Option.none() : Duration.fromInput(input)
   if (Option.isNone(duration)) throw invalidInput(what, input, 'a duration, such as "5 seconds" or a number of ms')
