@@ -4,7 +4,7 @@
  */
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Collection, Index, Process, Sworm } from "../../mod.ts"
+import { Collection, Index, Process, Sworm, SwormError } from "../../mod.ts"
 import type { ForwardedMessage } from "../../src/services/extensionPoints.ts"
 import { InboxFull } from "./InboxFull.ts"
 import { swormOfInbox } from "./names.ts"
@@ -71,6 +71,16 @@ const Page = Schema.Struct({
 })
 export type DeadLetterPage = typeof Page.Type
 
+/** Why a message can't be rescheduled. */
+const NOT_WAITING = ["Sending", "Done", "Cancelled", "Dead", "Unknown"] as const
+export type NotWaiting = typeof NOT_WAITING[number]
+
+const Status = Schema.Union([
+  Schema.Struct({ state: Schema.Literal("Waiting"), atMs: Schema.Finite }),
+  Schema.Struct({ state: Schema.Literals(NOT_WAITING) })
+])
+export type StoredStatus = typeof Status.Type
+
 const makeType = () =>
   Process.make("Inbox", {
     state: State,
@@ -82,7 +92,14 @@ const makeType = () =>
       Rpc.make("Discard", { payload: { id: Id }, success: Schema.Boolean }),
       Rpc.make("ListDead", { payload: { range: Schema.NullOr(SlotRange) }, success: Page })
         .annotate(Process.Reads, true),
-      Rpc.make("Tick")
+      Rpc.make("Tick"),
+      Rpc.make("Reschedule", {
+        payload: { id: Id, atMs: Schema.Finite, message: Schema.optional(Encoded) },
+        success: Schema.Literals(["Rescheduled", ...NOT_WAITING]),
+        error: SwormError.InvalidInput
+      }),
+      // This message isn't read-only, because only a turn can tell which sends have their receipts.
+      Rpc.make("Status", { payload: { id: Id }, success: Status })
     ]
   })
 export type InboxType = ReturnType<typeof makeType>

@@ -35,6 +35,8 @@ const implement = Effect.fnUntraced(function* (declared: Omit<HostedInbox, "warn
     handlers: {
       Put: ({ atMs, id, message }, self) => inTurn(self, (turn) => turn.put(id, message, atMs)),
       Cancel: ({ id }, self) => inTurn(self, (turn) => turn.cancel(id)),
+      Reschedule: ({ atMs, id, message }, self) => inTurn(self, (turn) => turn.reschedule(id, atMs, message)),
+      Status: ({ id }, self) => inTurn(self, (turn) => turn.status(id)),
       Retry: ({ id }, self) => inTurn(self, (turn) => turn.retry(id)),
       Discard: ({ id }, self) => inTurn(self, (turn) => turn.discard(id)),
       ListDead: ({ range }, self) => new StoredMessages(inbox, self).deadPage(range),

@@ -7,12 +7,12 @@
  *      +---- may pass later ---+--- can't pass ---> Dead --- retry ---> Waiting
  * ```
  *
- * A message that is `Waiting` or `Dead` can be cancelled. A message that is `Sending` is an ordinary send, and only its
- * receiver decides its outcome. Sends to one receiver end in order, so the number of pending sends tells which messages
- * are done, and which message has been returned.
+ * A message that is `Waiting` can be rescheduled or cancelled, and one that is `Dead` can be cancelled. A message that is
+ * `Sending` is an ordinary send, and only its receiver decides its outcome. Sends to one receiver end in order, so the
+ * number of pending sends tells which messages are done, and which message has been returned.
  */
 import { Effect, Option } from "effect"
-import { Process, type Sworm } from "../../mod.ts"
+import { Process, type Sworm, type SwormError } from "../../mod.ts"
 import {
   countPendingSends,
   type ForwardedMessage,
@@ -20,10 +20,11 @@ import {
   logWarning,
   RETURNED_BY_OPERATOR
 } from "../../src/services/extensionPoints.ts"
-import type { DeclaredInbox, InboxState, InboxType, MessageFailure } from "./declaration.ts"
+import type { DeclaredInbox, InboxState, InboxType, MessageFailure, NotWaiting, StoredStatus } from "./declaration.ts"
 import { InboxFull } from "./InboxFull.ts"
+import { bytesOf, sizeErrorOf } from "./messageSize.ts"
 import type { InboxSettings } from "./options.ts"
-import { StoredMessages } from "./storedMessages.ts"
+import { dueMsOfEntry, StoredMessages } from "./storedMessages.ts"
 
 /** These limits stay below those of an outbox, so that a send never rolls a turn back. */
 const MAX_SENDING = 100
@@ -60,8 +61,6 @@ export interface HostedInbox {
   /** Logs with a rate limit for each reason, because a bad deploy fails every message. */
   readonly warnOfRetry: (reason: MessageFailure["reason"], text: string) => void
 }
-
-export const bytesOf = ({ payload, start }: ForwardedMessage): number => payload.length + (start?.length ?? 0)
 
 /**
  * Whether another deploy may let a message pass. With `start`, `NotRegistered` means that the start has failed. A message
@@ -106,6 +105,39 @@ export class InboxTurn {
       yield* this.#finish(id, "Cancelled")
       yield* this.#scheduleTick()
       return "Cancelled"
+    })
+  }
+
+  /**
+   * Stores a waiting message anew, with its `start` args. Its earlier failures are forgotten, because `retryFor` could
+   * otherwise have passed before the new time.
+   */
+  reschedule(
+    id: string,
+    atMs: number,
+    replacement: ForwardedMessage | undefined
+  ): Effect.Effect<"Rescheduled" | NotWaiting, SwormError.InvalidInput> {
+    return Effect.gen({ self: this }, function* () {
+      yield* this.#finishDelivered()
+      const entry = yield* this.#messages.find(id)
+      if (entry?.status !== "Waiting") return entry?.status ?? "Unknown"
+      const message = { ...replacement ?? entry.message!, start: entry.message!.start }
+      const sizeError = sizeErrorOf(message)
+      if (sizeError !== undefined) return yield* sizeError
+      yield* this.#messages.remove([[id, entry]])
+      yield* this.#accept(id, message, atMs)
+      return "Rescheduled"
+    })
+  }
+
+  /** New receipts are stored before the response, so that a message never goes back from `Done` to `Sending`. */
+  status(id: string): Effect.Effect<StoredStatus> {
+    return Effect.gen({ self: this }, function* () {
+      yield* this.#finishDelivered()
+      const entry = yield* this.#messages.find(id)
+      return entry?.status === "Waiting"
+        ? { state: entry.status, atMs: dueMsOfEntry(entry) }
+        : { state: entry?.status ?? "Unknown" }
     })
   }
 

@@ -39,6 +39,14 @@ export interface InboxSendOptions<Args> {
   readonly start?: Args | undefined
 }
 
+/** The options of an inbox's `reschedule`. */
+export interface InboxRescheduleOptions<Tag, Payload> {
+  /** The new time, in any form that `send` accepts. Required. */
+  readonly at: DateTime.DateTime.Input
+  /** A `tag` and a `payload` that replace those of the message. The message keeps its `start`. Default: no change. */
+  readonly message?: { readonly tag: Tag; readonly payload: Payload } | undefined
+}
+
 export interface InboxSettings {
   readonly retryForMs: number
   readonly rememberIdsMs: number
@@ -83,4 +91,13 @@ export const dueMsOf = (options: InboxSendOptions<unknown>): number => {
   rejectUnknown("a message", { id: {}, at: {}, start: {} }, options)
   const { at = 0 } = options
   return checkedDueMs(at)
+}
+
+/** Returns the new time of a message. Throws `InvalidInput` for an unknown option, or a missing or invalid time. */
+export const rescheduledMsOf = (options: InboxRescheduleOptions<unknown, unknown>): number => {
+  rejectUnknown("reschedule", { at: {}, message: { fields: { tag: {}, payload: {} } } }, options)
+  if (options?.message !== undefined && typeof options.message?.tag !== "string") {
+    throw invalidOption("message of reschedule", "an object with a tag and a payload")
+  }
+  return checkedDueMs(options?.at)
 }

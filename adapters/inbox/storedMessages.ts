@@ -24,6 +24,9 @@ const slotOf = (list: AgendaList, atMs: number, number: number): string => `${li
 const timeOf = (slot: string): number => Number(slot.split("/")[1])
 const firstTimeOf = ([first]: AgendaSlots): number | null => first === undefined ? null : timeOf(first.key)
 
+/** When a waiting message is due. */
+export const dueMsOfEntry = ({ slot }: InboxEntry): number => timeOf(slot!)
+
 export class StoredMessages {
   readonly #inbox: DeclaredInbox
   readonly #self: Sworm.SelfOf<InboxType>

@@ -110,7 +110,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
 ]
 
 const ofInboxes = (): ReadonlyArray<Limit> => [
-  ["payload and args of one message", bytes("adapters/inbox/mod.ts", "MAX_MESSAGE_BYTES")],
+  ["payload and args of one message", bytes("adapters/inbox/messageSize.ts", "MAX_MESSAGE_BYTES")],
   ["the id of a message", "the same as a name"],
   [
     "messages that are `Sending` to one receiver",

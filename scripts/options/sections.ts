@@ -145,6 +145,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/inbox/options.ts", ["InboxOptions"]),
   "An inbox's `send` takes:",
   tableOf("adapters/inbox/options.ts", ["InboxSendOptions"]),
+  "An inbox's `reschedule` takes:",
+  tableOf("adapters/inbox/options.ts", ["InboxRescheduleOptions"]),
 
   "## Workflows",
   "`Workflows.layer` takes:",

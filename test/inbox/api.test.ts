@@ -102,7 +102,7 @@ describe("an inbox", () => {
     ["parts whose valueOf is a sort key", { ...parts, valueOf: () => 2030_01_01_09 }]
   ])("reads the time in UTC from %s", (_, at) => assert.strictEqual(dueMsOf({ id: "1", at }), Date.UTC(2030, 0, 1, 9)))
 
-  const id = "1"
+  const [id, at, largeBooking] = ["1", 0, { ...booking, note: "x".repeat(25_000) }]
   it.each<[RegExp, Effect.Effect<unknown, { readonly _tag: string; readonly message: string }, unknown>]>([
     [/id of a message/, seatInbox.send(seat, "Book", booking, { id: "" })],
     [/id of a message/, seatInbox.cancel(seat, "x".repeat(513))],
@@ -112,9 +112,24 @@ describe("an inbox", () => {
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: Duration.days(1) as never })],
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: { hour: 9 } })],
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: { year: NaN, valueOf: () => NaN } as never })],
-    [/24576 are allowed/, seatInbox.send(seat, "Book", { ...booking, note: "x".repeat(25_000) }, { id })],
+    [/24576 are allowed/, seatInbox.send(seat, "Book", largeBooking, { id })],
     [/only reads/, seatInbox.send(seat, "Price", undefined, { id })],
     [/has middleware/, seatInbox.send(seat, "Block", undefined, { id })],
+    [/id of a message/, seatInbox.status(seat, "")],
+    [/id of a message/, seatInbox.reschedule(seat, "", { at })],
+    [/option at/, seatInbox.reschedule(seat, id, { at: "soon" })],
+    [/only reads/, seatInbox.reschedule(seat, id, { at, message: { tag: "Price", payload: undefined } })],
+    [/24576 are allowed/, seatInbox.reschedule(seat, id, { at, message: { tag: "Book", payload: largeBooking } })],
+    // @ts-expect-error: the time is required
+    [/option at/, seatInbox.reschedule(seat, id, {})],
+    // @ts-expect-error: the time is an option
+    [/option at/, seatInbox.reschedule(seat, id, new Date())],
+    // @ts-expect-error: the payload belongs in `message`
+    [/payload of reschedule is unknown/, seatInbox.reschedule(seat, id, { at, payload: booking })],
+    // @ts-expect-error: the tag is required
+    [/a tag and a payload/, seatInbox.reschedule(seat, id, { at, message: { payload: booking } })],
+    // @ts-expect-error: the payload is typed
+    [/cents/, seatInbox.reschedule(seat, id, { at, message: { tag: "Book", payload: { ...booking, cents: 5 } } })],
     // @ts-expect-error: the options are required
     [/id of a message/, seatInbox.send(seat, "Book", booking)],
     // @ts-expect-error: the option is unknown
@@ -137,6 +152,12 @@ describe("an inbox", () => {
     "can't be declared with the options %o",
     (options) => assert.throws(() => programOf("good", options as never), Object.keys(options)[0])
   )
+
+  it("has a type whose own implementations need no `reschedule` and no `status`", () => {
+    const { cancel, clear, deadLetters, layer, layerClient, retry, send } = inbox
+    const own: Inbox.ProcessInbox<typeof good.Account> = { cancel, clear, deadLetters, layer, layerClient, retry, send }
+    assert.notProperty(own, "status")
+  })
 
   it("can't be declared for a process type without its sworm", () => {
     assert.throws(() => Inbox.of(good.Account as never), "receiver(type)")

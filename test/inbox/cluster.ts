@@ -33,6 +33,13 @@ export const send = (name: string, id: string, delayMs = 0) =>
     Clock.currentTimeMillis,
     (nowMs) => inbox.send(name, "Add", { id }, { id, start: {}, at: nowMs + delayMs })
   )
+/** With a `suffix`, the message also gets a new payload, whose receiver appends that suffix to the id. */
+export const reschedule = (name: string, id: string, delayMs: number, suffix?: string) =>
+  Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
+    const message = suffix === undefined ? undefined : { tag: "Add", payload: { id, suffix } } as const
+    return inbox.reschedule(name, id, { at: nowMs + delayMs, message })
+  })
+export const stateOf = (name: string, id: string) => Effect.map(inbox.status(name, id), ({ state }) => state)
 export const sendAll = (name: string, ids: ReadonlyArray<string>, delayMs = 0) =>
   Effect.forEach(ids, (id) => send(name, id, delayMs))
 
