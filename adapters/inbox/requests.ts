@@ -1,7 +1,7 @@
 /** The requests to the processes of an inbox, with encoded names and messages. Programs and operators both use them. */
-import { Effect, Option, Schedule, Stream } from "effect"
+import { Clock, Effect, Option, Schedule, Stream } from "effect"
 import { Index, type Sworm, SwormError } from "../../mod.ts"
-import type { ForwardedMessage } from "../../src/services/extensionPoints.ts"
+import { type ForwardedMessage, registeringForSends } from "../../src/services/extensionPoints.ts"
 import type {
   DeadLetterPage,
   DeadLetterRange,
@@ -44,7 +44,10 @@ export const put = (
   name: string,
   request: { readonly id: string; readonly message: ForwardedMessage; readonly atMs: number }
 ): Effect.Effect<void, InboxFull | SwormError.CallError | Sworm.EnsureError, InboxSworm> =>
-  retryDuringDeletion(sworm.use((inboxes) => inboxes.ensure(type, name, {}).Put(request)))
+  Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
+    const stored = retryDuringDeletion(sworm.use((inboxes) => inboxes.ensure(type, name, {}).Put(request)))
+    return request.atMs <= Math.ceil(nowMs) ? registeringForSends(stored) : stored
+  })
 
 export const cancel = (
   { sworm, type }: DeclaredInbox,

@@ -10,6 +10,7 @@ import { inRequestSpan, isTraced } from "../process/tracing.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
 import type { RegisterClient } from "../registry/register.ts"
 import { afterOutputGateAll, awaitOutputGate, outputGateOf } from "../registry/registrationChanges.ts"
+import { IsForSends } from "../registry/startsForSends.ts"
 import type { Child, LinkOptions, StartRequest, Supervisor } from "../Supervisor.ts"
 import { InvalidInput, NotRegistered, type ProcessRef, type RegisterError } from "../SwormError.ts"
 import type { EngineParts } from "./engine.ts"
@@ -99,9 +100,12 @@ const unhost = ({ core: { parts }, names, rebalancer }: EngineParts, sworm: stri
 }
 
 const start = (registerClient: RegisterClient, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
-  const registration = registrationOf(request)
-  const gate = outputGateOf(Fiber.getCurrent(), "register")
-  return gate !== undefined || isTraced(Fiber.getCurrent())
+  const fiber = Fiber.getCurrent()
+  const registration = fiber?.getRef(IsForSends) === true
+    ? { ...registrationOf(request), isForSends: true }
+    : registrationOf(request)
+  const gate = outputGateOf(fiber, "register")
+  return gate !== undefined || isTraced(fiber)
     ? Effect.andThen(
       gate ?? Effect.void,
       () => inRequestSpan("register", request, registerClient.register(registration))

@@ -72,8 +72,8 @@ export class SendLane {
   readonly #to: Rules.SendAddress
   #attempts: DeliveryAttempts | undefined
   /**
-   * The ticket that the receiver has issued to check that this sender is the latest instance. The ticket counts as
-   * confirmed once a conditional write of the sender has succeeded afterwards.
+   * The receiver's lineage, with any ticket that the receiver has issued to check that this sender is the latest instance.
+   * The proof counts as confirmed once a conditional write of the sender has succeeded afterwards.
    */
   #proof: Rules.Proof | undefined
   #isProofConfirmed = true
@@ -142,6 +142,11 @@ export class SendLane {
       this.#isProofConfirmed = true
       return this.#deliver(attempts)
     })
+  }
+
+  #useProof(proof: Rules.Proof): void {
+    this.#proof = proof
+    this.#isProofConfirmed = false
   }
 
   #deliver(attempts: DeliveryAttempts): LaneStep {
@@ -220,8 +225,7 @@ export class SendLane {
           obstacle.proof.continuity
         )
         return this.#unlessOutcomeUnknown(send, instanceId, () => {
-          this.#proof = obstacle.proof
-          this.#isProofConfirmed = false
+          this.#useProof(obstacle.proof)
           // The first retries follow immediately, without giving up the delivery permit, because the receiver's ticket
           // would expire during a wait.
           return isRepeatedProofRequest ? wait("its receiver asks for another fenced write") : this.#attempt(attempts)
@@ -258,7 +262,12 @@ export class SendLane {
         return this.#returnToSender(send, { reason: "NotRegistered", detail }, instanceId)
       }
       return Effect.matchEffect(this.#parts.router.start(send), {
-        onSuccess: () => ++attempts.starts === 1 ? proceed : wait("its receiver ends before it gets the send"),
+        onSuccess: (continuity) => {
+          // The next attempt begins with a fenced write anyway. That write confirms this proof, so the receiver needn't
+          // demand another one.
+          if (continuity !== undefined) this.#useProof({ continuity, ticket: undefined })
+          return ++attempts.starts === 1 ? proceed : wait("its receiver ends before it gets the send")
+        },
         onFailure: (error) => {
           // `NameTaken` means that another sender has started the receiver first. The pause then stays short, or only
           // one of the competing senders would get through per pause.

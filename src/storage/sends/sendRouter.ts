@@ -8,10 +8,11 @@ import type { LedgerMessage } from "../../messaging/calls/storedSendMessages.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import { hasEndedByForce } from "../../protocol/rules/durableNames.ts"
+import { nodeOf } from "../../protocol/rules/ids.ts"
 import { type SendAddress, sentMs, type StoredSend } from "../../protocol/rules/sends.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import type { Registration } from "../../messaging/requests/messages/registration.ts"
-import { CallError, type RegisterError } from "../../SwormError.ts"
+import { CallError, type ProcessRef, type RegisterError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
@@ -41,7 +42,7 @@ export interface SendRouterParts {
   readonly core: Core
   readonly durable: Pick<DurableNames, "hasStore" | "read">
   readonly waker: Pick<Waker, "declare">
-  readonly registerClient: { register(registration: Registration): Effect.Effect<unknown, RegisterError> }
+  readonly registerClient: { register(registration: Registration): Effect.Effect<ProcessRef, RegisterError> }
 }
 
 /** Gives senders and receivers access to the cluster: calls them, starts receivers, and checks for deletions. */
@@ -113,10 +114,18 @@ export class SendRouter {
     })
   }
 
-  /** Registers the receiver of a send that has the option `start`, with the args from that option. */
-  start({ name, start, sworm, type }: StoredSend): Effect.Effect<unknown, RegisterError> {
+  /**
+   * Registers the receiver of a send that has the option `start`, with the args from that option. Returns the receiver's
+   * lineage, unless another instance has replaced the registered one. Only the name of that one is known to be stored.
+   */
+  start({ name, start, sworm, type }: StoredSend): Effect.Effect<number | undefined, RegisterError> {
+    const { core, registerClient } = this.#parts
     const spec = { type, args: msgpack.decode(start!.args), restart: start!.restart }
-    return this.#parts.registerClient.register({ sworm, name, spec, metadata: undefined, leaseMs: undefined })
+    const registration = { sworm, name, spec, metadata: undefined, leaseMs: undefined, isForSends: true }
+    return Effect.map(registerClient.register(registration), ({ epoch, node }) => {
+      const location = core.parts.directory.find(sworm, name)
+      return location?.epoch === epoch && nodeOf(location.section) === node ? location.continuity : undefined
+    })
   }
 
   /**
