@@ -14,7 +14,7 @@ type Release = () => void
 
 /** A semaphore that frees all its permits if no permit is released for `stallMs`. */
 export class StallSemaphore {
-  readonly #permits: number
+  readonly #permits: () => number
   readonly #stallMs: number
   readonly #parts: StallSemaphoreParts
   readonly #heldPermits = new Set<Release>()
@@ -24,8 +24,9 @@ export class StallSemaphore {
   #isAdmissionScheduled = false
   #isWatching = false
 
-  constructor(permits: number, stallMs: number, parts: StallSemaphoreParts) {
-    this.#permits = permits
+  /** If `permits` is a function, it is called whenever a waiting fiber might be admitted. */
+  constructor(permits: number | (() => number), stallMs: number, parts: StallSemaphoreParts) {
+    this.#permits = typeof permits === "number" ? () => permits : permits
     this.#stallMs = stallMs
     this.#parts = parts
   }
@@ -37,7 +38,7 @@ export class StallSemaphore {
   /** Waits for a permit, and returns the function that releases it. */
   readonly take: Effect.Effect<Release> = Effect.callback<Release>((resume) => {
     const admit = (release: Release): void => resume(Effect.succeed(release))
-    if (this.#waiters.size === 0 && this.#heldPermits.size < this.#permits) return admit(this.#takePermit())
+    if (this.#waiters.size === 0 && this.#heldPermits.size < this.#permits()) return admit(this.#takePermit())
     this.#waiters.set(admit)
     if (!this.#isWatching) this.#parts.fork(this.#watchForStalls)
     return Effect.sync(() => void this.#waiters.delete(admit))
@@ -51,7 +52,7 @@ export class StallSemaphore {
       this.#isAdmissionScheduled = true
       // The waiting fibers are admitted only after a yield, because permits are mostly released together, and the next
       // fibers can then batch their requests.
-      this.#parts.fork(Effect.map(Effect.yieldNow, () => this.#admitWaiters(this.#permits - this.#heldPermits.size)))
+      this.#parts.fork(Effect.map(Effect.yieldNow, () => this.#admitWaiters(this.#permits() - this.#heldPermits.size)))
     }
     this.#heldPermits.add(release)
     this.#lastProgressMs = this.#parts.nowMs()
@@ -77,7 +78,7 @@ export class StallSemaphore {
       step: () => {
         if (this.#parts.nowMs() < this.#lastProgressMs + this.#stallMs) return
         this.#heldPermits.clear()
-        this.#admitWaiters(this.#permits)
+        this.#admitWaiters(this.#permits())
       }
     }),
     () =>

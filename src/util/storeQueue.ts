@@ -219,6 +219,11 @@ export class StoreQueue {
     return this.isSlow && this.#nowMs() < this.#overloadedUntilMs
   }
 
+  /** Whether requests wait for so long that work with several requests in a row, such as a wake, may time out. */
+  get isCongested(): boolean {
+    return this.isOverloaded || (this.isLong && this.#meanResponseMs - this.#latencyMs > TARGET_WAIT_MS)
+  }
+
   /**
    * The mean duration of a request. Each request is weighted by its duration, so that quick reads don't hide a queue of
    * writes.

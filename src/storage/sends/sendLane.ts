@@ -19,6 +19,7 @@ import { Deliver, type LedgerMessage, PinAlias, TakeBack } from "../../messaging
 import type { EventReporter } from "../../node/eventReporter.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { MAX_TRIES } from "./defectCounts.ts"
+import type { DeliveryPacer } from "./deliveryPacer.ts"
 import type { Outbox } from "./outbox.ts"
 import type { SendRouter } from "./sendRouter.ts"
 
@@ -62,6 +63,7 @@ class DeliveryAttempts {
 
 export interface LaneParts {
   readonly router: SendRouter
+  readonly pacer: DeliveryPacer
   readonly reports: Pick<EventReporter, "emit" | "warnAbout">
 }
 
@@ -77,6 +79,8 @@ export class SendLane {
    */
   #proof: Rules.Proof | undefined
   #isProofConfirmed = true
+  /** Releases the pacer's permit, if the current delivery still has one. */
+  #releasePermit: (() => void) | undefined
 
   constructor(parts: LaneParts, outbox: Outbox, { name, sworm }: Rules.SendAddress) {
     this.#parts = parts
@@ -136,17 +140,27 @@ export class SendLane {
   }
 
   #attempt(attempts: DeliveryAttempts): LaneStep {
-    if (this.#isProofConfirmed && this.#outbox.own(attempts.send)?.isTried === false) return this.#deliver(attempts)
+    if (this.#isProofConfirmed && this.#outbox.own(attempts.send)?.isTried === false) {
+      return this.#deliverPaced(attempts)
+    }
     return Effect.flatMap(this.#outbox.confirm, (isLatest) => {
       if (!isLatest) return wait("the snapshot store has not confirmed that this is the latest copy of the sender")
       this.#isProofConfirmed = true
-      return this.#deliver(attempts)
+      return this.#deliverPaced(attempts)
     })
   }
 
   #useProof(proof: Rules.Proof): void {
     this.#proof = proof
     this.#isProofConfirmed = false
+  }
+
+  #deliverPaced(attempts: DeliveryAttempts): LaneStep {
+    const { name, pinned = name, sworm } = attempts.send
+    return this.#parts.pacer.pace({ sworm, name: pinned }, (releasePermit) => {
+      this.#releasePermit = releasePermit
+      return this.#deliver(attempts)
+    })
   }
 
   #deliver(attempts: DeliveryAttempts): LaneStep {
@@ -318,6 +332,8 @@ export class SendLane {
     payload: Payload,
     onResponse?: () => void
   ): LaneStep {
+    // The call waits behind the sender's handlers, which may hang.
+    this.#releasePermit?.()
     return Effect.map(this.#parts.router.call(this.#outbox.process, message, payload, this.#isLate), (outcome) => {
       if (outcome._tag !== "Replied") {
         return `the sender has not stored its outcome${outcome._tag === "Unknown" ? `: ${outcome.detail}` : ""}`

@@ -40,6 +40,20 @@ describe("the overload protection for a store", () => {
     assert.deepStrictEqual([queue.whyRejected(5000, 1, false), queue.whyStartRejected(5000)], [undefined, undefined])
   })
 
+  it("counts the store as congested only if requests wait in a queue for over half a second", () => {
+    const isCongestedAt = (latencyMs: number, tookMs: number): boolean => {
+      const { queue, refusesAfter } = start()
+      refusesAfter(1, 2, latencyMs)
+      refusesAfter(10, Math.ceil(tookMs / 100), tookMs)
+      return queue.isCongested
+    }
+    assert.deepStrictEqual([isCongestedAt(100, 400), isCongestedAt(2000, 2000), isCongestedAt(100, 900)], [
+      false,
+      false,
+      true
+    ])
+  })
+
   it("doesn't mistake the jitter of a distant store for overload", () => {
     const { queue, refusesAfter } = start()
     for (const tookMs of [100, 240]) refusesAfter(1, 6, tookMs)
