@@ -1,32 +1,9 @@
 // An inbox in a cluster with nodes of the latest release.
 import { assert, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
-import { readFileSync } from "node:fs"
-import type * as Inbox from "@sworm/sworm/inbox"
-import * as Transactions from "../../src/model/rows/transactions.ts"
+import { Effect } from "effect"
 import { TIMEOUT_MS } from "../engine/support.ts"
-import { importWithRelease, latest } from "../released/version.ts"
-import type * as BillingModule from "./billing.ts"
-import { allHandled, deadLetters, good, idsUpTo, inbox, openCluster, type Program, send, sendAll } from "./cluster.ts"
-
-const releasedProgram = async ({ hasInbox }: { readonly hasInbox: boolean }): Promise<Program> => {
-  const files = {
-    "billing.ts": readFileSync(new URL("billing.ts", import.meta.url), "utf8"),
-    "inbox.ts": 'export * from "@sworm/sworm/inbox"',
-    "rows.ts": 'export * from "./node_modules/@sworm/sworm/src/model/rows/transactions.js"'
-  }
-  const released = await importWithRelease<typeof BillingModule>(latest, "billing.ts", files)
-  const { withTransactions } = await importWithRelease<typeof Transactions>(latest, "rows.ts", files)
-  const { of } = await importWithRelease<typeof Inbox>(latest, "inbox.ts", files)
-  const { Account, Billing, accounts } = released.billingOf("good")
-  return {
-    layer: hasInbox ? Layer.provideMerge(of(Billing.receiver(Account)).layer, accounts) : accounts,
-    backendOf: (backend, id, seeds, stores) => {
-      withTransactions(stores.snapshots, Transactions.transactionsOf(stores.snapshots)!)
-      return released.backendOf(backend, id, seeds, stores)
-    }
-  }
-}
+import { allHandled, deadLetters, good, idsUpTo, inbox, openCluster, send, sendAll } from "./cluster.ts"
+import { releasedProgram } from "./releasedProgram.ts"
 
 it.each(["strict", "gossip"] as const)(
   "on the %s backend, messages outlast a rollback to a program of the last release without the inbox, and reach its receivers",
