@@ -109,9 +109,12 @@ const distant: Workloads = {
 }
 
 const PERSISTED = "effect/cluster with persisted messages, whose entity upserts its row"
+const PG_BOSS = "pg-boss, whose worker fetches up to 500 jobs, and upserts a row for each"
 const inboxes: Workloads = {
   "inbox.100": rate("messages through an inbox on PostgreSQL until they are handled, 100 receivers", PERSISTED, 3),
-  "inbox.first": rate("the same with a new receiver for each message, without the later cleanup", PERSISTED, 1)
+  "inbox.100.pg-boss": rate("the same", PG_BOSS),
+  "inbox.first": rate("the same with a new receiver for each message, without the later cleanup", PERSISTED, 1),
+  "inbox.first.pg-boss": rate("the same", PG_BOSS)
 }
 
 const entities: Workloads = {

@@ -94,13 +94,12 @@ const editingRows: ReadonlyArray<Row> = [
   ...rows("room.audience", "2,000 clients answer at once on PostgreSQL: until the last response")
 ]
 
+const OTHER_QUEUES: ReadonlyArray<Beside> = [["", "effect/cluster with persisted messages"], ["pg-boss", "pg-boss"]]
+
 const tableRows: ReadonlyArray<Row> = [
   ...rows("projection.call", "stored calls with a projection, 100 callers", ["", "the same without one"]),
-  ...rows("inbox.100", "messages through an inbox, 100 receivers", ["", "effect/cluster with persisted messages"]),
-  ...rows("inbox.first", "the same with a new receiver for each message", [
-    "",
-    "effect/cluster with persisted messages"
-  ])
+  ...rows("inbox.100", "messages through an inbox, 100 receivers", ...OTHER_QUEUES),
+  ...rows("inbox.first", "the same with a new receiver for each message", ...OTHER_QUEUES)
 ]
 
 const otherRows: ReadonlyArray<Row> = [

@@ -1,4 +1,4 @@
-/** Messages a second through an inbox, beside the persisted messages of effect/cluster. */
+/** Messages a second through an inbox, beside the persisted messages of effect/cluster, and beside pg-boss. */
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -8,6 +8,7 @@ import * as Setup from "@sworm/sworm/setup"
 import { start } from "../counters.ts"
 import { eachWanted, type Figures, measure } from "../measure.ts"
 import { startPersistedMessages } from "../yardsticks/persistedMessages.ts"
+import { startPgBoss } from "../yardsticks/pgBoss.ts"
 import { type Database, type Kind, openDatabases } from "./databases.ts"
 import { CALLERS } from "./load.ts"
 import { MessageLoad, type MessageQueue } from "./messageLoad.ts"
@@ -16,6 +17,11 @@ import { nodeAt } from "./program.ts"
 const ROUNDS = 5
 /** Inboxes and receivers store their receipts within this time after a round. That work must not slow the yardstick. */
 const RECEIPTS_MS = 10_000
+
+const YARDSTICKS = [
+  { name: "effect/cluster with persisted messages", suffix: "cluster", start: startPersistedMessages },
+  { name: "pg-boss", suffix: "pg-boss", start: startPgBoss }
+]
 
 const Meter = Process.make("Meter", { state: Schema.Int, idleTimeout: "1 hour", protocol: [Rpc.make("Count")] })
 class Meters extends Sworm.Service<Meters>()("Meters", { processes: [Meter], durable: true }) {}
@@ -36,18 +42,26 @@ const startInbox = async ({ place }: Database, onHandled: () => void): Promise<M
 
 export const inboxFigures = (kind: Kind): Figures => async (wanted, options) => {
   const newDatabase = await openDatabases(kind)
-  const [database, ownLoad, otherLoad] = [newDatabase(), new MessageLoad(), new MessageLoad()]
+  const [database, ownLoad] = [newDatabase(), new MessageLoad()]
   const own = await startInbox(database, ownLoad.onHandled)
-  const other = await startPersistedMessages(newDatabase(), otherLoad.onHandled)
+  const others: Array<{ name: string; suffix: string; load: MessageLoad; queue: MessageQueue }> = []
+  for (const { start, ...yardstick } of YARDSTICKS) {
+    const load = new MessageLoad()
+    const queue = await start(newDatabase(), load.onHandled)
+    if (queue !== undefined) others.push({ ...yardstick, load, queue })
+  }
   const roundMs = options.roundMs ?? (options.quick ? 200 : 4000)
   const figure = async (id: string, receiverOf: Parameters<MessageLoad["round"]>[2]): Promise<void> => {
     const round = async () => sleep(options.quick ? 0 : RECEIPTS_MS, await ownLoad.round(own, roundMs, receiverOf))
-    const name = "effect/cluster with persisted messages"
-    const yardsticks = [{ name, suffix: "cluster", round: () => otherLoad.round(other, roundMs, receiverOf) }]
+    const yardsticks = others.map(({ load, name, queue, suffix }) => ({
+      name,
+      suffix,
+      round: () => load.round(queue, roundMs, receiverOf)
+    }))
     const params = { callers: CALLERS, roundMs, database: database.version }
     await measure({ id, unit: "ops/s", params, rounds: ROUNDS, round, yardsticks }, options)
     await ownLoad.check(own)
-    await otherLoad.check(other)
+    for (const { load, queue } of others) await load.check(queue)
   }
   await eachWanted(wanted, {
     "inbox.100": () => figure("inbox.100", (caller) => `receiver-${caller}`),

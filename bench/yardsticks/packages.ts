@@ -9,6 +9,7 @@ const manifest = fileURLToPath(new URL("../peers/package.json", import.meta.url)
 export const peers: ReadonlyArray<string> = [
   "moleculer",
   "nact",
+  "pg-boss",
   "socket.io",
   "workerd",
   "@hocuspocus/server",
