@@ -22,7 +22,7 @@ export interface Billing {
   readonly _: unique symbol
 }
 
-export const billingOf = (version: Version) => {
+export const billingOf = (version: Version, onHandled?: (name: string) => void) => {
   const Account = Process.make("Account", {
     state: Schema.Array(Schema.String),
     protocol: [Rpc.make("Add", { payload: (otherFields[version] ?? fields) as typeof fields, error: Schema.String })]
@@ -31,7 +31,8 @@ export const billingOf = (version: Version) => {
   const implementation = Billing.toLayer(Account, {
     init: () => version === "broken init" ? Effect.die("a bug") : Effect.succeed([]),
     handlers: {
-      Add: Effect.fnUntraced(function* ({ id, suffix = "" }, { state }) {
+      Add: Effect.fnUntraced(function* ({ id, suffix = "" }, { name, state }) {
+        onHandled?.(name)
         yield* Ref.update(state, (ids) => [...ids, id + suffix])
         if (version === "tolerant") return
         if (version === "broken handler" || id.startsWith("poison")) return yield* Effect.die("a bug")

@@ -16,8 +16,8 @@ export interface Program {
   readonly backendOf?: typeof backendOf
 }
 
-export const programOf = (version: Version, options: Inbox.InboxOptions = {}) => {
-  const billing = billingOf(version)
+export const programOf = (version: Version, options: Inbox.InboxOptions = {}, onHandled?: (name: string) => void) => {
+  const billing = billingOf(version, onHandled)
   const inbox = Inbox.of(billing.Billing.receiver(billing.Account), options)
   return { ...billing, inbox, layer: Layer.provideMerge(inbox.layer, billing.accounts) }
 }
