@@ -1,7 +1,7 @@
 /**
  * A fault storm for inboxes and projections. Messages, changes of their times, cancellations and deletions meet kills,
- * pauses, partitions, store faults and a bad deploy. Afterwards, each message must have counted once with the right
- * payload, be cancelled, or be the right dead letter, and the table must match the states.
+ * pauses, partitions, store faults and a bad deploy, which may also change the projection. Afterwards, each message must
+ * have counted once with the right payload, be cancelled, or be the right dead letter, and the table must match the states.
  */
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Random, Schedule, Schema, Stream } from "effect"
@@ -33,7 +33,7 @@ export const RECOVERY_LIMIT_MS = 1_200_000
 const DAY_MS = 86_400_000
 
 /** `SWORM_STORM_SEEDS=1-200` runs others. */
-const [FIRST = 1, LAST = FIRST + 5] = process.env["SWORM_STORM_SEEDS"]?.split("-").map(Number) ?? []
+const [FIRST = 1, LAST = FIRST + 6] = process.env["SWORM_STORM_SEEDS"]?.split("-").map(Number) ?? []
 export const stormSeeds: ReadonlyArray<number> = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at)
 
 type Changes = ReadonlyArray<Projection.ProjectedChange<number>>
@@ -70,10 +70,12 @@ class SlowTable implements Projection.ProjectedTable<number> {
   }
 }
 
-const projectedProgram = (version: Version, table: SlowTable) => {
+/** Each version of the projection has other rows, so a row of the wrong version can't pass for the right one. */
+const projectedProgram = (version: Version, table: SlowTable, reportVersion: number) => {
   const { Account, Billing, layer } = programOf(version)
-  const report = Projection.of(Account, "report", Schema.Int, ({ length }) => length)
-  return { report, layer: Layer.provideMerge(Projection.layer(Billing, report, table), layer) }
+  const rowOf = ({ length }: ReadonlyArray<string>): number => length + 1000 * reportVersion
+  const report = Projection.of(Account, "report", Schema.Int, rowOf, { version: reportVersion })
+  return { report, rowOf, layer: Layer.provideMerge(Projection.layer(Billing, report, table), layer) }
 }
 
 const declared = declareInbox("Billing/Account")
@@ -157,20 +159,31 @@ export const injectFault = async (
   await pass(roll(5000))
 }
 
+/**
+ * The projection's version in the bad deploy and after the rollback. Half of the seeds keep the first version, since a
+ * rebuild would hide a change that the projection has missed.
+ */
+const REPORT_VERSIONS = [[1, 1], [2, 1], [1, 1], [2, 3]] as const
+
 /** Odd seeds run on a strict backend, and even seeds on gossip. */
 export const storm = async (seed: number): Promise<void> => {
   const random = Effect.runSync(Random.withSeed(Random.Random, seed))
   const roll: Roll = (limit) => Math.floor(random.nextDoubleUnsafe() * limit)
   const table = new SlowTable()
-  const program = projectedProgram("good", table)
-  const cluster = await openCluster(program, { seed, hosts: HOSTS, backend: seed % 2 === 1 ? "strict" : "gossip" })
+  const [badVersion, lastVersion] = REPORT_VERSIONS[(seed >> 1) % REPORT_VERSIONS.length]!
+  const program = projectedProgram("good", table, lastVersion)
+  const cluster = await openCluster(projectedProgram("good", table, 1), {
+    seed,
+    hosts: HOSTS,
+    backend: seed % 2 === 1 ? "strict" : "gossip"
+  })
   const { deploy, get, pass, until, world } = cluster
 
   const messages: Array<SentMessage> = []
   const failures: Array<string> = []
   let finishedRounds = 0
   for (let round = 0; round < ROUNDS; round++) {
-    if (round === BAD_DEPLOY_ROUND) await deploy(projectedProgram("broken handler", table))
+    if (round === BAD_DEPLOY_ROUND) await deploy(projectedProgram("broken handler", table, badVersion))
     if (round === ROLLBACK_ROUND) await deploy(program)
     const burst = [
       ...idsUpTo(MESSAGES_PER_ROUND, `${round}-`).map((number) => messageOf(roll, number)),
@@ -201,7 +214,7 @@ export const storm = async (seed: number): Promise<void> => {
   const handled = stored.flatMap(([name, ids]) => name.startsWith("inbox") ? ids : [])
   const idOf = (value: string): string => messages.find(({ values }) => values.includes(value))?.id ?? `wrong: ${value}`
   assert.deepStrictEqual(handled.map(idOf).sort(), idsOf("Done").sort())
-  const expectedRows = new Map(stored.map(([name, { length }]) => [name, length]))
+  const expectedRows = new Map(stored.map(([name, state]) => [name, program.rowOf(state)]))
   assert.deepStrictEqual(table.rows, expectedRows)
   table.applyLateWrites()
   assert.deepStrictEqual(table.rows, expectedRows)
