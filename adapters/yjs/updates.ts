@@ -43,7 +43,7 @@ export const decodeValidUpdate = (update: Uint8Array): DecodedUpdate => {
 export const hasInsertions = (doc: Y.Doc, { structs }: DecodedUpdate): boolean =>
   structs.every(({ id, length }) => id.clock + length <= Y.getState(doc.store, id.client))
 
-/** Warns if the installed Yjs lacks one of the undocumented fields that `encodeIntegrated` and `applyExactly` set. */
+/** Warns if the installed Yjs lacks one of the undocumented fields that `encodeIntegrated` and `transactExactly` set. */
 export const probeInternals = (): void => {
   const doc = new Y.Doc()
   if ("pendingStructs" in doc.store && doc.transact((transaction) => "_needFormattingCleanup" in transaction)) return
@@ -68,22 +68,38 @@ export const encodeIntegrated = (doc: Y.Doc, since: Map<number, number> = new Ma
 }
 
 /**
- * Applies an update and changes nothing else. Yjs would also delete the formatting marks of rich text that look redundant.
- * That deletion is an edit, so a copy that can't share it would differ from all other copies.
+ * Runs a transaction that applies updates, and changes nothing else. Yjs would also delete the formatting marks of rich text
+ * that look redundant. That deletion is an edit, so a copy that can't share it would differ from all other copies.
  */
-export const applyExactly = (doc: Y.Doc, update: Uint8Array, origin?: unknown): void => {
+const transactExactly = (doc: Y.Doc, apply: () => void, origin?: unknown): void => {
   const skipCleanup = (transaction: Y.Transaction): void => void (transaction._needFormattingCleanup = false)
   doc.on("afterTransaction", skipCleanup)
   try {
-    Y.applyUpdate(doc, update, origin)
+    Y.transact(doc, apply, origin, false)
   } finally {
     doc.off("afterTransaction", skipCleanup)
   }
 }
 
+/** Applies an update without the cleanup of formatting marks. */
+export const applyExactly = (doc: Y.Doc, update: Uint8Array, origin?: unknown): void =>
+  transactExactly(doc, () => Y.applyUpdate(doc, update), origin)
+
+/**
+ * Updates of this total size share a transaction. Each transaction copies the clocks of all clients that have ever edited the
+ * document, whereas a single transaction would keep all deleted content in memory until its end.
+ */
+const TRANSACTION_BYTES = 256 * 1024
+
 /** Returns a new document with these updates. The document discards the content that the updates delete. */
 export const documentOf = (updates: ReadonlyArray<Uint8Array>): Y.Doc => {
   const doc = new Y.Doc()
-  for (const update of updates) applyExactly(doc, update)
+  for (let next = 0; next < updates.length;) {
+    transactExactly(doc, () => {
+      for (let bytes = 0; bytes < TRANSACTION_BYTES && next < updates.length; bytes += updates[next++]!.length) {
+        Y.applyUpdate(doc, updates[next]!)
+      }
+    })
+  }
   return doc
 }
