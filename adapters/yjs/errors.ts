@@ -17,13 +17,26 @@ export class ReadOnly extends ReadOnlyBase {
 const DocumentTooLargeBase: ErrorClass<
   DocumentTooLarge,
   "DocumentTooLarge",
-  { readonly name: Schema.String; readonly maxDocumentBytes: Schema.Int }
-> = TaggedError<DocumentTooLarge>()("DocumentTooLarge", { name: Schema.String, maxDocumentBytes: Schema.Int })
+  {
+    readonly name: Schema.String
+    readonly maxDocumentBytes: Schema.Int
+    readonly isOutOfMemory: Schema.optionalKey<Schema.Boolean>
+  }
+> = TaggedError<DocumentTooLarge>()("DocumentTooLarge", {
+  name: Schema.String,
+  maxDocumentBytes: Schema.Int,
+  isOutOfMemory: Schema.optionalKey(Schema.Boolean)
+})
 
-/** The unsaved edits would make the document larger than `maxDocumentBytes`. The binding retries after a deletion. */
+/**
+ * An edit would make the document larger than `maxDocumentBytes`, or too large for the memory of its node (`isOutOfMemory`).
+ * A binding retries after a deletion.
+ */
 export class DocumentTooLarge extends DocumentTooLargeBase {
   override get message(): string {
-    return `The document "${this.name}" would exceed ${this.maxDocumentBytes} bytes. Delete some content, or raise maxDocumentBytes`
+    return this.isOutOfMemory === true
+      ? `The document "${this.name}" would not fit into the server's memory. Delete some content, or give the server more memory`
+      : `The document "${this.name}" would exceed ${this.maxDocumentBytes} bytes. Delete some content, or raise maxDocumentBytes`
   }
 }
 

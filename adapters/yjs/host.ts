@@ -7,7 +7,7 @@ import * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import type { AnyDocument, DocumentRoom } from "./definition.ts"
 import { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
-import { LoadedDocument } from "./loadedDocument.ts"
+import { type DocumentLimits, LoadedDocument } from "./loadedDocument.ts"
 import {
   type DocumentFailure,
   joinParts,
@@ -51,6 +51,8 @@ export interface DocumentImplementation<R> {
 const DEFAULT_DOCUMENT_BYTES = 16 * 1024 * 1024
 /** With this limit, a compaction can remove all earlier parts within the 10,000 writes of a turn. */
 const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
+/** The part of its node's memory that one document may take. */
+const MEMORY_SHARE = 2 / 3
 
 type ErasedDocument = DocumentRoom<string, never, never>
 type HostSelf = Sworm.SelfOf<ErasedDocument>
@@ -116,6 +118,11 @@ class DocumentHost {
         return loaded
       })
     })
+  }
+
+  #limits(self: HostSelf): DocumentLimits {
+    const memory = Process.nodeMemory(self)
+    return { bytes: this.#maxDocumentBytes, heapBytes: MEMORY_SHARE * memory.capacityBytes, memory }
   }
 
   // ---- reading
@@ -192,7 +199,7 @@ class DocumentHost {
   #add(self: HostSelf, writer: number, update: Uint8Array, draft?: UpdateDraft): MemberEffect<boolean> {
     return Effect.gen({ self: this }, function* () {
       const document = yield* this.#document(self)
-      const { isIntegrated, version } = yield* document.apply(self, update, this.#maxDocumentBytes)
+      const { isIntegrated, version } = yield* document.apply(self, update, this.#limits(self))
       if (draft === undefined) yield* this.#collections.add(self, version, update)
       else yield* this.#collections.addDraft(self, version, writer, draft)
       if (update.length <= PART_BYTES) yield* this.#type.emit(self, update)

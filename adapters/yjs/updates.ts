@@ -1,16 +1,20 @@
 /** Checks, encodes and applies Yjs updates. */
 import * as Y from "yjs"
 
-export type DecodedUpdate = ReturnType<typeof Y.decodeUpdate>
+export interface UpdateSummary {
+  /** For each client, the clock that follows its last insertion in the update. */
+  readonly ends: ReadonlyMap<number, number>
+  readonly hasDeletions: boolean
+}
 
 const isValidRange = (clock: number, length: number): boolean => length > 0 && Number.isSafeInteger(clock + length)
 
 /**
- * Decodes an update, and throws if no Yjs client can have produced the update. Applying an update is no sufficient check:
+ * Summarizes an update, and throws if no Yjs client can have produced the update. Applying an update is no sufficient check:
  * Yjs holds back an item whose predecessors are missing, and would throw only when a valid update supplies them.
  */
-export const decodeValidUpdate = (update: Uint8Array): DecodedUpdate => {
-  const decoded = Y.decodeUpdate(update)
+export const summarizeValidUpdate = (update: Uint8Array): UpdateSummary => {
+  const [decoded, ends] = [Y.decodeUpdate(update), new Map<number, number>()]
   let previous: Y.AbstractStruct | undefined
   for (const struct of decoded.structs) {
     const { client, clock } = struct.id
@@ -22,6 +26,7 @@ export const decodeValidUpdate = (update: Uint8Array): DecodedUpdate => {
       (client === previous.id.client && clock === previous.id.clock + previous.length)
     if (!isInOrder) throw new Error("the items are out of order")
     previous = struct
+    ends.set(client, clock + struct.length)
     if (!(struct instanceof Y.Item)) continue
     for (const id of [struct.origin, struct.rightOrigin, struct.parent]) {
       if (id instanceof Y.ID && id.client === client && id.clock >= clock) {
@@ -36,12 +41,12 @@ export const decodeValidUpdate = (update: Uint8Array): DecodedUpdate => {
       end = clock + len
     }
   }
-  return decoded
+  return { ends, hasDeletions: decoded.ds.clients.size > 0 }
 }
 
 /** Whether a document has integrated all insertions of an update, rather than lacking them or holding them back. */
-export const hasInsertions = (doc: Y.Doc, { structs }: DecodedUpdate): boolean =>
-  structs.every(({ id, length }) => id.clock + length <= Y.getState(doc.store, id.client))
+export const hasInsertions = (doc: Y.Doc, { ends }: UpdateSummary): boolean =>
+  [...ends].every(([client, end]) => end <= Y.getState(doc.store, client))
 
 /** Warns if the installed Yjs lacks one of the undocumented fields that `encodeIntegrated` and `transactExactly` set. */
 export const probeInternals = (): void => {

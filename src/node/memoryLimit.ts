@@ -78,6 +78,14 @@ export class MemoryLimit {
     return this.usageRatio(extraBytes) >= 1
   }
 
+  /** The memory use at which the node is full, or `Infinity` if nothing limits its memory. */
+  get capacityBytes(): number {
+    if (this.#maxBytes === Infinity) return Infinity
+    // The limits don't change, so the first measurement is enough.
+    if (this.#measuredAtMs === -Infinity) this.usageRatio()
+    return Math.min(...this.#measurements.map((use) => this.#limitOf(use)))
+  }
+
   get hasRoomForStreams(): boolean {
     return this.usageRatio() < MAX_FULLNESS_FOR_STREAMS
   }

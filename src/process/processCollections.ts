@@ -9,6 +9,7 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted/declaredCollections.ts"
+import type { NodeMemory } from "../model/hosted/selfInternals.ts"
 import { bytesIn, queryAfter } from "../model/rows/pages.ts"
 import type { FoundItems, ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import {
@@ -252,6 +253,10 @@ export class ProcessCollections implements EntryAccess {
     return collectionsOf(this.#process.type.declared)
   }
 
+  get memory(): NodeMemory {
+    return this.#process.snapshots!.items!.memory
+  }
+
   decode<A, B>(
     found: ReadonlyArray<A>,
     sizeOf: (entry: A) => number,
@@ -259,7 +264,7 @@ export class ProcessCollections implements EntryAccess {
   ): Effect.Effect<Array<B>> {
     let remainingBytes = found.reduce((sum, entry) => sum + sizeOf(entry), 0)
     if (remainingBytes < LARGE_BYTES) return Exit.succeed(found.map(decode))
-    const { memory } = this.#process.snapshots!.items!
+    const { memory } = this
     // A decoded value can take many times its bytes, so the memory is measured along the way.
     return Effect.forEach(found, (entry, index) => {
       if (memory.isFull(remainingBytes)) return this.reject(NO_MEMORY_DETAIL)

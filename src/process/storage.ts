@@ -1,6 +1,6 @@
 /** The interface between the snapshots of a process and its node, which commits them (`src/storage/commit`). */
 import type { Effect } from "effect"
-import type { LogParts } from "../model/hosted/selfInternals.ts"
+import type { LogParts, NodeMemory } from "../model/hosted/selfInternals.ts"
 import type { Image, TimerState } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
@@ -54,7 +54,7 @@ export interface ItemAccess {
   /** Whether all hosts of the sworm commit to this store. */
   readonly isShared: boolean
   readonly newId: () => string
-  readonly memory: { isFull(moreBytes: number): boolean }
+  readonly memory: NodeMemory
   readonly cache: PageCache
   readonly read: (query: ItemQuery) => Effect.Effect<FoundItems, { readonly detail: string }>
 }

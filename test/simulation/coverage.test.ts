@@ -61,6 +61,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Handoff.Handoff", "handoff", { "moves finishWork": NO_MODEL }],
   ["Membership.Membership", "membership", { "members changes awaitSynced": NO_MODEL }],
   ["Process", "Process", {
+    nodeMemory: "It is internal, and only reads a measurement.",
     rejectTurn: "It is internal, and rolls a turn back like an invalid write to a collection."
   }],
   ["Process.Self", "self", { token: NO_MODEL }],

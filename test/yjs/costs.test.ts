@@ -4,6 +4,7 @@ import { assert, it, onTestFinished, vi } from "vitest"
 import * as Y from "yjs"
 import { LoadedDocument } from "../../adapters/yjs/loadedDocument.ts"
 import { documentOf } from "../../adapters/yjs/updates.ts"
+import { NO_LIMITS } from "./programs.ts"
 import { updatesOf } from "./site.ts"
 
 /** Returns the stored updates of a document: a compacted one with an edit of each session, and as many later keystrokes. */
@@ -46,7 +47,7 @@ it("Opening, editing and compacting take ten times the work with 5,000 sessions 
     let loaded!: LoadedDocument
     const work = {
       opening: workOf(() => loaded = new LoadedDocument(collections as never, 0, history)),
-      editing: workOf(() => Effect.runSync(loaded.apply(self, keystroke!, Infinity))),
+      editing: workOf(() => Effect.runSync(loaded.apply(self, keystroke!, NO_LIMITS))),
       compacting: workOf(() => Effect.runSync(loaded.compactor.step(self, loaded.doc, 1)))
     }
     assert.strictEqual(loaded.doc.getText().length, 6 * sessions + 1)

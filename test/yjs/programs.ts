@@ -1,6 +1,7 @@
 /** The programs that the tests deploy: documents with a login, documents without one, and the listing of 0.4.0. */
 import { Context, Effect, Layer, Schema } from "effect"
 import { RpcMiddleware } from "effect/rpc"
+import * as Y from "yjs"
 import { Sworm } from "@sworm/sworm"
 import * as Room from "@sworm/sworm/room"
 import * as Yjs from "@sworm/sworm/yjs"
@@ -34,6 +35,15 @@ export const listedProgram = {
   Doc: ListedPage.Doc,
   DocApi: ListedPage.DocApi
 } as unknown as Program
+
+export const NO_LIMITS = { bytes: Infinity, heapBytes: Infinity, memory: { isFull: () => false } }
+
+/** Returns the rows of a table, each of which takes about 2.7 KB in memory. */
+export const rowsOf = (count: number): Array<Y.Map<unknown>> =>
+  Array.from(
+    { length: count },
+    (_, id) => new Y.Map(Object.entries({ id, group: id % 7, label: `x${id}`, done: true, cents: 3 * id }))
+  )
 
 /** Returns a string in which each part differs from the others, so that a swap of two parts shows. */
 export const textOf = (length: number): string =>

@@ -64,12 +64,15 @@ export class Site {
   /** The tags of all messages that have reached a web server. */
   readonly tags: Array<string> = []
   allow: (tag: string) => boolean = () => true
+  /** The heap that each node reports. */
+  readonly heap = { usedBytes: 0, limitBytes: Infinity }
   #nodeCount = 0
   #clientCount = 0
 
   private constructor(program: Program, seed: number) {
     this.program = program
-    this.cluster = new EngineCluster(() => this.program, { seed, transactions: true, strict: () => ({}) })
+    const memory = () => () => [{ of: "heap" as const, ...this.heap }]
+    this.cluster = new EngineCluster(() => this.program, { seed, memory, transactions: true, strict: () => ({}) })
   }
 
   /** Starts the nodes `n1`, `n2` and so on, and creates the document. */

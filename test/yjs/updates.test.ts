@@ -7,7 +7,7 @@ import { LoadedDocument } from "../../adapters/yjs/loadedDocument.ts"
 import { sliceUpdate } from "../../adapters/yjs/sliceUpdate.ts"
 import { documentOf } from "../../adapters/yjs/updates.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import { Auth } from "./programs.ts"
+import { Auth, NO_LIMITS } from "./programs.ts"
 
 const contentOf = (doc: Y.Doc): string =>
   JSON.stringify([doc.getText("t").toDelta(), doc.getArray("a"), doc.getMap("m")])
@@ -48,7 +48,7 @@ it("After a corrupted update, a document accepts the valid updates, and still op
     let loaded: LoadedDocument | undefined
     for (const update of updates.toSpliced(below(updates.length + 1), 0, corrupted)) {
       if (!loaded?.isCurrent(self)) loaded = new LoadedDocument(undefined as never, Ref.getUnsafe(self.state), stored)
-      const result = Effect.runSync(Effect.result(loaded.apply(self, update, Infinity)))
+      const result = Effect.runSync(Effect.result(loaded.apply(self, update, NO_LIMITS)))
       if (result._tag === "Success") stored.push(update)
       else if (update === corrupted) rejections++
       else throw result.failure

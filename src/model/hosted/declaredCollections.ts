@@ -6,7 +6,7 @@ import { type Effect, Function } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
 import type { HostedReceiver, HostedType, PlainCodec } from "./hostedSworm.ts"
-import type { SelfInternals } from "./selfInternals.ts"
+import type { NodeMemory, SelfInternals } from "./selfInternals.ts"
 
 /**
  * The state of one scan through a collection, which all pages that are reached through `next` share. The state records
@@ -34,6 +34,7 @@ export interface EntryAccess {
   readonly declared: ReadonlyMap<string, DeclaredCollection>
   /** An object whose identity stands for the process, for use as a key in maps. */
   readonly owner: object
+  readonly memory: NodeMemory
   /** Decodes the entries of a read. Fails as soon as the node lacks the memory for the remaining entries. */
   decode<A, B>(
     entries: ReadonlyArray<A>,

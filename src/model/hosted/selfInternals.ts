@@ -34,6 +34,14 @@ export interface Memo<A> {
   onStored(listener: (value: A | undefined) => void): void
 }
 
+/** The memory of a process's node. */
+export interface NodeMemory {
+  /** The memory use at which the node is full, or `Infinity` if nothing limits its memory. */
+  readonly capacityBytes: number
+  /** Whether the node would be full after allocating this much. The measurement includes garbage. */
+  isFull(moreBytes: number): boolean
+}
+
 /** The value of the annotation `Process.Precondition`. It receives the `self` of the process. */
 export type PreconditionCheck = (self: object) => Effect.Effect<unknown, unknown>
 
@@ -50,8 +58,8 @@ export interface SelfInternals {
   readonly logParts: LogParts | undefined
   /** The keys of the log parts that are already stored, but whose entries are still in the state. */
   readonly storedParts: ReadonlyArray<string> | undefined
-  /** The part of `EntryAccess` that `Process.rejectTurn` needs. */
-  readonly entries: { reject(detail: string, operation?: string): Effect.Effect<never> }
+  /** The part of `EntryAccess` that `Process.rejectTurn` and `Process.nodeMemory` need. */
+  readonly entries: { readonly memory: NodeMemory; reject(detail: string, operation?: string): Effect.Effect<never> }
   memo(): Memo<unknown>
   countPendingSends(): number
   commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>
