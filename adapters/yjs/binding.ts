@@ -14,6 +14,11 @@ import { UnsavedEdits } from "./unsavedEdits.ts"
 export interface BindOptions {
   /** The awareness whose states, such as cursors, the editors of the document share. Default: none. */
   readonly awareness?: Awareness | undefined
+  /**
+   * The user whose edits the `Y.Doc` has, as the document's `owner` names that user. If the server sees another user, the
+   * binding ends with `UserChanged`, and uploads nothing. Default: the user who is logged in when the document first loads.
+   */
+  readonly user?: string | undefined
 }
 
 /** The value of a binding's store. */
@@ -87,12 +92,12 @@ class DocumentBinding {
   #wake: (() => void) | undefined
   #skipPause: (() => void) | undefined
 
-  constructor(room: DocumentStore<unknown>, name: string, doc: Y.Doc, { awareness }: BindOptions) {
+  constructor(room: DocumentStore<unknown>, name: string, doc: Y.Doc, { awareness, user }: BindOptions) {
     this.#name = name
     this.#doc = doc
     this.#room = room
     this.#edits = new UnsavedEdits(doc)
-    this.#downloads = new Downloads(name, doc, this.store)
+    this.#downloads = new Downloads(name, doc, this.store, user)
     this.#readOnlyError = new ReadOnly({ name })
     this.#snapshot = this.#currentSnapshot()
     doc.on("update", this.#onUpdate)
@@ -118,6 +123,11 @@ class DocumentBinding {
 
   readonly #onUpdate = (update: Uint8Array, origin: unknown, _doc: Y.Doc, transaction: Y.Transaction): void => {
     if (origin !== this.store) this.#edits.add(update, transaction)
+    else if (this.#downloads.mayHaveReleasedEdits) {
+      // The edits count as unsaved until a load shows whether the server has them.
+      this.#edits.add(update, transaction)
+      this.#downloads.isLoadDue = true
+    }
     if (this.#isRejected && transaction.deleteSet.clients.size > 0) {
       this.#isRejected = false
       this.#downloads.isLoadDue = true
@@ -276,8 +286,8 @@ class DocumentBinding {
 
 /**
  * Keeps a `Y.Doc` in sync with the stored document of this name, which must exist. The `Y.Doc` may already have content,
- * for example from IndexedDB. The binding uploads all content that the server lacks as the current user, so never bind one
- * user's `Y.Doc` with another user's login.
+ * for example from IndexedDB. The binding uploads all content that the server lacks as the current user. If the document has a
+ * login, pass `user`, so that one user's content is never uploaded as another user.
  *
  * @example
  * ```ts
@@ -288,8 +298,8 @@ class DocumentBinding {
  * const docs = Remote.client(Yjs.expose(Yjs.room("Doc")), { url: "/docs" })
  *
  * export const open = (name: string, doc: Y.Doc) =>
- *   Yjs.bind(docs, name, doc).subscribe(({ value }) =>
- *     console.log(value.hasUnsavedEdits ? "Saving" : "Saved")
+ *   Yjs.bind(docs, name, doc).subscribe(({ connection, value }) =>
+ *     console.log(connection, value.hasUnsavedEdits ? "with unsaved edits" : "")
  *   )
  * ```
  */

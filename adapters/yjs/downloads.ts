@@ -2,7 +2,7 @@
 import * as Y from "yjs"
 import { UserChanged } from "./errors.ts"
 import { type DocumentCalls, isLoadEvent, joinParts, type LoadHeader } from "./protocol.ts"
-import { applyExactly } from "./updates.ts"
+import { applyExactly, watchHeldBack } from "./updates.ts"
 
 /** A state vector with this many clients fits into a message. The edits of further clients are downloaded again. */
 const MAX_VECTOR_CLIENTS = 5000
@@ -24,18 +24,31 @@ export class Downloads {
   readonly #origin: object
   /** The events that arrive during a load. They wait, because they would look like unsaved edits next to the load's snapshot. */
   #heldEvents: Array<Uint8Array> | undefined
+  /** The user to whom the document belongs. Without the option `user`, the first load decides. */
+  #user: string | undefined
+  /** This function is set while an event is applied. */
+  #hasReleasedEdits: (() => boolean) | undefined
 
-  constructor(name: string, doc: Y.Doc, origin: object) {
+  constructor(name: string, doc: Y.Doc, origin: object, user: string | undefined) {
     this.#name = name
     this.#doc = doc
     this.#origin = origin
+    this.#user = user
+  }
+
+  /**
+   * Whether the event that is being applied may have released edits that Yjs has held back for lack of their predecessors.
+   * Such edits share the event's origin, but may come from another source, such as a channel between tabs.
+   */
+  get mayHaveReleasedEdits(): boolean {
+    return this.#hasReleasedEdits?.() ?? false
   }
 
   receive(event: Uint8Array): void {
     if (isLoadEvent(event) || this.#heldEvents?.length === MAX_HELD_EVENTS) this.isLoadDue = true
     // The next load includes this event's update.
     if (this.isLoadDue) return
-    if (this.#heldEvents === undefined) this.#apply(event, this.header!)
+    if (this.#heldEvents === undefined) this.#applyEvent(event)
     else this.#heldEvents.push(event)
   }
 
@@ -50,17 +63,26 @@ export class Downloads {
       }
       signal.throwIfAborted()
       const [header, ...parts] = elements as [LoadHeader, ...Array<Uint8Array>]
-      if (header.user !== (this.header ?? header).user) throw new UserChanged({ name: this.#name })
+      if (header.user !== (this.#user ??= header.user)) throw new UserChanged({ name: this.#name })
       const bytes = joinParts(parts)
       this.#apply(bytes.subarray(header.snapshotBytes), header)
       this.header = header
       onLoaded(Y.decodeSnapshot(bytes.subarray(0, header.snapshotBytes)))
-      for (const event of heldEvents) this.#apply(event, header)
+      for (const event of heldEvents) this.#applyEvent(event)
     } catch (error) {
       this.isLoadDue = true
       throw error
     } finally {
       this.#heldEvents = undefined
+    }
+  }
+
+  #applyEvent(event: Uint8Array): void {
+    this.#hasReleasedEdits = watchHeldBack(this.#doc)
+    try {
+      this.#apply(event, this.header!)
+    } finally {
+      this.#hasReleasedEdits = undefined
     }
   }
 

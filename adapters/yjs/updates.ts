@@ -48,10 +48,20 @@ export const summarizeValidUpdate = (update: Uint8Array): UpdateSummary => {
 export const hasInsertions = (doc: Y.Doc, { ends }: UpdateSummary): boolean =>
   [...ends].every(([client, end]) => end <= Y.getState(doc.store, client))
 
-/** Warns if the installed Yjs lacks one of the undocumented fields that `encodeIntegrated` and `transactExactly` set. */
+/** Returns a function that tells whether the insertions and deletions that Yjs holds back have changed since this call. */
+export const watchHeldBack = ({ store }: Y.Doc): () => boolean => {
+  const [insertions, deletions] = [store.pendingStructs?.update, store.pendingDs]
+  // Yjs encodes the deletions again for each update.
+  return () =>
+    (insertions !== undefined && insertions !== store.pendingStructs?.update) ||
+    (deletions instanceof Uint8Array && deletions.join() !== store.pendingDs?.join())
+}
+
+/** Warns if the installed Yjs lacks one of the undocumented fields that this file uses. */
 export const probeInternals = (): void => {
   const doc = new Y.Doc()
-  if ("pendingStructs" in doc.store && doc.transact((transaction) => "_needFormattingCleanup" in transaction)) return
+  const hasStoreFields = "pendingStructs" in doc.store && "pendingDs" in doc.store
+  if (hasStoreFields && doc.transact((transaction) => "_needFormattingCleanup" in transaction)) return
   console.warn(
     'This version of Yjs has failed the probe "Yjs fields". Edits are still saved, but the formatting of rich text can ' +
       "differ between pages. Upgrade Sworm, or use Yjs 13.6.33"

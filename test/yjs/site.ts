@@ -185,10 +185,13 @@ export class Site {
     )
   }
 
-  bind(token: string, { doc = this.newDoc(), node = "", program = this.program } = {}) {
+  bind(
+    token: string,
+    { doc = this.newDoc(), node = "", program = this.program, user = undefined as string | undefined } = {}
+  ) {
     const tab = this.newTab(token, node)
     const [client, awareness] = [Remote.client(program.DocApi, tab.options), new Awareness(doc)]
-    const binding = Yjs.bind(client, NAME, doc, { awareness })
+    const binding = Yjs.bind(client, NAME, doc, { awareness, user })
     return { awareness, binding, client, doc, tab, text: doc.getText(), status: binding.getSnapshot }
   }
 
