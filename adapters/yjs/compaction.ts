@@ -15,7 +15,7 @@ const MIN_DUE_WEIGHT = 128 * 1024
 const PARTS_PER_TURN = 32
 /** The last turn rewrites the small updates that have arrived since the first turn. If they weigh more, the compaction starts over. */
 const MAX_REWRITTEN_WEIGHT = 1024 * 1024
-/** The writer of a compaction's draft. All other writers are connections, whose ids are positive. */
+/** The writer of a compaction's draft. */
 const COMPACTION_WRITER_ID = 0
 
 interface RunningCompaction {

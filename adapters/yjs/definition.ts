@@ -12,6 +12,7 @@ import {
   messagesOf,
   PART_BYTES
 } from "./protocol.ts"
+import { serverMessages } from "./serverProtocol.ts"
 
 /** The login of a document type. Give both options or neither. */
 export interface DocumentLogin<M extends RpcMiddleware.AnyService, R> {
@@ -76,7 +77,8 @@ export const room = <const Name extends string, M extends RpcMiddleware.AnyServi
   }
   const type = Process.make(name, { state: Schema.Int, protocol, snapshot: { every: "call", groupCommit: true } })
   const declaration: DocumentDeclaration<R> = { "~document": { owner: owner ?? Effect.succeed("") } }
-  return { ...Room.from(type, { ...limits, ...schemas, owner }), ...declaration } as never
+  const asRoom = Room.from(type, { ...limits, ...schemas, owner })
+  return { ...asRoom, protocol: [...asRoom.protocol, ...serverMessages()], ...declaration } as never
 }
 
 /** A message has room for one part as Base64, and for about 40 KB of headers. */

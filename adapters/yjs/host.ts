@@ -1,12 +1,15 @@
 /** The side of a document that runs on the server: the hooks of its room, and the handlers of its messages. */
 import { Effect, Ref, Stream } from "effect"
 import * as Y from "yjs"
-import { Process, type Sworm, SwormError } from "../../mod.ts"
+import { Process, type Sworm, type SwormError } from "../../mod.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
+import { runCallback } from "./callbacks.ts"
+import { ChangeNotifier, type PrepareCall } from "./changeNotifier.ts"
 import type { AnyDocument, DocumentRoom } from "./definition.ts"
 import { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
+import { InitialContent } from "./initialContent.ts"
 import { type DocumentLimits, LoadedDocument } from "./loadedDocument.ts"
 import {
   type DocumentFailure,
@@ -18,92 +21,86 @@ import {
   splitIntoParts,
   type UploadPosition
 } from "./protocol.ts"
+import {
+  DISCARD,
+  type EditFailure,
+  NOTIFY,
+  type OpenRequest,
+  type TimerSelf,
+  type WriteRequest
+} from "./serverProtocol.ts"
 import { sliceUpdate } from "./sliceUpdate.ts"
 import { DocumentCollections, type UpdateDraft } from "./storage.ts"
-import { documentOf, probeInternals } from "./updates.ts"
+import { documentOf } from "./updates.ts"
 
-/** What a connection may do with a document. With `"none"`, the client gets `NotAllowed`. */
-export type DocumentAccess = "write" | "read" | "none"
-
-/** The options of `Yjs.implement`. */
-export interface DocumentOptions<R> {
-  /**
-   * Decides what a new connection may do with the document of this name. It can use the services that the login's
-   * middleware provides. Default: `"write"`.
-   */
-  readonly access?: ((name: string) => Effect.Effect<DocumentAccess, never, R>) | undefined
-  /**
-   * The maximum size of a document as one Yjs update, up to 64 MiB. An edit that would exceed this size stays unsaved, with
-   * the error `DocumentTooLarge`. Default 16 MiB.
-   */
-  readonly maxDocumentBytes?: number | undefined
+/** The options of `Yjs.implement`, checked and with erased types. */
+export interface HostSettings {
+  readonly access: (name: string) => Effect.Effect<string>
+  readonly maxDocumentBytes: number
+  readonly initial: ((doc: Y.Doc, name: string) => unknown) | undefined
+  readonly onChange: ((doc: Y.Doc, name: string, version: number) => unknown) | undefined
+  readonly debounceMs: number
 }
 
-/** The result of `Yjs.implement`, with the services that `owner` and `access` need. */
-export interface DocumentImplementation<R> {
-  readonly init: () => Effect.Effect<number>
-  readonly handlers:
-    & Room.HiddenHandlers<R, never>
-    & Readonly<Record<"Save" | "Edit" | "Compact", () => Effect.Effect<never>>>
-    & Readonly<Record<"Load" | "Read", () => Stream.Stream<never>>>
-}
-
-const DEFAULT_DOCUMENT_BYTES = 16 * 1024 * 1024
-/** With this limit, a compaction can remove all earlier parts within the 10,000 writes of a turn. */
-const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
-/** The part of its node's memory that one document may take. */
-const MEMORY_SHARE = 2 / 3
+/** The part of its node's memory that a document may take, together with its copy for `onChange` or `Yjs.edit`. */
+const MEMORY_SHARE = 0.6
+/** A server's upload counts as abandoned if no server has sent any part for this long. */
+const UPLOAD_EXPIRY = "10 minutes"
 
 type ErasedDocument = DocumentRoom<string, never, never>
-type HostSelf = Sworm.SelfOf<ErasedDocument>
+type HostSelf = Sworm.SelfOf<ErasedDocument> & TimerSelf
 type MemberEffect<A> = Effect.Effect<A, DocumentFailure | Room.NotConnected, Room.ConnectionSecret>
 
-/**
- * Streams the elements that a turn returns. A stream runs concurrently with turns, and could otherwise read the document
- * halfway through a change. Each element is a chunk of its own, because a chunk must fit into a frame between nodes.
- */
-const streamFromTurn = <A, E, R>(
-  self: HostSelf,
-  turn: Effect.Effect<ReadonlyArray<A>, E, R>
-): Stream.Stream<A, E | SwormError.CallError, R> =>
-  Stream.rechunk(Stream.fromIterableEffect(Process.commit(self, turn)), 1)
-
 /** Serves all documents of one type. */
-class DocumentHost {
+export class DocumentHost {
   readonly #type: ErasedDocument
   readonly #collections: DocumentCollections
-  readonly #maxDocumentBytes: number
+  readonly #settings: HostSettings
+  readonly #initialContent: InitialContent<HostSelf> | undefined
+  readonly #notifier: ChangeNotifier | undefined
   /** The documents by the `Ref` of their process's state, so that a document leaves the memory with its process. */
   readonly #documents = new WeakMap<object, LoadedDocument>()
 
-  constructor(type: ErasedDocument, maxDocumentBytes: number) {
-    this.#type = type
+  constructor(type: AnyDocument, settings: HostSettings) {
+    this.#type = type as unknown as ErasedDocument
     // A type can be implemented several times, but can declare its collections only once.
-    this.#collections = (type["~document"].collections ??= new DocumentCollections(type)) as DocumentCollections
-    this.#maxDocumentBytes = maxDocumentBytes
+    this.#collections = (type["~document"].collections ??= new DocumentCollections(this.#type)) as DocumentCollections
+    this.#settings = settings
+    this.#initialContent = settings.initial && new InitialContent<HostSelf>(settings.initial, {
+      isNew: (self) => Effect.map(this.#document(self), ({ isNew }) => isNew),
+      write: (self, request) => this.#write(self, request)
+    })
+    this.#notifier = settings.onChange && new ChangeNotifier(settings.debounceMs)
   }
 
-  handlers(access: (name: string) => Effect.Effect<DocumentAccess>): object {
+  handlers(): object {
     return {
       ...Room.handlers(this.#type, {
         connect: ({ payload }, { name }) =>
           Effect.flatMap(
-            access(name),
+            this.#settings.access(name),
             (granted) =>
               granted === "write" || granted === "read"
                 ? Effect.succeed({ isBinding: payload !== undefined, isReadOnly: granted === "read" })
                 : Effect.fail(new Remote.NotAllowed({ name, tag: "join" }))
           ),
-        snapshot: ({ data }, self) => data.isBinding ? Effect.succeed(LOAD_EVENT) : this.#encode(self),
+        snapshot: ({ data }, self) =>
+          data.isBinding ? Effect.succeed(LOAD_EVENT) : this.#legacySnapshot(self as HostSelf),
         close: ({ id }, self) => this.#collections.discardDraft(self, id)
       }),
       Load: ({ stateVector }: { readonly stateVector: Uint8Array }, self: HostSelf) =>
-        streamFromTurn(self, this.#difference(self, stateVector)),
+        this.#streamFromTurn(self, this.#difference(self, stateVector)),
       Save: (request: SaveRequest, self: HostSelf) => this.#save(self, request),
       Edit: ({ update }: { readonly update: Uint8Array }, self: HostSelf) =>
         Effect.flatMap(this.#writer(self), (writer) => Effect.asVoid(this.#add(self, writer, update))),
-      Read: (_: unknown, self: HostSelf) => streamFromTurn(self, Effect.map(this.#encode(self), splitIntoParts)),
-      Compact: (_: unknown, self: HostSelf) => this.#compact(self)
+      Read: (_: unknown, self: HostSelf) => this.#streamFromTurn(self, Effect.map(this.#encode(self), splitIntoParts)),
+      Compact: (_: unknown, self: HostSelf) => this.#compact(self),
+      "~Open": (request: OpenRequest, self: HostSelf) => this.#streamFromTurn(self, this.#open(self, request)),
+      "~Write": (request: WriteRequest, self: HostSelf) => this.#write(self, request),
+      [DISCARD]: (_: unknown, self: HostSelf) => this.#discardUpload(self),
+      // The timer may remain from a program that had `onChange`.
+      [NOTIFY]: (_: unknown, self: HostSelf) =>
+        this.#notifier?.onTimer(self, this.#prepareOnChange(self)) ?? Effect.void
     }
   }
 
@@ -120,15 +117,44 @@ class DocumentHost {
     })
   }
 
-  #limits(self: HostSelf): DocumentLimits {
+  #limits(self: HostSelf, hasCopy = this.#notifier !== undefined): DocumentLimits {
     const memory = Process.nodeMemory(self)
-    return { bytes: this.#maxDocumentBytes, heapBytes: MEMORY_SHARE * memory.capacityBytes, memory }
+    const heapBytes = MEMORY_SHARE * memory.capacityBytes / (hasCopy ? 2 : 1)
+    return { bytes: this.#settings.maxDocumentBytes, heapBytes, memory }
   }
 
   // ---- reading
 
+  /**
+   * Streams the elements that a turn returns, once the document has its initial content. A stream runs concurrently with turns,
+   * and could otherwise read the document halfway through a change. Each element is a chunk of its own, because a chunk must
+   * fit into a frame between nodes.
+   */
+  #streamFromTurn<A, E, R>(
+    self: HostSelf,
+    turn: Effect.Effect<ReadonlyArray<A>, E, R>
+  ): Stream.Stream<A, E | SwormError.CallError, R> {
+    const elements = Effect.andThen(this.#initialContent?.ensure(self) ?? Effect.void, Process.commit(self, turn))
+    return Stream.rechunk(Stream.fromIterableEffect(elements), 1)
+  }
+
   #encode(self: HostSelf): Effect.Effect<Uint8Array> {
     return Effect.map(this.#document(self), ({ doc }) => Y.encodeStateAsUpdate(doc))
+  }
+
+  /** Encodes the document for a copy, unless the node may lack the memory for both. */
+  #encodeForCopy(self: HostSelf): Effect.Effect<Uint8Array, DocumentTooLarge> {
+    return Effect.flatMap(this.#document(self), (document) => {
+      const { bytes, heapBytes } = this.#limits(self, true)
+      return document.isWithin(heapBytes)
+        ? this.#encode(self)
+        : Effect.fail(new DocumentTooLarge({ name: self.name, maxDocumentBytes: bytes, isOutOfMemory: true }))
+    })
+  }
+
+  /** A legacy page never calls `Load`, so its join stores the initial content. Such a page can open only small documents. */
+  #legacySnapshot(self: HostSelf): Effect.Effect<Uint8Array> {
+    return Effect.andThen(this.#initialContent?.ensureInTurn(self) ?? Effect.void, this.#encode(self))
   }
 
   /** Returns the response to `Load`: which edits the document has, and those of them that the caller lacks. */
@@ -170,9 +196,9 @@ class DocumentHost {
     writer: number,
     bytes: Uint8Array,
     { count, index, upload }: UploadPosition
-  ): MemberEffect<boolean> {
+  ): Effect.Effect<boolean, EditFailure> {
     return Effect.gen({ self: this }, function* () {
-      const [{ name }, collections, maxDocumentBytes] = [self, this.#collections, this.#maxDocumentBytes]
+      const [{ name }, collections, { maxDocumentBytes }] = [self, this.#collections, this.#settings]
       const isLast = index === count - 1
       if (index < 0 || index >= count || (isLast ? bytes.length > PART_BYTES : bytes.length !== PART_BYTES)) {
         return yield* new InvalidUpdate({ name, detail: `part ${index} of ${count} has ${bytes.length} bytes` })
@@ -196,7 +222,7 @@ class DocumentHost {
   }
 
   /** Checks, stores and relays an update, and returns whether the document has all edits on which the update depends. */
-  #add(self: HostSelf, writer: number, update: Uint8Array, draft?: UpdateDraft): MemberEffect<boolean> {
+  #add(self: HostSelf, writer: number, update: Uint8Array, draft?: UpdateDraft): Effect.Effect<boolean, EditFailure> {
     return Effect.gen({ self: this }, function* () {
       const document = yield* this.#document(self)
       const { isIntegrated, version } = yield* document.apply(self, update, this.#limits(self))
@@ -205,6 +231,7 @@ class DocumentHost {
       if (update.length <= PART_BYTES) yield* this.#type.emit(self, update)
       else yield* this.#announce(self, writer, update)
       if (document.compactor.count(update)) yield* self.timers.after("Compact", 0)
+      if (this.#notifier !== undefined) yield* this.#notifier.onEdit(self)
       return isIntegrated
     })
   }
@@ -233,53 +260,59 @@ class DocumentHost {
       if (yield* document.compactor.step(self, document.doc, version)) yield* self.timers.after("Compact", 0)
     })
   }
-}
 
-/**
- * Returns the implementation of a document type, for `toLayer`. Provide `Room.layer` and the layer of the login's
- * middleware to that layer. Throws `InvalidInput` if an option is invalid.
- *
- * @example
- * ```ts
- * import { Layer } from "effect"
- * import { Sworm } from "@sworm/sworm"
- * import * as Room from "@sworm/sworm/room"
- * import * as Yjs from "@sworm/sworm/yjs"
- *
- * const Doc = Yjs.room("Doc")
- * class Docs extends Sworm.Service<Docs>()("Docs", {
- *   processes: [Doc],
- *   durable: true
- * }) {}
- *
- * export const DocLayer = Docs.toLayer(Doc, Yjs.implement(Doc)).pipe(
- *   Layer.provide(Room.layer)
- * )
- * ```
- */
-export const implement = <ROwner, RAccess = never>(
-  type: AnyDocument<ROwner>,
-  options: DocumentOptions<RAccess> = {}
-): DocumentImplementation<NoInfer<ROwner | RAccess>> => {
-  const { access = () => Effect.succeed("write"), maxDocumentBytes = DEFAULT_DOCUMENT_BYTES, ...unknownOptions } =
-    options
-  const reject = (option: string, detail: string): never => {
-    throw new SwormError.InvalidInput({ what: `option ${option} of the document "${type.name}"`, detail })
-  }
-  for (const option of Object.keys(unknownOptions)) reject(option, "Yjs.implement has no such option")
-  if (!(Number.isInteger(maxDocumentBytes) && maxDocumentBytes >= 1 && maxDocumentBytes <= MAX_DOCUMENT_BYTES)) {
-    reject("maxDocumentBytes", `give an integer from 1 to ${MAX_DOCUMENT_BYTES}, not ${maxDocumentBytes}`)
-  }
-  probeInternals()
-  const host = new DocumentHost(type as unknown as ErasedDocument, maxDocumentBytes)
-  return { init: () => Effect.succeed(0), handlers: host.handlers(access as never) as never }
-}
+  // ---- edits of servers
 
-/**
- * Returns a copy of a stored document, on any node and without a login. Changes to the copy are not saved.
- *
- * @param client - The client of the document's process, as in `docs.client(Doc, "notes")`.
- */
-export const read = <E, R>(
-  client: { readonly Read: () => Stream.Stream<Uint8Array, E, R> }
-): Effect.Effect<Y.Doc, E, R> => Effect.map(Stream.runCollect(client.Read()), (parts) => documentOf([joinParts(parts)]))
+  #open(self: HostSelf, { key }: OpenRequest): Effect.Effect<ReadonlyArray<Uint8Array>, DocumentTooLarge> {
+    return Effect.flatMap(
+      this.#collections.hasEditKey(self, key),
+      (hasKey) => hasKey ? Effect.succeed([]) : Effect.map(this.#encodeForCopy(self), splitIntoParts)
+    )
+  }
+
+  #write(self: HostSelf, { bytes, key, part }: WriteRequest): Effect.Effect<void, EditFailure> {
+    const writer = -(part?.upload ?? 1)
+    const write = Effect.gen({ self: this }, function* () {
+      if (yield* this.#collections.hasEditKey(self, key)) return
+      if (!(yield* part === undefined ? this.#add(self, writer, bytes) : this.#addPart(self, writer, bytes, part))) {
+        const detail =
+          "the document lacks the content on which the edit builds, or the upload has expired. Repeat the edit"
+        return yield* Process.rejectTurn(self, "store an edit of Yjs.edit", detail)
+      }
+      const isComplete = part === undefined || part.index === part.count - 1
+      if (key !== undefined && isComplete) yield* this.#collections.addEditKey(self, key)
+    })
+    if (part === undefined) return write
+    const watchUploads = Effect.flatMap(
+      this.#collections.anyServerWriter(self),
+      (unfinished) => unfinished === undefined ? self.timers.cancel(DISCARD) : self.timers.after(DISCARD, UPLOAD_EXPIRY)
+    )
+    return Effect.andThen(Effect.tapError(write, () => watchUploads), watchUploads)
+  }
+
+  /** Discards one abandoned upload, since a turn may not have enough writes for all of them. */
+  #discardUpload(self: HostSelf): Effect.Effect<void> {
+    return Effect.flatMap(
+      this.#collections.anyServerWriter(self),
+      (writer) =>
+        writer === undefined
+          ? Effect.void
+          : Effect.andThen(this.#collections.discardDraft(self, writer), self.timers.after(DISCARD, 0))
+    )
+  }
+
+  // ---- notifications
+
+  #prepareOnChange(self: HostSelf): PrepareCall {
+    return Effect.zipWith(
+      Effect.exit(this.#encodeForCopy(self)),
+      Ref.get(self.state),
+      (encoded, version) =>
+        Effect.flatMap(
+          encoded,
+          (update) =>
+            runCallback<unknown, never>(() => this.#settings.onChange!(documentOf([update]), self.name, version))
+        )
+    )
+  }
+}

@@ -48,13 +48,20 @@ export class LoadedDocument {
   /** An upper bound of the document's size. Measuring takes long, and happens only if the bound exceeds a limit. */
   #size: ContentSize
   #isMeasured = false
+  #isNew: boolean
 
   constructor(collections: DocumentCollections, version: number, updates: ReadonlyArray<Uint8Array>) {
     this.doc = documentOf(updates)
     this.compactor = new Compactor(collections, updates)
     this.#version = version
+    this.#isNew = updates.length === 0
     const bytes = updates.reduce((total, { length }) => total + length, 0)
     this.#size = { bytes, heapBytes: MAX_HEAP_RATIO * bytes }
+  }
+
+  /** Whether the document has no stored update, not even an empty one. */
+  get isNew(): boolean {
+    return this.#isNew
   }
 
   isCurrent(self: DocumentSelf): boolean {
@@ -101,12 +108,17 @@ export class LoadedDocument {
     const [before, version] = [this.#size, ++this.#version]
     applyExactly(this.doc, update)
     this.#size = sum(before, added)
-    this.#isMeasured = false
+    this.#isMeasured = this.#isNew = false
     const exceeded = mayExceed && exceededLimit(this.#measure(), {
       bytes: Math.max(limit.bytes, before.bytes),
       heapBytes: Math.max(limit.heapBytes, before.heapBytes)
     })
     return exceeded ?? { version, isIntegrated: hasInsertions(this.doc, summary) }
+  }
+
+  /** Whether the document takes at most this much memory. */
+  isWithin(heapBytes: number): boolean {
+    return this.#size.heapBytes <= heapBytes || this.#measure().heapBytes <= heapBytes
   }
 
   #measure(): ContentSize {

@@ -1,7 +1,7 @@
 /**
  * Collaborative documents with [Yjs](https://docs.yjs.dev), as rooms. `room` and `expose` declare a document type,
- * `implement` stores its documents, and `bind` synchronizes a `Y.Doc` with one of them. Requires the packages `yjs`,
- * version 13, and `y-protocols`.
+ * `implement` stores its documents, and `bind` synchronizes a `Y.Doc` with one of them. Server code uses `read` and `edit`.
+ * Requires the packages `yjs`, version 13, and `y-protocols`.
  *
  * - A binding reports an edit as saved only after the edit is stored, and other editors see only stored edits.
  * - A binding keeps every other edit, and reports why that edit is unsaved.
@@ -10,6 +10,7 @@
  * @module yjs
  */
 export { bind, type Binding, type BindingSnapshot, type BindOptions, type DocumentStatus } from "./binding.ts"
+export type { DocumentCallback } from "./callbacks.ts"
 export {
   type AnyDocument,
   type DocumentDeclaration,
@@ -19,5 +20,7 @@ export {
   room
 } from "./definition.ts"
 export { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
-export { type DocumentAccess, type DocumentImplementation, type DocumentOptions, implement, read } from "./host.ts"
+export { type DocumentAccess, type DocumentImplementation, type DocumentOptions, implement } from "./implement.ts"
 export type { DocumentClient, DocumentFailure } from "./protocol.ts"
+export { edit, type EditOptions, read } from "./serverCalls.ts"
+export type { EditFailure } from "./serverProtocol.ts"

@@ -22,7 +22,10 @@ export interface PartRun {
   readonly count: number
 }
 
-/** An unfinished run. Each writer has at most one draft, and numbers its attempts with `upload`. */
+/**
+ * An unfinished run. Each writer has at most one draft, and numbers its attempts with `upload`. The id of a writer is positive
+ * for a connection, 0 for a compaction, and negative for an upload of a server.
+ */
 export interface UpdateDraft extends PartRun {
   readonly upload: number
 }
@@ -58,6 +61,8 @@ export class DocumentCollections {
   readonly #largeUpdates: NumberedCollection<PartRun>
   readonly #drafts: NumberedCollection<UpdateDraft>
   readonly #parts: NumberedCollection<Uint8Array>
+  /** The idempotency keys of the servers' edits. */
+  readonly #editKeys: Collection.Collection<number, string, boolean>
 
   constructor(type: Process.Any & { readonly state: Schema.Int }) {
     const keys = "integer"
@@ -67,6 +72,7 @@ export class DocumentCollections {
     this.#largeUpdates = Collection.of(type, "largeUpdates", Schema.Struct(run), { keys })
     this.#drafts = Collection.of(type, "drafts", Schema.Struct({ ...run, upload: Schema.Int }), { keys })
     this.#parts = Collection.of(type, "parts", Schema.Uint8Array, { keys })
+    this.#editKeys = Collection.of(type, "editKeys", Schema.Boolean)
   }
 
   /** Returns all updates of the document, the oldest first. */
@@ -107,7 +113,22 @@ export class DocumentCollections {
     })
   }
 
+  // ---- keys
+
+  hasEditKey(self: DocumentSelf, key: string | undefined): Effect.Effect<boolean> {
+    return key === undefined ? Effect.succeed(false) : Effect.map(this.#editKeys.get(self, key), Option.isSome)
+  }
+
+  addEditKey(self: DocumentSelf, key: string): Effect.Effect<void> {
+    return this.#editKeys.set(self, key, true)
+  }
+
   // ---- drafts
+
+  /** Returns the writer of one of the servers' drafts, if there is any. */
+  anyServerWriter(self: DocumentSelf): Effect.Effect<number | undefined> {
+    return Effect.map(this.#drafts.list(self, { before: 0, limit: 1 }), ({ entries }) => entries[0]?.key)
+  }
 
   draftOf(self: DocumentSelf, writer: number): Effect.Effect<UpdateDraft | undefined> {
     return Effect.map(this.#drafts.get(self, writer), Option.getOrUndefined)

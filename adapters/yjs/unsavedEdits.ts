@@ -1,10 +1,7 @@
 /** Tracks which edits of a `Y.Doc` the server has not confirmed, and turns them into requests. */
 import * as Y from "yjs"
 import { PART_BYTES, type SaveRequest, splitIntoParts } from "./protocol.ts"
-import { documentOf, encodeIntegrated } from "./updates.ts"
-
-/** Beyond this many waiting updates, encoding their result from the document is cheaper than merging them. */
-const MAX_WAITING_UPDATES = 100
+import { documentOf, encodeIntegrated, MAX_MERGED_UPDATES } from "./updates.ts"
 
 /** The edits that follow a state vector. The document always has them, so `updates` is only a shortcut. */
 interface WaitingEdits {
@@ -39,7 +36,7 @@ export class UnsavedEdits {
   add(update: Uint8Array, { beforeState, deleteSet }: Y.Transaction): void {
     this.mayHaveShrunk ||= deleteSet.clients.size > 0
     const waiting = this.#waiting ??= { since: beforeState, updates: [] }
-    if (waiting.updates?.length === MAX_WAITING_UPDATES) waiting.updates = undefined
+    if (waiting.updates?.length === MAX_MERGED_UPDATES) waiting.updates = undefined
     waiting.updates?.push(update)
   }
 

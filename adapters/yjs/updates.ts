@@ -1,6 +1,9 @@
 /** Checks, encodes and applies Yjs updates. */
 import * as Y from "yjs"
 
+/** Beyond this many updates, encoding their result from the document is cheaper than merging them. */
+export const MAX_MERGED_UPDATES = 100
+
 export interface UpdateSummary {
   /** For each client, the clock that follows its last insertion in the update. */
   readonly ends: ReadonlyMap<number, number>

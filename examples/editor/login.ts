@@ -18,5 +18,5 @@ export const LoginRoute = HttpRouter.add(
 export const AuthLayer = Layer.succeed(Auth)((handler, { headers: { authorization = "" } }) => {
   const [, expiresAt, user] = /^Bearer (\d+)\.(.+)$/.exec(authorization) ?? []
   if (user === undefined || Number(expiresAt) < Date.now()) return new Denied({ message: "The login has expired" })
-  return Effect.provideService(handler, User, user)
+  return Effect.provideService(handler, User, decodeURIComponent(user))
 })

@@ -196,9 +196,11 @@ export const sections = (): ReadonlyArray<string> => [
   "`Yjs.room` takes the limits of a room except `maxEventBytes`, and a login:",
   tableOf("adapters/yjs/definition.ts", ["DocumentLogin"]),
   "`Yjs.implement` takes:",
-  tableOf("adapters/yjs/host.ts", ["DocumentOptions"]),
+  tableOf("adapters/yjs/implement.ts", ["DocumentOptions"]),
   "`Yjs.bind` takes:",
   tableOf("adapters/yjs/binding.ts", ["BindOptions"]),
+  "`Yjs.edit` takes:",
+  tableOf("adapters/yjs/serverCalls.ts", ["EditOptions"]),
 
   "## Observe",
   "`Observe.layer` takes:",

@@ -14,6 +14,7 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/workflow/secrets.ts isRedactedRecognized",
     "adapters/workflow/secrets.ts pathCache",
     "adapters/workflow/valueCodecs.ts codecs",
+    "adapters/yjs/serverCalls.ts idleClients",
     "src/SwormError.ts cachedSchema",
     "src/model/schemas/ambiguousUnions.ts warningOf",
     "src/model/schemas/droppedFields.ts checkOf",

@@ -13,11 +13,13 @@ const withRuntimes: Need = { isMet: runtimeNames.every(findRuntime), otherwise: 
 const OFFLINE_MS = 60_000
 const STATUS = `document.querySelector("output").textContent`
 const CURSORS = `[...document.querySelectorAll(".cm-ySelectionInfo")].map((label) => label.textContent).join()`
-const TEXT = `(() => {
+const WHOLE_TEXT = `(() => {
   const content = document.querySelector(".cm-content").cloneNode(true)
   for (const widget of content.querySelectorAll(".cm-ySelectionCaret, .cm-placeholder")) widget.remove()
   return content.textContent
 })()`
+/** The users type only characters beyond ASCII. */
+const TEXT = `${WHOLE_TEXT}.replace(/[ -~]/g, "")`
 
 const startEditor = async (runtime: RuntimeName, DATABASE_URL: string) => {
   const port = await freePort(1)
@@ -136,6 +138,14 @@ const editThroughFailures = async (database: string): Promise<void> => {
   await ben.page.until(`${STATUS}.startsWith("Unsaved edits · connecting")`)
   ben.setOnline(true)
   await synchronized()
+
+  for (let attempt = 0; attempt < 2; attempt++) {
+    const request = { method: "POST", headers: { "idempotency-key": "1" }, body: "Hello" }
+    assert.strictEqual((await fetch(`http://127.0.0.1:${nodes[0]!.port}/notes`, request)).status, 204)
+  }
+  const fromServer = "Welcome to the shared notes.Hello"
+  await ben.page.until(`${WHOLE_TEXT}.replace(/[^ -~]/g, "") === "${fromServer}"`)
+  await nodes[0]!.server.says(new RegExp(`"notes" now has ${typed.length + fromServer.length + 1} characters`))
 
   const guest = await open("guest", 0, 1000)
   await guest.page.type("x")

@@ -14,7 +14,7 @@ export const MAX_DOCUMENT_BYTES = 1_000_000
 export class User extends Context.Service<User, string>()("User") {}
 export class Auth extends RpcMiddleware.Service<Auth, { provides: User }>()("Auth") {}
 
-const Doc = Yjs.room("Doc", { middleware: Auth, owner: User })
+export const Doc = Yjs.room("Doc", { middleware: Auth, owner: User })
 const DocApi = Yjs.expose(Doc, { create: true })
 
 export class Docs extends Sworm.Service<Docs>()("Docs", { processes: [Doc], durable: true }) {}
@@ -24,13 +24,14 @@ const AuthLayer = Layer.succeed(Auth)((handler, { headers }) =>
   Effect.provideService(handler, User, headers["authorization"]!)
 )
 const access = () => Effect.map(User, (user) => user === "reader" ? "read" : "write")
-const DocLayer = Docs.toLayer(Doc, Yjs.implement(Doc, { access, maxDocumentBytes: MAX_DOCUMENT_BYTES }))
+const layerDoc = (options: object) =>
+  Docs.toLayer(Doc, Yjs.implement(Doc, { access, maxDocumentBytes: MAX_DOCUMENT_BYTES, ...options }))
 const Routes = Web.layer(Docs, DocApi, { path: "/docs", allow: () => Effect.succeed(true), timeout: "100 seconds" })
 
-export const layerServer = (database: string) =>
+export const layerServer = (database: string, documentOptions: object = {}) =>
   HttpRouter.serve(Routes, { disableLogger: true, disableListenLog: true }).pipe(
     Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0", leaveTimeout: "1 second" })),
-    Layer.provideMerge(Layer.provide(Docs.layer, DocLayer)),
+    Layer.provideMerge(Layer.provide(Docs.layer, layerDoc(documentOptions))),
     Layer.provide([AuthLayer, Room.layer]),
     Layer.provideMerge(Setup.layer({ database, listen: "127.0.0.1:0" }))
   )

@@ -6,7 +6,7 @@ import { heapBytesOf, MAX_HEAP_RATIO } from "../../adapters/yjs/heapBytes.ts"
 import { rowsOf, textOf } from "./programs.ts"
 import { type Editor, Site } from "./site.ts"
 
-/** Starts a site whose heap lets a document have about 400 rows for each 2 MB. */
+/** With a heap of 2 MB, a document can have about 380 rows. */
 const startWithHeap = async (limitBytes: number): Promise<Site> => {
   const site = await Site.start()
   site.heap.limitBytes = limitBytes

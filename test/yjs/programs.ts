@@ -12,9 +12,12 @@ export class Denied extends Schema.TaggedError<Denied>()("Denied", {}) {}
 export class User extends Context.Service<User, string>()("User") {}
 export class Auth extends RpcMiddleware.Service<Auth, { provides: User }>()("Auth", { error: Denied }) {}
 
+export type ProgramOptions = Omit<Yjs.DocumentOptions<never>, "access">
+
 /** A token is the name of its user. The user "reader" may only read, and "stranger" has no access. */
-export const makeProgram = (options: { readonly hasLogin?: boolean; readonly maxDocumentBytes?: number } = {}) => {
-  const { hasLogin = true, maxDocumentBytes } = options
+export const makeProgram = (
+  { hasLogin = true, ...options }: { readonly hasLogin?: boolean } & ProgramOptions = {}
+) => {
   const expiredTokens = new Set<string>()
   const AuthLayer = Layer.succeed(Auth)((handler, { headers: { authorization = "" } }) =>
     expiredTokens.has(authorization) ? new Denied() : Effect.provideService(handler, User, authorization)
@@ -22,7 +25,7 @@ export const makeProgram = (options: { readonly hasLogin?: boolean; readonly max
   const Doc = Yjs.room("Doc", hasLogin ? { middleware: Auth, owner: User } : {})
   class Docs extends Sworm.Service<Docs>()("Docs", { processes: [Doc], durable: true }) {}
   const access = () => Effect.map(User, (user) => user === "reader" ? "read" : user === "stranger" ? "none" : "write")
-  const DocLayer = Docs.toLayer(Doc, Yjs.implement(Doc, { access: hasLogin ? access : undefined, maxDocumentBytes }))
+  const DocLayer = Docs.toLayer(Doc, Yjs.implement(Doc, { access: hasLogin ? access : undefined, ...options }))
   const layer = Docs.layer.pipe(Layer.provide(DocLayer), Layer.provide([AuthLayer, Room.layer]))
   return { service: Docs, layer, Doc, DocApi: Yjs.expose(Doc, { create: true }), expiredTokens }
 }

@@ -161,6 +161,10 @@ export class Site {
     return this.cluster.get(id, (docs) => Yjs.read(docs.client(this.program.Doc, NAME)))
   }
 
+  edit(change: (doc: Y.Doc) => void, id: string = [...this.wires.keys()][0]!): Promise<void> {
+    return this.cluster.get(id, (docs) => Yjs.edit(docs.client(this.program.Doc, NAME), change))
+  }
+
   /** Replaces all nodes, so that the result comes from the database. */
   async storedText(): Promise<string> {
     await this.deploy()

@@ -1,11 +1,12 @@
 // Large edits and documents, the size limit, invalid updates, rollbacks and compaction.
-import { Effect, Schema, Stream } from "effect"
+import { Effect, Fiber, Schema, Stream } from "effect"
 import { assert, it } from "vitest"
 import * as Y from "yjs"
 import { Collection, Process, States, Sworm } from "@sworm/sworm"
 import * as Yjs from "@sworm/sworm/yjs"
 import { PART_BYTES, splitIntoParts } from "../../adapters/yjs/protocol.ts"
 import { makeProgram, textOf } from "./programs.ts"
+import { onServers } from "./servers.ts"
 import { type Editor, NAME, Site, updatesOf } from "./site.ts"
 
 /** Returns the number of entries that a collection of bytes has in the database. */
@@ -100,6 +101,31 @@ it("Repeated, skipped, misshapen and foreign parts don't corrupt an upload", asy
   }
   assert.deepStrictEqual(responses, [true, false, false, true, true, true, true, false])
   assert.isTrue(await site.storedText() === textOf(150_000))
+})
+
+it("The parts of a server's abandoned upload are erased", () =>
+  onServers({}, function* ({ append, cluster, countParts, intercepted, text }) {
+    for (let upload = 0; upload < 2; upload++) {
+      yield* Effect.exit(append(textOf(140_000), {}, intercepted((write) => Effect.andThen(write, Effect.interrupt))))
+    }
+    assert.strictEqual(yield* countParts, 2)
+    yield* cluster.advance("10 minutes")
+    yield* cluster.eventually(countParts, (count) => count === 0)
+    assert.strictEqual(yield* text, "")
+  }, { nodes: ["a"] }))
+
+it("Initial content that takes many turns is stored once, although its node is killed halfway", () => {
+  let calls = 0
+  const initial = (doc: Y.Doc) => (calls++, doc.getText().insert(0, textOf(5_000_000)))
+  return onServers({ initial }, function* ({ cluster, countParts, host, text }) {
+    cluster.world.stores.change({ delay: { minMs: 20, maxMs: 20 } }, { store: "snapshots" })
+    const reading = yield* Effect.forkChild(Effect.exit(text))
+    yield* cluster.eventually(countParts, (count) => count > 2)
+    yield* cluster.kill(yield* host)
+    yield* Fiber.await(reading)
+    assert.isTrue((yield* text) === textOf(5_000_000))
+    assert.strictEqual(calls, 2)
+  })
 })
 
 // ---- the limit

@@ -62,5 +62,9 @@ it("Invalid options are rejected with their names", () => {
   assert.throws(() => Yjs.room("Doc", { middleware: Auth }), /option owner/)
   assert.throws(() => Yjs.room("Doc", { join: {} } as never), /option join.*give middleware and owner/)
   assert.throws(() => Yjs.implement(Yjs.room("Doc"), { maxDocumentBytes: 2 ** 30 }), /option maxDocumentBytes/)
+  for (const debounce of [0, NaN, Infinity, "soon"]) {
+    assert.throws(() => Yjs.implement(Yjs.room("Doc"), { debounce } as never), /option debounce/)
+  }
+  assert.throws(() => Yjs.implement(Yjs.room("Doc"), { initial: "Title" } as never), /option initial.*function/)
   assert.throws(() => Yjs.implement(Yjs.room("Doc"), { readOnly: true } as never), /option readOnly/)
 })

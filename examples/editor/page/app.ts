@@ -32,8 +32,8 @@ awareness.setLocalStateField("user", {
   colorLight: `hsl(${hue} 70% 35% / 20%)`
 })
 // Each user has a separate local copy, because the binding uploads the copy's edits as the current user.
-new IndexeddbPersistence(`${user}/notes`, doc)
-const binding = Yjs.bind(docs, "notes", doc, { awareness })
+const localCopy = new IndexeddbPersistence(`${user}/notes`, doc)
+const binding = Yjs.bind(docs, "notes", doc, { awareness, user })
 
 const readOnly = new Compartment()
 const view = new EditorView({
@@ -48,12 +48,17 @@ const view = new EditorView({
 })
 view.focus()
 
-binding.subscribe(({ connection, error, value: { hasUnsavedEdits, isReadOnly } }) => {
+const showStatus = (): void => {
+  const { connection, error, value: { hasUnsavedEdits, isReadOnly } } = binding.getSnapshot()
   // The binding retries by itself, and its next attempt gets a new token.
   if (error instanceof Denied) token = undefined
   if (isReadOnly !== view.state.readOnly) {
     view.dispatch({ effects: readOnly.reconfigure(EditorState.readOnly.of(isReadOnly)) })
   }
-  const saving = hasUnsavedEdits ? "Unsaved edits" : isReadOnly ? "Read-only" : "Saved"
+  // Until the local copy has loaded, it may have edits that the binding doesn't know of.
+  const isLoading = connection === "connecting" || !localCopy.synced
+  const saving = hasUnsavedEdits ? "Unsaved edits" : isLoading ? "Loading" : isReadOnly ? "Read-only" : "Saved"
   document.querySelector("output")!.textContent = [saving, connection, error?.message].filter(Boolean).join(" · ")
-})
+}
+binding.subscribe(showStatus)
+void localCopy.whenSynced.then(showStatus)

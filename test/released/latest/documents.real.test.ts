@@ -3,12 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Awareness } from "y-protocols/awareness"
 import * as Y from "yjs"
+import * as Yjs from "@sworm/sworm/yjs"
 import { timeout_ms, waitUntil } from "../../cluster/wait.ts"
 import { textOf } from "../../yjs/programs.ts"
-import { becomes } from "../banks.ts"
+import { becomes, makeDatabase } from "../banks.ts"
 import * as today from "../documents.ts"
 import { describeHandovers, type Handover } from "../handovers.ts"
-import { importWithRelease, releasesSince } from "../version.ts"
+import { importWithRelease, latest, releasesSince } from "../version.ts"
 
 type Program = typeof today
 type Protocol = "http" | "websocket"
@@ -104,6 +105,39 @@ describeHandovers(
   "[U2] a Yjs document keeps its small, large and compacted updates",
   { file: "documents.ts", releases, today },
   opensDocuments
+)
+
+it.live(
+  "a rollback keeps initial content, the edits and keys of servers, and a pending call of onChange",
+  () =>
+    Effect.gen(function* () {
+      const { place } = yield* makeDatabase("sqlite")
+      const released = yield* Effect.promise(() => importWithRelease<Program>(latest, "documents.ts"))
+      const initial = (doc: Y.Doc) => doc.getText().insert(0, "Title")
+      const importOnce = today.Docs.use((docs) =>
+        Yjs.edit(docs.ensure(today.Doc, "notes", {}), (doc) => doc.getText().insert(5, PASTE), { key: "import" })
+      )
+      yield* Effect.provide(
+        importOnce,
+        today.layerServer(place, { initial, onChange: () => Effect.never, debounce: 1 })
+      )
+
+      const editAndCompact = Effect.gen(function* () {
+        yield* (yield* openPage(released, "notes")).append(COMPACTED_PASTE)
+        yield* becomes("the document is compacted", released.countEntries("notes", "largeUpdates"), 0)
+      })
+      yield* Effect.provide(Effect.scoped(editAndCompact), released.layerServer(place))
+
+      const [expected, texts] = [`Title${PASTE}${COMPACTED_PASTE}`, [] as Array<string>]
+      const onChange = (doc: Y.Doc) => texts.push(doc.getText().toString())
+      const resume = Effect.gen(function* () {
+        yield* waitUntil("onChange has the text", () => texts.includes(expected))
+        yield* importOnce
+        assert.isTrue((yield* today.storedText("notes")) === expected)
+      })
+      yield* Effect.provide(resume, today.layerServer(place, { initial, onChange }))
+    }),
+  timeout_ms
 )
 
 /** Pages of `client` edit a document together with a page of the server's own version. */

@@ -1,0 +1,83 @@
+/**
+ * Stores the content of `initial` in a document that has no updates. The content may take several turns to write, and counts
+ * only if the turn of its last part still finds no update. `initial` can therefore run twice, but is never stored twice.
+ */
+import { Cause, Effect, Semaphore } from "effect"
+import * as Y from "yjs"
+import { Process, SwormError } from "../../mod.ts"
+import { recordEdits, reportHookFailure, withHookTimeout } from "./callbacks.ts"
+import { type EditFailure, type TimerSelf, writeInParts, type WriteRequest } from "./serverProtocol.ts"
+
+/** The operations of a document, each of which must run in a turn. */
+export interface InitialTarget<Self> {
+  readonly isNew: (self: Self) => Effect.Effect<boolean>
+  readonly write: (self: Self, request: WriteRequest) => Effect.Effect<void, EditFailure>
+}
+
+type RunTurn = <A, E>(turn: Effect.Effect<A, E>) => Effect.Effect<A, E | SwormError.CallError>
+
+/** Web servers hide the detail of the reason `Crashed` from pages. */
+const reportFailure = (name: string, cause: Cause.Cause<unknown>): Effect.Effect<never, SwormError.CallError> =>
+  Effect.flatMap(
+    reportHookFailure("initial", name, "The document can't be opened until a retry succeeds", cause),
+    (reason) =>
+      new SwormError.CallError({ name, reason: "Crashed", detail: `its function initial has failed: ${reason}` })
+  )
+
+/** Serves all documents of one type. */
+export class InitialContent<Self extends TimerSelf> {
+  readonly #initial: (doc: Y.Doc, name: string) => unknown
+  readonly #target: InitialTarget<Self>
+  /** With these locks, concurrent readers share one call of `initial`. The keys are the `Ref`s of the processes' states. */
+  readonly #locks = new WeakMap<object, Semaphore.Semaphore>()
+
+  constructor(initial: (doc: Y.Doc, name: string) => unknown, target: InitialTarget<Self>) {
+    this.#initial = initial
+    this.#target = target
+  }
+
+  /** Runs outside of turns, and succeeds once the document has an update. */
+  ensure(self: Self): Effect.Effect<void, SwormError.CallError> {
+    const runTurn: RunTurn = (turn) => Process.commit(self, turn)
+    return Effect.flatMap(runTurn(this.#target.isNew(self)), (isNew) => {
+      if (!isNew) return Effect.void
+      const lock = this.#locks.get(self.state) ?? Semaphore.makeUnsafe(1)
+      this.#locks.set(self.state, lock)
+      return this.#reportingFailures(self, lock.withPermit(this.#store(self, runTurn)))
+    })
+  }
+
+  /** Does the same within the current turn, whose limits the content must then fit. */
+  ensureInTurn(self: Self): Effect.Effect<void> {
+    return Effect.catch(
+      this.#reportingFailures(self, this.#store(self, (turn) => turn)),
+      () => Process.rejectTurn(self, "admit a client", "its function initial has failed")
+    )
+  }
+
+  #store(self: Self, runTurn: RunTurn): Effect.Effect<void, EditFailure | SwormError.CallError> {
+    return Effect.gen({ self: this }, function* () {
+      const [{ name }, isNew] = [self, this.#target.isNew(self)]
+      if (!(yield* runTurn(isNew))) return
+      const update = yield* Effect.catchCause(
+        recordEdits<unknown, never>(new Y.Doc(), (doc) => this.#initial(doc, name)),
+        (cause) => reportFailure(name, cause)
+      )
+      yield* writeInParts(
+        update,
+        undefined,
+        (request) => Effect.asVoid(runTurn(Effect.when(this.#target.write(self, request), isNew)))
+      )
+    })
+  }
+
+  #reportingFailures(
+    { name }: Self,
+    store: Effect.Effect<void, EditFailure | SwormError.CallError>
+  ): Effect.Effect<void, SwormError.CallError> {
+    return Effect.catch(
+      withHookTimeout(store),
+      (error) => error._tag === "CallError" ? Effect.fail(error) : reportFailure(name, Cause.fail(error))
+    )
+  }
+}
