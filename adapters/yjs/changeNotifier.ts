@@ -5,7 +5,7 @@
  * turn of an edit sets the timer, and only a turn after a successful call cancels it. Everything else is in memory, and its
  * loss only brings a call forward. `onChange` runs outside of turns, so that a slow call doesn't delay any edit.
  */
-import { Clock, Effect, Exit, Option, type Scope } from "effect"
+import { Clock, Effect, Exit, Option, Ref, type Scope } from "effect"
 import { Process } from "../../mod.ts"
 import { reportHookFailure, withHookTimeout } from "./callbacks.ts"
 import { NOTIFY, type TimerSelf } from "./serverProtocol.ts"
@@ -25,9 +25,15 @@ interface NotifierState {
 }
 
 /** A turn that captures the current document, and returns the call of `onChange` for that document. */
-export type PrepareCall = Effect.Effect<Effect.Effect<unknown, unknown>>
+export type PrepareCall = Effect.Effect<(version: number) => Effect.Effect<unknown, unknown>>
 
 const nowMs = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos / 1_000_000n))
+
+/** The stored version decides, because it also shows the edits of another instance, such as one across a network partition. */
+const scheduleAfterSuccess = Effect.fnUntraced(function* (self: TimerSelf, state: NotifierState, seenVersion: number) {
+  if ((yield* Ref.get(self.state)) === seenVersion) return yield* self.timers.cancel(NOTIFY)
+  yield* self.timers.after(NOTIFY, Math.max(0, (state.unseen?.dueAtMs ?? -Infinity) - (yield* nowMs)))
+})
 
 /** Serves all documents of one type. */
 export class ChangeNotifier {
@@ -65,18 +71,14 @@ export class ChangeNotifier {
   #call(self: TimerSelf, state: NotifierState, prepare: PrepareCall): Effect.Effect<void, unknown> {
     return Effect.gen(function* () {
       // The commit waits until all edits that the call will see are stored.
-      const call = yield* Process.commit(self, Effect.suspend(() => (state.unseen = undefined, prepare)))
-      const exit = yield* Effect.exit(withHookTimeout(call))
+      const [version, call] = yield* Process.commit(
+        self,
+        Effect.suspend(() => (state.unseen = undefined, Effect.zip(Ref.get(self.state), prepare)))
+      )
+      const exit = yield* Effect.exit(withHookTimeout(call(version)))
       if (Exit.isSuccess(exit)) {
         state.failures = 0
-        const scheduleNext = Effect.flatMap(
-          nowMs,
-          (atMs) =>
-            state.unseen === undefined
-              ? self.timers.cancel(NOTIFY)
-              : self.timers.after(NOTIFY, Math.max(0, state.unseen.dueAtMs - atMs))
-        )
-        return yield* Process.commit(self, scheduleNext)
+        return yield* Process.commit(self, scheduleAfterSuccess(self, state, version))
       }
       const pauseMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** state.failures++)
       const consequence = `The edits are stored, and the function runs again in ${pauseMs / 1000} s`

@@ -304,15 +304,11 @@ export class DocumentHost {
   // ---- notifications
 
   #prepareOnChange(self: HostSelf): PrepareCall {
-    return Effect.zipWith(
+    const onChange = (update: Uint8Array, version: number): Effect.Effect<unknown, unknown> =>
+      runCallback(() => this.#settings.onChange!(documentOf([update]), self.name, version))
+    return Effect.map(
       Effect.exit(this.#encodeForCopy(self)),
-      Ref.get(self.state),
-      (encoded, version) =>
-        Effect.flatMap(
-          encoded,
-          (update) =>
-            runCallback<unknown, never>(() => this.#settings.onChange!(documentOf([update]), self.name, version))
-        )
+      (encoded) => (version) => Effect.flatMap(encoded, (update) => onChange(update, version))
     )
   }
 }

@@ -3,6 +3,7 @@ import { Effect, Fiber, Schema, Stream } from "effect"
 import { assert, it } from "vitest"
 import * as Y from "yjs"
 import { Collection, Process, States, Sworm } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
 import * as Yjs from "@sworm/sworm/yjs"
 import { PART_BYTES, splitIntoParts } from "../../adapters/yjs/protocol.ts"
 import { makeProgram, textOf } from "./programs.ts"
@@ -127,6 +128,36 @@ it("Initial content that takes many turns is stored once, although its node is k
     assert.strictEqual(calls, 2)
   })
 })
+
+for (const backend of TestCluster.backends) {
+  it(`A server's edits count once through a deploy, an outage, a partition and a kill, and onChange gets the last, on ${backend}`, () => {
+    const options = {
+      onChange: (doc: Y.Doc) => Effect.delay(Effect.sync(() => reported = doc.getText().toString()), 500)
+    }
+    let [reported, expected] = ["", ""]
+    return onServers(options, function* ({ append, client, cluster, host, other, text }) {
+      /** Edits through a node that doesn't run the document, until a fault has ended. */
+      const editDuring = Effect.fnUntraced(function* (fault: (host: string) => Effect.Effect<unknown>) {
+        const [notes, running] = [client(yield* other), yield* Effect.forkChild(fault(yield* host))]
+        do {
+          const word = `${expected.length} `
+          yield* append(word, {}, notes)
+          expected += word
+          yield* Effect.sleep(300)
+        } while (running.pollUnsafe() === undefined)
+        yield* cluster.eventually(Effect.sync(() => reported === expected))
+      })
+      const cutOff = (nodes: ReadonlyArray<string>, from: ReadonlyArray<string>) =>
+        Effect.andThen(cluster.partition(nodes, from), Effect.delay(cluster.heal, "25 seconds"))
+      yield* text
+      yield* editDuring(cluster.restart)
+      yield* editDuring(() => cutOff(cluster.nodes, ["database"]))
+      yield* editDuring((host) => cutOff([host], cluster.nodes.filter((node) => node !== host)))
+      yield* editDuring(cluster.kill)
+      assert.strictEqual(yield* text, expected)
+    }, { backend, nodes: ["a", "b", "c"], timeLimit: "3 minutes" })
+  })
+}
 
 // ---- the limit
 
