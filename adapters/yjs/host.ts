@@ -34,7 +34,7 @@ import { DocumentCollections, type UpdateDraft } from "./storage.ts"
 import { documentOf } from "./updates.ts"
 
 /** The options of `Yjs.implement`, checked and with erased types. */
-export interface HostSettings {
+export interface DocumentSettings {
   readonly access: (name: string) => Effect.Effect<string>
   readonly maxDocumentBytes: number
   readonly initial: ((doc: Y.Doc, name: string) => unknown) | undefined
@@ -55,13 +55,13 @@ type MemberEffect<A> = Effect.Effect<A, DocumentFailure | Room.NotConnected, Roo
 export class DocumentHost {
   readonly #type: ErasedDocument
   readonly #collections: DocumentCollections
-  readonly #settings: HostSettings
+  readonly #settings: DocumentSettings
   readonly #initialContent: InitialContent<HostSelf> | undefined
   readonly #notifier: ChangeNotifier | undefined
   /** The documents by the `Ref` of their process's state, so that a document leaves the memory with its process. */
   readonly #documents = new WeakMap<object, LoadedDocument>()
 
-  constructor(type: AnyDocument, settings: HostSettings) {
+  constructor(type: AnyDocument, settings: DocumentSettings) {
     this.#type = type as unknown as ErasedDocument
     // A type can be implemented several times, but can declare its collections only once.
     this.#collections = (type["~document"].collections ??= new DocumentCollections(this.#type)) as DocumentCollections
