@@ -30,10 +30,12 @@ export type PrepareCall = Effect.Effect<(version: number) => Effect.Effect<unkno
 const nowMs = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos / 1_000_000n))
 
 /** The stored version decides, because it also shows the edits of another instance, such as one across a network partition. */
-const scheduleAfterSuccess = Effect.fnUntraced(function* (self: TimerSelf, state: NotifierState, seenVersion: number) {
-  if ((yield* Ref.get(self.state)) === seenVersion) return yield* self.timers.cancel(NOTIFY)
-  yield* self.timers.after(NOTIFY, Math.max(0, (state.unseen?.dueAtMs ?? -Infinity) - (yield* nowMs)))
-})
+const scheduleAfterSuccess = Effect.fnUntraced(
+  function* (self: TimerSelf, state: NotifierState, seenVersion: number): Effect.fn.Return<void> {
+    if ((yield* Ref.get(self.state)) === seenVersion) return yield* self.timers.cancel(NOTIFY)
+    yield* self.timers.after(NOTIFY, Math.max(0, (state.unseen?.dueAtMs ?? -Infinity) - (yield* nowMs)))
+  }
+)
 
 /** Serves all documents of one type. */
 export class ChangeNotifier {

@@ -72,8 +72,18 @@ const withRetries = <A, E>(call: Effect.Effect<A, E>): Effect.Effect<A, E> =>
     )
   })
 
+/** The edits of a copy, the Yjs client that has made them, and that client's new clock. */
+interface EditedCopy {
+  readonly update: Uint8Array | undefined
+  readonly client: number
+  readonly clock: number
+}
+
 /** Runs a function on a copy of the document. The result doesn't refer to the copy, whose memory the upload may need. */
-const editCopy = <E, R>(parts: ReadonlyArray<Uint8Array>, change: DocumentCallback<[doc: Y.Doc], E, R>) => {
+const editCopy = <E, R>(
+  parts: ReadonlyArray<Uint8Array>,
+  change: DocumentCallback<[doc: Y.Doc], E, R>
+): Effect.Effect<EditedCopy, E, R> => {
   const doc = documentOf([joinParts(parts)])
   takeIdleClient(doc)
   return Effect.map(
