@@ -2,7 +2,7 @@
 import { Clock, type Context, type Duration, Effect, type Scope } from "effect"
 import type { Headers } from "effect/http"
 import { monotonicMs } from "../../src/util/clocks.ts"
-import { type ClientChannel, makeChannels } from "./channels.ts"
+import { type ClientChannel, type HandshakeListener, makeChannels } from "./channels.ts"
 import { makeHttpTransport } from "./http.ts"
 import { ClientLogins } from "./logins.ts"
 import { warnAboutOptions } from "./optionWarnings.ts"
@@ -117,8 +117,10 @@ export const makeLink = (
       makeHttpChannel,
       fallbackUrl: protocol === undefined ? httpUrl : undefined
     }
-    const makeChannel = socketSettings ? () => makeWebSocketChannel(socketSettings) : makeHttpChannel
-    const channels = makeChannels(makeChannel, services, nowMs, connectMs)
+    const makeChannel = socketSettings
+      ? (handshakes: HandshakeListener) => makeWebSocketChannel(socketSettings, handshakes)
+      : makeHttpChannel
+    const channels = makeChannels(makeChannel, services, nowMs, connectMs, /\?./.test(httpUrl ?? ""))
     yield* Effect.addFinalizer(() => channels.close)
     return {
       transport: channels.send,

@@ -9,7 +9,7 @@
  * - If no WebSocket has ever opened although the server responds to plain HTTP, the client falls back to HTTP for good.
  */
 import { Cause, Effect, Latch, Queue } from "effect"
-import type { ClientChannel } from "./channels.ts"
+import type { ClientChannel, HandshakeListener } from "./channels.ts"
 import type { Unreachable } from "./errors.ts"
 import {
   ACCEPT,
@@ -89,9 +89,10 @@ export interface ClientSocketSettings {
   fallbackUrl: string | undefined
 }
 
-export const makeWebSocketChannel = (settings: ClientSocketSettings): ClientChannel => {
+export const makeWebSocketChannel = (settings: ClientSocketSettings, handshakes: HandshakeListener): ClientChannel => {
   const { connectMs, nowMs, openSocket, platform, url } = settings
-  let httpFallback: ClientChannel | undefined
+  /** The channel that has taken over the requests, because this channel has never got a socket. */
+  let fallback: ClientChannel | undefined
   const defaultDetail = `no server accepts connections at ${url}: is that the path of Web.layer?`
   /** Why there is no socket. */
   let noServerDetail = defaultDetail
@@ -153,6 +154,7 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings): ClientChan
         updateNeedsConnection()
         newSocket.send(ACCEPT)
         for (const { request } of pendingRequests.values()) write(request)
+        handshakes.onOpen()
       }
       newSocket.onmessage = ({ data }: { readonly data: string }) => {
         try {
@@ -270,11 +272,13 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings): ClientChan
       const beganAtMs = handshakeAtMs = nowMs()
       const end = yield* runConnection
       handshakeAtMs = undefined
+      fallback = handshakes.fallbackAfter(beganAtMs)
+      if (fallback !== undefined) return onConnectionEnd({ ...end, isFinal: true })
       if (end.isFinal) settings.fallbackUrl = undefined
       if (settings.fallbackUrl !== undefined && isServedOverHttp) {
-        httpFallback = settings.makeHttpChannel()
+        fallback = settings.makeHttpChannel()
         onConnectionEnd({ ...end, isFinal: true })
-        return yield* httpFallback.run
+        return yield* fallback.run
       }
       isServedOverHttp = yield* canFallBack
       failures = socket === undefined ? failures + 1 : 0
@@ -318,13 +322,14 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings): ClientChan
 
   return {
     send: (request) =>
-      httpFallback?.send(request) ?? Effect.ensuring(
-        Effect.catch(sendAndAwaitResponse(request), (error) => httpFallback?.send(request) ?? Effect.fail(error)),
+      fallback?.send(request) ?? Effect.ensuring(
+        Effect.catch(sendAndAwaitResponse(request), (error) => fallback?.send(request) ?? Effect.fail(error)),
         Effect.sync(() => {
           if (pendingRequests.delete(request.id)) socket?.send(`{"_tag":"Interrupt","requestId":${request.id}}`)
         })
       ),
     run: Effect.raceFirst(keepConnected, expireRequests),
-    handshakeAtMs: () => handshakeAtMs
+    handshakeAtMs: () => handshakeAtMs,
+    standInFor: (beganAtMs) => void (handshakeAtMs = Math.max(handshakeAtMs!, beganAtMs))
   }
 }
