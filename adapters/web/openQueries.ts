@@ -15,6 +15,9 @@ const runCounter = /* @__PURE__ */ Metric.counter("sworm_query_runs_total", {
   description: "Runs of a live query on this web server, by outcome"
 })
 
+/** The pause after a run without a result, unless `every` is shorter. */
+const RETRY_MS = 1000
+
 export interface QueryRules {
   /** The name of the query. */
   readonly query: string
@@ -109,7 +112,9 @@ export class OpenQueries {
     const repeat = Effect.gen({ self: this }, function* () {
       while (open.followerCount > 0) {
         yield* this.#run(open)
-        yield* Effect.timeoutOption(open.unfollowed.await, everyMs)
+        // A failure ends all streams. If the name closed then, the retry of each follower would cause a run of its own.
+        if (open.latest.value === undefined) yield* Effect.sleep(Math.min(everyMs, RETRY_MS))
+        else yield* Effect.timeoutOption(open.unfollowed.await, everyMs)
       }
       // The name closes in the same step as the check above, so that no follower joins a loop that has ended.
       close()

@@ -24,7 +24,10 @@ const Login = HttpRouter.add(
 const isLoggedIn: Web.Allow = ({ headers }) => Effect.succeed(userOf(headers) !== undefined)
 
 const Calls = Web.layerAll([
-  Web.servedQuery(LatestLots, latestLots, { allow: isLoggedIn }),
+  Web.servedQuery(LatestLots, latestLots, {
+    // each name costs a query per second, so a page can't invent names
+    allow: (call) => ["open", "closed"].includes(call.name) ? isLoggedIn(call) : Effect.succeed(false)
+  }),
   Web.served(Lots, LotApi, {
     allow: isLoggedIn,
     // the page chooses the offer, but not the seller

@@ -109,6 +109,18 @@ describe("a live query", () => {
           })
         })
     )
+
+    itVirtual(
+      `runs at most once a second while it fails, although its ${count} followers keep retrying`,
+      () =>
+        Effect.gen(function* () {
+          const { follow, source } = yield* serve("websocket")
+          source.read = () => Effect.fail("the database is overloaded")
+          yield* Effect.forEach(new Array(count), () => follow("ada"))
+          yield* Effect.sleep("10 seconds")
+          assert.isAtMost(source.runs.length, 10)
+        })
+    )
   }
 
   itVirtual(
