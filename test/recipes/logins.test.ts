@@ -4,9 +4,17 @@ import { importListing } from "./listings.ts"
 
 it("The manual's `logOut` rejects if the server has not logged the user out", async () => {
   vi.stubGlobal("location", new URL("http://server.test"))
+  vi.stubGlobal("userId", "ada")
+  // A real channel would stay open. `test/web/tabs.real.test.ts` runs the page in several tabs.
+  vi.stubGlobal(
+    "BroadcastChannel",
+    class {
+      postMessage(): void {}
+    }
+  )
   onTestFinished(() => void vi.unstubAllGlobals())
-  const { logOut, tabs, wallets } = await importListing("logins", "const logOut")
-  onTestFinished(() => (tabs.close(), wallets.close()))
+  const { logOut, wallets } = await importListing("logins", "const logOut")
+  onTestFinished(() => wallets.close())
 
   vi.stubGlobal("fetch", () => Promise.resolve(new Response(null, { status: 503 })))
   await expect(logOut()).rejects.toThrow("503")

@@ -244,11 +244,20 @@ export class Browser {
 
   /** Opens a page that shares nothing with the others. */
   async open(url: string, view: View = {}): Promise<Page> {
-    const tools = this.#tools
-    const { browserContextId } = await tools.send<{ readonly browserContextId: string }>(
+    const { browserContextId } = await this.#tools.send<{ readonly browserContextId: string }>(
       "Target.createBrowserContext",
       {}
     )
+    return this.#openIn(browserContextId, url, view)
+  }
+
+  /** Opens a page that shares its cookies and storage with this browser's other tabs. */
+  openTab(url: string): Promise<Page> {
+    return this.#openIn(undefined, url, {})
+  }
+
+  async #openIn(browserContextId: string | undefined, url: string, view: View): Promise<Page> {
+    const tools = this.#tools
     const target = await tools.send<object>("Target.createTarget", { url: "about:blank", browserContextId })
     const { sessionId } = await tools.send<{ readonly sessionId: string }>("Target.attachToTarget", {
       ...target,

@@ -46,6 +46,7 @@ const compilerOptions = {
 }
 
 const otherFiles: Readonly<Record<string, string>> = {
+  "tabs.ts": /^\/\/ file: tabs\.ts.*?(?=^```)/ms.exec(textOf("logins"))![0],
   "hono-deno.js": honoOn("Deno"),
   "hono-bun.js": honoOn("Bun"),
   // `create-next-app` generates these two files. With this `include`, `next build` checks the types of all examples.
