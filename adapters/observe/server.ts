@@ -144,10 +144,13 @@ const appOf = Effect.fnUntraced(function* (endpoints: EndpointRoutes) {
   )
 })
 
+/** `SWORM_SHOWN_AT` wins, because `sworm run` sets that variable to a different address for each node. */
+export const defaultAddress = (): string => variable("SWORM_SHOWN_AT") ?? variable("SWORM_OBSERVE") ?? "127.0.0.1:4180"
+
 /** Serves the endpoints until the scope closes, and returns the server's address. */
 export const serve = Effect.fnUntraced(function* (
   endpoints: EndpointRoutes,
-  { listen = variable("SWORM_SHOWN_AT") ?? "127.0.0.1:4180", states, token: tokenOption }: ServeOptions
+  { listen = defaultAddress(), states, token: tokenOption }: ServeOptions
 ): Effect.fn.Return<string, TransportError | InvalidInput, Scope.Scope> {
   const token = tokenOption === undefined ? undefined : tokenOf(tokenOption)
   const address = parseAddress(listen)

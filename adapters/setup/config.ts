@@ -50,6 +50,12 @@ const tls = Config.flatMap(
     )
 )
 
+/** `SWORM_SHOWN_AT` wins, because `sworm run` sets that variable to a different address for each node. */
+const observeAddress: Config.Config<string | undefined> = Config.map(
+  Config.all([text("SWORM_SHOWN_AT"), text("SWORM_OBSERVE")]),
+  ([shownAt, observe]) => shownAt ?? observe
+)
+
 interface ObserveVariables {
   readonly listen: string | undefined
   readonly token: Redacted.Redacted | undefined
@@ -58,11 +64,11 @@ interface ObserveVariables {
 
 /**
  * Builds the option `observe` from environment variables, and warns about variables that have no effect. The dashboard
- * is served only if `SWORM_SHOWN_AT` is set, and shows states only if it has a token.
+ * is served only if it has an address, and shows states only if it has a token.
  */
 const observeOptionFromVariables = Effect.fnUntraced(function* ({ listen, states, token }: ObserveVariables) {
   const missingVariables = [
-    ...listen === undefined ? ["SWORM_SHOWN_AT"] : [],
+    ...listen === undefined ? ["SWORM_OBSERVE"] : [],
     ...token === undefined ? ["SWORM_TOKEN"] : []
   ]
   const warnOf = (name: string) => warnOfMistake(`${name} has no effect without ${missingVariables.join(" and ")}`)
@@ -81,7 +87,7 @@ export const configWithoutDatabase: Config.Config<ClusterOptions> = Config.all({
   tls,
   observe: Config.mapEffect(
     Config.all({
-      listen: text("SWORM_SHOWN_AT"),
+      listen: observeAddress,
       token: optional(Config.Redacted("SWORM_TOKEN")),
       states: valueOf("SWORM_STATES", Values.flag)
     }),

@@ -51,7 +51,7 @@ export interface SetupOptions extends
   readonly tls?: WebSocketOptions["tls"]
   /**
    * Serves the dashboard, metrics and health checks. Pass `true`, an address, or the options of `Observe.layer`. The
-   * corresponding environment variable is `SWORM_SHOWN_AT`. Default `false`.
+   * corresponding environment variable is `SWORM_OBSERVE`. Default `false`.
    */
   readonly observe?: boolean | string | ServeOptions | undefined
   /** The id of this node. Default: a random one. */

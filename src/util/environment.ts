@@ -44,11 +44,18 @@ export const hasAllPermissions = (): boolean =>
 export const mayBeSet = (name: string): boolean => !isReadable(name) || (process?.env[name] ?? "") !== ""
 
 /**
- * Reads an environment variable that stands in for an omitted option. `sworm run` sets these variables for each of its
+ * Reads an environment variable that stands in for an omitted option. `sworm run` sets most of them for each of its
  * nodes.
  */
 export const variable = (
-  name: "SWORM_LISTEN" | "SWORM_PEERS" | "SWORM_RUN_PEERS" | "SWORM_RUN_PID" | "SWORM_SHOWN_AT" | "SWORM_STRICT"
+  name:
+    | "SWORM_LISTEN"
+    | "SWORM_OBSERVE"
+    | "SWORM_PEERS"
+    | "SWORM_RUN_PEERS"
+    | "SWORM_RUN_PID"
+    | "SWORM_SHOWN_AT"
+    | "SWORM_STRICT"
 ): string | undefined => {
   const value = isReadable(name) ? process?.env[name] : undefined
   return value === "" ? undefined : value

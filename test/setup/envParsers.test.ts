@@ -1,5 +1,6 @@
 // Values as people and other tools write them.
-import { expect, it } from "@effect/vitest"
+import { expect, it, vi } from "@effect/vitest"
+import { defaultAddress } from "../../adapters/observe/server.ts"
 import { ConfigProvider, Duration, Effect } from "effect"
 import { parseAddress } from "../../adapters/postgres/address.ts"
 import { config } from "../../adapters/setup/config.ts"
@@ -93,12 +94,26 @@ it.each([
   expect(error).toContain(advice)
 })
 
-it("the config warns of SWORM_STATES without SWORM_SHOWN_AT or SWORM_TOKEN, and shows no state", async () => {
+it.for(
+  [
+    ["a:1", "", "a:1"],
+    ["", "b:2", "b:2"],
+    ["a:1", "b:2", "b:2"]
+  ] as const
+)("SWORM_OBSERVE=%j and SWORM_SHOWN_AT=%j serve the dashboard at %s", async (row, { onTestFinished }) => {
+  const [SWORM_OBSERVE, SWORM_SHOWN_AT, listen] = row
+  expect(await read({ SWORM_OBSERVE, SWORM_SHOWN_AT })).toMatchObject({ observe: { listen } })
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.stubEnv("SWORM_OBSERVE", SWORM_OBSERVE).stubEnv("SWORM_SHOWN_AT", SWORM_SHOWN_AT)
+  expect(defaultAddress()).toBe(listen)
+})
+
+it("the config warns of SWORM_STATES without SWORM_OBSERVE or SWORM_TOKEN, and shows no state", async () => {
   const lines: Array<string> = []
   expect(await read({ SWORM_STATES: "True" }, lines)).toMatchObject({ observe: false })
   expect(await read({ SWORM_STATES: "1", SWORM_SHOWN_AT: "a" }, lines)).toMatchObject({ observe: { states: false } })
   expect(lines.map((line) => line.trim())).toEqual([
-    "Warn SWORM_STATES has no effect without SWORM_SHOWN_AT and SWORM_TOKEN",
+    "Warn SWORM_STATES has no effect without SWORM_OBSERVE and SWORM_TOKEN",
     "Warn SWORM_STATES has no effect without SWORM_TOKEN"
   ])
 })
