@@ -3,82 +3,35 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { root } from "./run.ts"
 
-/** The pages that lead from the install to production, on `durable: true` and `Setup`. */
-export const mainPath: ReadonlyArray<string> = [
-  "install",
-  "start",
-  "swarm",
-  "concepts",
-  "services",
-  "processes",
-  "calls",
-  "names",
-  "state",
-  "timers",
-  "idempotency",
-  "sends",
-  "testing",
-  "setup",
-  "deploy",
-  "shutdown",
-  "security",
-  "operate",
-  "production"
-]
+const start = ["install", "start", "concepts", "coming-from"]
+const core = ["processes", "calls", "timers", "registry", "supervisor", "membership", "handoff", "layers", "testing"]
+
+/** The introductory pages, whose examples have type hovers. */
+export const mainPath: ReadonlyArray<string> = [...start, ...core]
 
 /** The pages of each section, in the order of reading. */
 export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
-  "From install to production": mainPath,
-  "Guides": [
-    "background",
-    "connections",
-    "supervision",
-    "collections",
-    "indexes",
-    "projections",
-    "migrations",
-    "inboxes",
-    "workflows",
-    "browsers",
-    "logins",
-    "rooms",
-    "yjs",
-    "frameworks",
-    "http",
-    "placement",
-    "simulation",
-    "service-layers",
-    "recipes",
-    "room-recipes"
-  ],
-  "Without a database": ["gossip", "discovery", "snapshots"],
-  "Running a cluster": [
-    "upgrading",
-    "backends",
-    "postgres",
-    "etcd",
-    "proxies",
-    "monitoring",
-    "backups",
-    "inspect",
-    "load",
-    "troubleshooting"
-  ],
+  "Start": start,
+  "Core": core,
+  "Backends": ["backends", "gossip", "splits", "postgres", "custom-backend"],
+  "Durable data": ["state", "migrations", "collections", "projections", "sends", "inboxes", "workflows", "recipes"],
+  "Web": ["browsers", "logins", "http", "frameworks", "proxies", "rooms", "room-recipes", "yjs"],
+  "Operate": ["deploy", "upgrading", "security", "operate", "backups", "troubleshooting"],
   "Reference": [
     "guarantees",
     "process-reference",
+    "cluster-reference",
     "workflow-reference",
     "web-reference",
-    "cluster-reference",
-    "splits",
     "options",
     "command",
-    "runtimes",
-    "performance",
-    "glossary",
-    "coming-from"
+    "monitoring",
+    "performance"
   ]
 }
+
+/** The sections that the sidebar shows expanded. They suffice to run a cluster. */
+export const openSections: ReadonlyArray<string> = ["Start", "Core", "Backends"]
 
 export const textOf = (page: string): string => readFileSync(join(root, "docs", `${page}.md`), "utf8")
 

@@ -1,4 +1,4 @@
-/** Composes the public layers into a node, in dependency order. `docs/service-layers.md` shows the result. */
+/** Composes the public layers into a node, in dependency order. `docs/layers.md` shows the result. */
 import { Effect, Layer } from "effect"
 import type { SqlClient } from "effect/sql"
 import * as SnapshotStore from "../../src/SnapshotStore.ts"

@@ -1,4 +1,4 @@
-/** A node of `bench/load.ts`, set up as docs/setup.md describes. Its argument is the `idleTimeout` of sheets, in ms. */
+/** A node of `bench/load.ts`, set up as docs/backends.md#set-up-a-node describes. Its argument is the `idleTimeout` of sheets, in ms. */
 import { Effect, Layer, Logger, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Activity, Workflow } from "effect/workflow"

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs"
 import { type DefaultTheme, defineConfig, type Plugin } from "vitepress"
 import { anchorOf } from "../../scripts/anchors.ts"
 import { writeLlmsText } from "../../scripts/llms.ts"
-import { contents, mainPath, titleOf } from "../../scripts/manual.ts"
+import { contents, openSections, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
 import { scriptOf, targetsByPage, writeRedirects } from "../../scripts/redirects.ts"
 import { siteBase } from "../../scripts/siteBase.ts"
@@ -38,7 +38,7 @@ const page = (text: string, link: string): Item => ({ text, link })
 /** For people who use Sworm, in the order of what they do. The sidebar omits the part of a title after a colon. */
 const using: Array<Item> = Object.entries(contents).map(([text, pages]) => ({
   text,
-  collapsed: pages !== mainPath,
+  collapsed: !openSections.includes(text),
   items: pages.map((name) => page(titleOf(name).split(":")[0]!, `/${name}`))
 }))
 
@@ -56,11 +56,11 @@ const working: Array<Item> = [
       page("Protocol of storage", "/internals/storage"),
       page("Requests between nodes", "/internals/requests"),
       page("Stored formats", "/internals/formats"),
+      page("Mechanisms and timings", "/internals/mechanisms"),
       page("Decisions", "/internals/decisions"),
       page("Reliances on internals", "/internals/reliances"),
       page("How Sworm is tested", "/internals/testing"),
       page("Generated programs", "/internals/programs"),
-      page("Writing an adapter", "/internals/adapter"),
       page("Benchmarks", "/project/bench")
     ]
   },

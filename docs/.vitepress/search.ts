@@ -11,7 +11,7 @@ const boostOf = (id: string): number =>
     ? 0.2
     : id.startsWith("/api/") && !id.endsWith("/Process#make")
     ? 0.4
-    : /^\/(\w+-reference|coming-from|glossary|guarantees|options|swarm)\b/.test(id)
+    : /^\/(\w+-reference|coming-from|guarantees|options)\b/.test(id)
     ? 0.6
     : 1
 

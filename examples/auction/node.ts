@@ -2,7 +2,7 @@
  * One node with a web server: `node examples/auction/node.ts FILE PAYMENTS_URL PORT [PORT OF ANOTHER]…`
  *
  * The nodes share the file, and speak to each other 1000 ports above. On several machines, use PostgreSQL and a
- * `secret`: see docs/setup.md.
+ * `secret`: see docs/backends.md#set-up-a-node.
  */
 import { Layer } from "effect"
 import process from "node:process"

@@ -1,4 +1,4 @@
-/** Durable counters, and their web routes. */
+/** Counters, and their web routes. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { Rpc } from "effect/rpc"
@@ -13,18 +13,6 @@ const Counter = Process.make("Counter", {
   ]
 })
 
-class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: true }) {}
-
-const CounterLayer = Counters.toLayer(Counter, {
-  init: () => Effect.succeed(0),
-  handlers: {
-    Get: (_, { state }) => Ref.get(state),
-    Increment: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1)
-  }
-})
-
-export const Live = Layer.provide(Counters.layer, CounterLayer)
-
 const Name = Schema.Struct({ name: Schema.String })
 
 /** Responds with the result of a call to the counter that the path names. */
@@ -35,7 +23,25 @@ const answer = <E extends { readonly _tag: string }>(call: (name: string) => Eff
       onFailure: (error) => HttpServerResponse.json({ error: error._tag }, { status: Web.httpStatus(error) })
     }))
 
-export const Routes = HttpRouter.addAll(Effect.map(Counters, (counters) => [
-  HttpRouter.route("GET", "/counters/:name", answer((name) => counters.client(Counter, name).Get())),
-  HttpRouter.route("POST", "/counters/:name", answer((name) => counters.ensure(Counter, name, {}).Increment()))
-]))
+type Protection = Pick<Sworm.SwormOptions<[typeof Counter]>, "durable" | "placement" | "snapshot">
+
+/** Declares the counters with the options that protect their states, which depend on whether there is a database. */
+export const makeCounters = (protection: Protection) => {
+  class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], ...protection }) {}
+
+  const CounterLayer = Counters.toLayer(Counter, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Get: (_, { state }) => Ref.get(state),
+      Increment: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1)
+    }
+  })
+
+  const Live = Layer.provide(Counters.layer, CounterLayer)
+
+  const Routes = HttpRouter.addAll(Effect.map(Counters, (counters) => [
+    HttpRouter.route("GET", "/counters/:name", answer((name) => counters.client(Counter, name).Get())),
+    HttpRouter.route("POST", "/counters/:name", answer((name) => counters.ensure(Counter, name, {}).Increment()))
+  ]))
+  return { Live, Routes }
+}

@@ -5,7 +5,7 @@
  *
  *     PORT=8081 npm run sworm -- run examples/room/node.ts --nodes 3 --watch
  *
- * On several machines, use PostgreSQL and a `secret`: see docs/setup.md.
+ * On several machines, use PostgreSQL and a `secret`: see docs/backends.md#set-up-a-node.
  */
 import { Layer } from "effect"
 import process from "node:process"

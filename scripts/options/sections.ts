@@ -10,10 +10,10 @@ export const ofSwormService = (): string => tableOf("src/Sworm.ts", ["SwormOptio
 /** Headings, paragraphs and tables, in the order of the page. */
 export const sections = (): ReadonlyArray<string> => [
   "## Setup",
-  "[`Setup.layer` and `Setup.start`](./setup.md) take the following options. `signals` applies only to `Setup.start` and\n" +
+  "[`Setup.layer` and `Setup.start`](./backends.md#set-up-a-node) take the following options. `signals` applies only to `Setup.start` and\n" +
   "`Setup.startWithoutDatabase`.",
   tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
-  "They also take [the options of their layers](./service-layers.md#compose-the-layers-yourself), " +
+  "They also take [the options of their layers](./layers.md#compose-the-layers-yourself), " +
   "such as `cluster`, `labels` and `expect`.",
 
   "## Process.make",
@@ -39,9 +39,9 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Collection.ts", ["CollectionOptions"]),
   "A collection's `list` and `removeRange` take the following options. `count` takes `prefix`, `after` and `before`.",
   tableOf("src/Collection.ts", ["KeyBounds", "ListOptions"]),
-  "[`Index.find` and `Index.count`](./indexes.md) take:",
+  "[`Index.find` and `Index.count`](./collections.md#indexes-query-processes-by-their-state) take:",
   tableOf("src/Index.ts", ["FindOptions"]),
-  "[`States.stream` and `States.check`](./inspect.md) take:",
+  "[`States.stream` and `States.check`](./backups.md#inspect-export-and-edit-stored-data) take:",
   tableOf("src/States.ts", ["StatesOptions"]),
 
   "## Sworm.Service",

@@ -1,4 +1,4 @@
-// A backend that docs/internals/adapter.md alone was enough to write: a store in one SQLite file.
+// A backend that docs/custom-backend.md alone was enough to write: a store in one SQLite file.
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"

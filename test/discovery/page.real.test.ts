@@ -1,4 +1,4 @@
-// The permissions in docs/discovery.md are those that the source needs.
+// The permissions in docs/membership.md are those that the source needs.
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { Role, RoleBinding } from "kubernetes-models/rbac.authorization.k8s.io/v1"
@@ -6,8 +6,8 @@ import { expect, it } from "vitest"
 import { parseAllDocuments } from "yaml"
 import { root } from "../../scripts/run.ts"
 
-it("the Kubernetes role in docs/discovery.md is valid, and has a binding", () => {
-  const page = readFileSync(join(root, "docs/discovery.md"), "utf8")
+it("the Kubernetes role in docs/membership.md is valid, and has a binding", () => {
+  const page = readFileSync(join(root, "docs/membership.md"), "utf8")
   const text = /^### Kubernetes pods$.*?^```yaml\n(.*?)^```$/ms.exec(page)?.[1] ?? ""
   const [role, binding, ...others] = parseAllDocuments(text).map((one) => one.toJS())
   expect(others).toEqual([])

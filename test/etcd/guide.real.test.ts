@@ -23,7 +23,7 @@ const withEtcdctl = {
   otherwise: 'no "etcdctl" in PATH: install it ("apt-get install etcd-client")'
 }
 
-const guide = readFileSync(new URL("../../docs/etcd.md", import.meta.url), "utf8")
+const guide = readFileSync(new URL("../../docs/postgres.md", import.meta.url), "utf8")
 
 const CERTIFICATES = `
 ec="-nodes -newkey ec -pkeyopt ec_paramgen_curve:prime256v1"

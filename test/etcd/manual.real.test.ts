@@ -1,4 +1,4 @@
-// The examples of docs/services.md and docs/testing.md that swap backends, with the page's commands and a real etcd.
+// The examples of docs/layers.md and docs/testing.md that swap backends, with the page's commands and a real etcd.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { spawnSync } from "node:child_process"
@@ -21,12 +21,12 @@ const prepare = Effect.fnUntraced(function* () {
   const ports = { 2379: new URL(endpoints[0]!).port, 4100: yield* freePort, 4101: yield* freePort }
   const ours = (code: string): string =>
     code.replaceAll(/:(2379|4100|4101)\b/g, (_, port: keyof typeof ports) => `:${ports[port]}`)
-  const files = snippets.filter(({ file }) => /^docs\/(services|testing)\//.test(file))
+  const files = snippets.filter(({ file }) => /^docs\/(layers|testing)\//.test(file))
   return writeSnippets(files.map((one) => ({ ...one, code: ours(one.code) })), "etcd")
 })
 
 const assertPrints = (name: string, folder: string): Effect.Effect<void> =>
-  Effect.promise(() => verify(snippets.find(({ file }) => file === `docs/services/${name}`)!, folder))
+  Effect.promise(() => verify(snippets.find(({ file }) => file === `docs/layers/${name}`)!, folder))
 
 const assertThreePass = ([runtime, ...args]: ReadonlyArray<string>, cwd: string): void => {
   const options = { cwd, encoding: "utf8", timeout: 90_000, env: { ...process.env, NO_COLOR: "1" } } as const
@@ -39,7 +39,7 @@ needing(onNode, withEtcd).describe("the manual's examples on etcd", () => {
   it("are all run here", () => {
     assert.deepStrictEqual(
       snippets.filter(({ reason }) => reason === "etcd").map(({ file }) => file),
-      ["docs/services/both.ts", "docs/testing/backends.test.ts"]
+      ["docs/layers/both.ts", "docs/testing/backends.test.ts"]
     )
   })
 

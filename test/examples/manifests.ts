@@ -15,7 +15,7 @@ export const blocks = (language: string, name = "deploy"): ReadonlyArray<string>
 const isCompose = (text: string): boolean => text.startsWith("# compose")
 
 /** The objects for Kubernetes. */
-export const manifests = [...blocks("yaml"), ...blocks("yaml", "gossip")].filter((text) => !isCompose(text)).flatMap((
+export const manifests = blocks("yaml").filter((text) => !isCompose(text)).flatMap((
   text
 ) =>
   parseAllDocuments(text).map((document) => {

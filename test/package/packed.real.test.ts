@@ -53,7 +53,7 @@ needing(onNode).describe("[U6] the packed package", () => {
     assert.include(read("README.md"), "deno add npm:@sworm/sworm npm:effect")
     assert.notMatch(read("README.md"), /not on npm|clone|npm run d|\.\/sworm/)
     if (repository === undefined) assert.notMatch(read("README.md"), /\]\((?!#|https:)/)
-    for (const file of ["CHANGELOG.md", "docs/setup.md"]) assert.isNotEmpty(read(file))
+    for (const file of ["CHANGELOG.md", "docs/backends.md"]) assert.isNotEmpty(read(file))
     assert.notInclude(read("mod.js"), "sourceMappingURL")
   })
 

@@ -1,4 +1,4 @@
-// Runs the lamp of docs/connections.md against a device.
+// Runs the lamp of docs/processes.md against a device.
 import { Layer } from "effect"
 import { once } from "node:events"
 import { type AddressInfo, createServer, type Socket } from "node:net"
@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest"
 import * as Setup from "@sworm/sworm/setup"
 import { importListing } from "./listings.ts"
 
-const { Lamp, LampLayer, Lamps } = await importListing("connections", "const Lamp =")
+const { Lamp, LampLayer, Lamps } = await importListing("processes", "const Lamp =")
 
 interface Client {
   ensure(type: unknown, name: string, args: object): { Toggle(): Promise<void> }

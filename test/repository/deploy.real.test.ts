@@ -11,7 +11,7 @@ const kinds = { Deployment, PodDisruptionBudget, Service }
 const [unit = "", unitVariables = ""] = blocks("ini")
 const ofKubernetes = Object.fromEntries(container.env!.map(({ name, value }) => [name, value]))
 
-/** The time between SIGTERM and SIGKILL that docs/shutdown.md asks for. */
+/** The time between SIGTERM and SIGKILL that docs/upgrading.md asks for. */
 const GRACE_SECONDS = 30
 
 describe("docs/deploy.md", () => {
@@ -61,7 +61,7 @@ describe("docs/deploy.md", () => {
   })
 
   it("lets Prometheus scrape the port of the metrics, with a token", () => {
-    const port = ofKubernetes["SWORM_SHOWN_AT"]!.split(":").at(-1)
+    const port = ofKubernetes["SWORM_OBSERVE"]!.split(":").at(-1)
     expect(container.ports).toContainEqual({ containerPort: Number(port) })
     const [config = ""] = blocks("yml", "monitoring")
     const { scrape_configs: [job] } = parse(config) as { scrape_configs: ReadonlyArray<object> }
@@ -81,7 +81,7 @@ describe("examples/deploy, without a database", () => {
         {
           HTTP_LISTEN: "127.0.0.1:0",
           SWORM_LISTEN: `127.0.0.1:${port + at}`,
-          SWORM_SHOWN_AT: `127.0.0.1:${port + 2 + at}`,
+          SWORM_OBSERVE: `127.0.0.1:${port + 2 + at}`,
           SWORM_EXPECT: "2",
           SWORM_PEERS: `127.0.0.1:${port}`
         },

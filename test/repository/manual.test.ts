@@ -35,12 +35,12 @@ describe("the introductory pages of the manual", () => {
     // `replicas:` at the start of a line is Kubernetes' number of pods
     ["the terms of other setups", /\b(?!(?<=^ +)replicas: \d+$)(replica|epoch|eachCall)|(?<!Layer\.)\bmerg(e|ing)/i],
     ["a second way to store data", /`Log`|\bLog\.(of|schema)|names: "durable"|layerKeyValueStore|Memory\.layerTest/],
-    ["the rare methods of a client", /[.`](terminate|changes|call|putMeta|meta|deleteMeta)[(`]/],
+    ["the rare methods of a client", /[.`](terminate|(?<=\.)changes|call|putMeta|meta|deleteMeta)[(`]/],
     ["the rare placements", /Placement\.(label|ring|random)\b/]
   ])("don't mention %s", (_, pattern) => {
-    // swarm.md has to name the equivalent of each Elixir function.
-    const lessons = mainPath.filter((page) => page !== "swarm")
-    expect(lessons.flatMap((page) => linesWith(pattern, page, shownOf(page)))).toEqual([])
+    // coming-from.md has to name the equivalent of each Elixir function, and the glossary has the terms of all setups.
+    const lessons = mainPath.filter((page) => page !== "coming-from")
+    expect(lessons.flatMap((page) => linesWith(pattern, page, shownOf(page).split("## Glossary")[0]!))).toEqual([])
   })
 })
 

@@ -25,7 +25,7 @@ it("the lock file has no copy of Node, whose makers publish none on npm", () => 
 
 it("the page on runtimes names the versions of Effect that the tests install", () => {
   const { devDependencies, peerDependencies } = JSON.parse(read("package.json"))
-  const named = [...read("docs/runtimes.md").matchAll(/^\| (\d+\.\d+\.\d+) \|/gm)].map(([, version]) => version)
+  const named = [...read("docs/install.md").matchAll(/^\| (\d+\.\d+\.\d+) \|/gm)].map(([, version]) => version)
   const [, forWorkflows] = /needs `effect`\s+([\d.]+) or later/.exec(read("docs/workflows.md"))!
   expect(named).toEqual([devDependencies.effect, forWorkflows, peerDependencies.effect.replace("^", "")])
 })

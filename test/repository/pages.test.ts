@@ -110,12 +110,12 @@ describe("docs/troubleshooting.md", () => {
       .map(([, quoted]) => quoted!)
 
   it.each([
-    ["A call fails", SwormError.CallFailure.literals],
+    ["A call fails", [...SwormError.CallFailure.literals, "Overloaded", "StoreUnavailable", "Forbidden", "KeyReused"]],
     ["Nodes don't find each other", SwormError.TransportFailure.literals],
     ["A process doesn't move", SwormError.HandoffFailure.literals],
     ["Etcd", EtcdError.fields.reason.literals]
   ])("%s: lists each reason, and no other", (section, reasons) => {
-    assert.deepStrictEqual(firstCells(sections.get(section)!, /^\| `reason` /).sort(), [...reasons].sort())
+    assert.deepStrictEqual(firstCells(sections.get(section)!, /^\| `(reason|code)` /).sort(), [...reasons].sort())
   })
 
   it("lists each error", () => {

@@ -13,7 +13,7 @@ const app = { service: Counters, layer: Layer.provide(Counters.layer, Counters.t
 
 const NAMES = ["one", "two", "three", "four"]
 const SHUTDOWN_MS = 1000
-/** The time before SIGKILL that docs/shutdown.md asks for. */
+/** The time before SIGKILL that docs/upgrading.md asks for. */
 const ALLOWED_MS = SHUTDOWN_MS + 10_000
 /** A gossip node that reaches nobody exceeds it while it waits for the store to take its last writes. */
 const LAST_WRITES_MS = 2000

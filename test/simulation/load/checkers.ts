@@ -1,4 +1,4 @@
-/** The promises of docs/load.md, compared with a journal. */
+/** The promises of docs/operate.md, compared with a journal. */
 import type { Verdict } from "../tally.ts"
 import type { Call, Journal, Period } from "./journal.ts"
 import { CULPRIT } from "./nodes.ts"

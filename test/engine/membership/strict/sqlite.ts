@@ -1,4 +1,4 @@
-/** A store in one SQLite file, for nodes on one machine: written from docs/internals/adapter.md alone. */
+/** A store in one SQLite file, for nodes on one machine: written from docs/custom-backend.md alone. */
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite"
 import { Effect, Option, Stream } from "effect"
 import type { Compare, Keys, KeyValue, SharedStore, Step, StepResult, StoreError } from "@sworm/sworm/backend"

@@ -55,7 +55,7 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
 }, {
   id: "merged after a partition",
   cites: [
-    "splits",
+    "cluster-reference",
     "The surviving instance gets the groups, links and aliases of both instances, and the metadata of one."
   ],
   applies: (change, { faults, program }) => {
@@ -65,12 +65,15 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   }
 }, {
   id: "outage during a partition",
-  cites: ["splits", "a change made during a database outage can override a later change from the other side."],
+  cites: [
+    "cluster-reference",
+    "a change made during a database outage can override a later change from the other side."
+  ],
   applies: (change, { faults }) =>
     faults.isSplit(change.target, change) && faults.onProcess(change.target, change, STORE_OUTAGES).length > 0
 }, {
   id: "only reachable node lost",
-  cites: ["splits", "is lost if every node that knows the change stops before it can reach the others."],
+  cites: ["cluster-reference", "is lost if every node that knows the change stops before it can reach the others."],
   applies: (change, { faults, history, program }) => {
     const own = faults.uptimeOf(change.run)
     const untilExit = { ...change, endMs: own.endMs }
@@ -102,14 +105,14 @@ const membersDuring = (request: Step, facts: Facts): ReadonlyArray<string> =>
 
 const UNKNOWN_MEMBER: Allowance<Step> = {
   id: "node doesn't know the member",
-  cites: ["names", "publish and multicall reach the members that are known to the calling node"],
+  cites: ["registry", "publish and multicall reach the members that are known to the calling node"],
   applies: ({ run }, { faults }) => faults.hasStartedAlone(run)
 }
 
 export const groupRules: ReadonlyArray<Rule> = [{
   id: "naming",
   cites: [
-    "splits",
+    "cluster-reference",
     "with its metadata, groups, aliases and timers, survives unless the process fails permanently or all nodes are lost."
   ],
   needs: "intact database",
@@ -132,7 +135,7 @@ export const groupRules: ReadonlyArray<Rule> = [{
   unless: LOST_NAMINGS
 }, {
   id: "member-missed",
-  cites: ["names", "multicall calls every member, and returns each member's success or failure"],
+  cites: ["registry", "multicall calls every member, and returns each member's success or failure"],
   needs: "intact database",
   check: each(["multicall"], (call, facts) => {
     // A result with an empty name reports that the members could not be listed.
@@ -144,7 +147,7 @@ export const groupRules: ReadonlyArray<Rule> = [{
 }, {
   id: "subscriber-missed",
   cites: [
-    "names",
+    "registry",
     "publish sends a message to all processes in a group as a cast, and returns the number of recipients."
   ],
   needs: "intact database",

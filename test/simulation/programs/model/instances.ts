@@ -80,7 +80,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
       : []
 }, {
   id: "run-evicted",
-  cites: ["background", "by default, a type with run never sleeps"],
+  cites: ["processes", "by default, a type with run never sleeps"],
   needs: "always",
   check: each(
     ["poll", "wait"],

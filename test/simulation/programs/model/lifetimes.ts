@@ -92,7 +92,7 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
   }
 }, {
   id: "two instances on gossip",
-  cites: ["splits", "On gossip, two instances of a process can run at the same time in three situations"],
+  cites: ["cluster-reference", "On gossip, two instances of a process can run at the same time in three situations"],
   explains: (run, earlier, { faults }) => run.node !== earlier.node && faults.isSplit(run.name, run)
 }, {
   id: "node is blocked",
@@ -145,7 +145,7 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
   unless: OVERLAP_ALLOWANCES
 }, {
   id: "two-acquires",
-  cites: ["connections", "When the process moves, the old node closes the resource before the new node opens it"],
+  cites: ["processes", "When the process moves, the old node closes the resource before the new node opens it"],
   needs: "intact database",
   check: overlapsOf("acquire"),
   unless: OVERLAP_ALLOWANCES
@@ -168,7 +168,7 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
   },
   unless: [{
     id: "two instances on gossip",
-    cites: ["splits", "On gossip, two instances of a process can run at the same time in three situations"],
+    cites: ["cluster-reference", "On gossip, two instances of a process can run at the same time in three situations"],
     applies: (start: Run, { faults }: Facts) => faults.isSplit(start.name, start)
   }]
 }, {

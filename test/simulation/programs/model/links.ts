@@ -56,7 +56,10 @@ const effectiveMsOf = (crash: Run, facts: Facts): number => {
 
 const SPLIT_LINK: Allowance<Run> = {
   id: "failure on a node that is cut off",
-  cites: ["splits", "An instance of the same process on the other side keeps running with its state and links"],
+  cites: [
+    "cluster-reference",
+    "An instance of the same process on the other side keeps running with its state and links"
+  ],
   applies: (run, { faults }) => faults.onNode(run.node, run, [...ISOLATING, "databaseOutage"]).length > 0
 }
 
@@ -70,7 +73,7 @@ const UNORDERED_CLOSE: Allowance<Run> = {
 
 export const linkRules: ReadonlyArray<Rule> = [{
   id: "link-ignored",
-  cites: ["supervision", "All other processes in the link also restart."],
+  cites: ["supervisor", "All other processes in the link also restart."],
   needs: "intact database",
   *check(facts) {
     const { history: { calmMs }, program: { names }, runs } = facts

@@ -207,7 +207,7 @@ export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
   {
     id: "start abandoned",
     cites: [
-      "placement",
+      "handoff",
       "If anything fails before the old instance closes, the process keeps running on the old node."
     ],
     applies: ({ run }, { faults, program, runs }) => {

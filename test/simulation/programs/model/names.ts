@@ -78,7 +78,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "healthy-instance-ended",
-  cites: ["splits", "A failure ends only the instance that failed."],
+  cites: ["cluster-reference", "A failure ends only the instance that failed."],
   needs: "intact database",
   *check(facts) {
     for (const end of unaskedEnds(facts).filter(({ name }) => P.leaseOf(facts.program, name) === undefined)) {

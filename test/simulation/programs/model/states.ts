@@ -109,7 +109,7 @@ const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
 
 const KILLED_HOLDER: Allowance<Step> = {
   id: "node killed",
-  cites: ["splits", "The process crashes, or its node is lost"],
+  cites: ["cluster-reference", "The process crashes, or its node is lost"],
   applies: (mark, facts) =>
     holdersOf(mark, facts).some((holder) =>
       holder.isKilled &&
@@ -123,7 +123,7 @@ const KILLED_HOLDER: Allowance<Step> = {
 /** A stalled node reports its states when it continues, so a kill during the stall prevents the report. */
 const KILLED_IN_STALL: Allowance<Step> = {
   id: "node killed during its stall",
-  cites: ["splits", "The only exception is a killed node"],
+  cites: ["cluster-reference", "The only exception is a killed node"],
   applies: (mark, facts) =>
     holdersOf(mark, facts).some((holder) =>
       holder.isKilled &&
@@ -160,7 +160,7 @@ const leavingHoldersOf = (mark: Step, facts: Facts): ReadonlyArray<Uptime> =>
 
 const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HANDOFF, {
   id: "crash",
-  cites: ["splits", "The process crashes, or its node is lost"],
+  cites: ["cluster-reference", "The process crashes, or its node is lost"],
   applies: (mark, facts) => {
     const period = lossPeriodOf(mark, facts)
     const crashes = facts.crashes.filter((crash) =>
@@ -174,16 +174,19 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
   }
 }, {
   id: "permanent failure",
-  cites: ["splits", "The process fails permanently, and its name is not durable"],
+  cites: ["cluster-reference", "The process fails permanently, and its name is not durable"],
   applies: ({ target }, facts) => facts.hasFailedForGood(target, Infinity)
 }, {
   id: "temporary process",
-  cites: ["splits", 'When a "temporary" process crashes, Sworm deletes both its registration and its state.'],
+  cites: [
+    "cluster-reference",
+    'When a "temporary" process crashes, Sworm deletes both its registration and its state.'
+  ],
   applies: ({ run, target }, facts) =>
     facts.program.options.restart === "temporary" && facts.crashesOf(target).some(({ end }) => end > run.id)
 }, {
   id: "last node leaves",
-  cites: ["splits", "the last node that hosts the sworm leaves"],
+  cites: ["cluster-reference", "the last node that hosts the sworm leaves"],
   applies: (mark, facts) =>
     leavingHoldersOf(mark, facts).some((holder) =>
       !hasTarget(holder, facts) &&
@@ -206,7 +209,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "shutdown delayed",
-  cites: ["splits", "This row also applies if a handler delays a shutdown beyond shutdownTimeout"],
+  cites: ["cluster-reference", "This row also applies if a handler delays a shutdown beyond shutdownTimeout"],
   applies: (mark, facts) =>
     leavingHoldersOf(mark, facts).some(({ leavingMs }) => {
       const limitMs = facts.program.durable ? T.LAST_COMMIT_MS : T.STANDSTILL_MS
@@ -215,11 +218,11 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     })
 }, {
   id: "partition on gossip",
-  cites: ["splits", "On gossip, the network is partitioned or nodes stall for several seconds"],
+  cites: ["cluster-reference", "On gossip, the network is partitioned or nodes stall for several seconds"],
   applies: (mark, facts) => facts.faults.isSplit(mark.target, lossPeriodOf(mark, facts))
 }, {
   id: "deleted by a node that was cut off",
-  cites: ["splits", "If a node is cut off before it has stored a self.stop"],
+  cites: ["cluster-reference", "If a node is cut off before it has stored a self.stop"],
   applies: (mark, facts) =>
     !facts.program.durable && facts.program.backend === "strict" &&
     facts.steps("stop").some((stop) =>
@@ -232,7 +235,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "taken over during a stall",
-  cites: ["splits", "or if a node on a strict backend stalls until another node takes over."],
+  cites: ["cluster-reference", "or if a node on a strict backend stalls until another node takes over."],
   applies: ({ id, run, target }, facts) => {
     // Only the handlers of the stalled instance have got a response. A client would not get one without a lease.
     const outer = run.cause?.run
@@ -246,7 +249,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
 }, {
   id: "previous node out of reach",
   cites: [
-    "splits",
+    "cluster-reference",
     "The next instance continues from that state if it can reach the node when it starts, and no other instance has run in between."
   ],
   applies: (mark, facts) => {
@@ -291,7 +294,7 @@ const unstoredLosses = (facts: Facts): ReadonlyArray<Step> => P.storesEachTurn(f
 
 export const stateRules: ReadonlyArray<Rule> = [{
   id: "state-lost",
-  cites: ["splits", "every change for which a caller received a response."],
+  cites: ["cluster-reference", "every change for which a caller received a response."],
   needs: "intact database",
   check: (facts) => unstoredLosses(facts).map((at) => ({ at, text: "the change is lost" })),
   unless: STATE_LOSSES
@@ -309,7 +312,7 @@ export const stateRules: ReadonlyArray<Rule> = [{
 }, {
   id: "silent-loss",
   cites: [
-    "splits",
+    "cluster-reference",
     "Whenever a running process loses its state, its current node or its next node logs the loss"
   ],
   needs: "intact database",
@@ -317,7 +320,7 @@ export const stateRules: ReadonlyArray<Rule> = [{
     unstoredLosses(facts).filter((mark) => !facts.isReported(mark.target, mark.run.startMs, LOSS_REPORTS))
       .map((at) => ({ at, text: "nothing reports its loss" })),
   unless: [
-    { ...KILLED_HOLDER, cites: ["splits", "The only exception is a killed node"] },
+    { ...KILLED_HOLDER, cites: ["cluster-reference", "The only exception is a killed node"] },
     KILLED_IN_STALL,
     WITHOUT_HANDOFF
   ]
