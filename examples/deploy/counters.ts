@@ -23,7 +23,7 @@ const answer = <E extends { readonly _tag: string }>(call: (name: string) => Eff
       onFailure: (error) => HttpServerResponse.json({ error: error._tag }, { status: Web.httpStatus(error) })
     }))
 
-type Protection = Pick<Sworm.SwormOptions<[typeof Counter]>, "durable" | "placement" | "snapshot">
+type Protection = Omit<Sworm.SwormOptions<[typeof Counter]>, "processes">
 
 /** Declares the counters with the options that protect their states, which depend on whether there is a database. */
 export const makeCounters = (protection: Protection) => {

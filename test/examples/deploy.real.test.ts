@@ -1,5 +1,6 @@
 // Bundles examples/deploy as docs/deploy.md says, and runs it with the variables, ports and probes of the Kubernetes
-// manifest. Each pod has a loopback address of its own, which also replaces the manifest's "all interfaces".
+// manifest. Each pod has a loopback address of its own, which also replaces the manifest's "all interfaces". The pods
+// take turns in using the commands of the three images.
 import { Effect } from "effect"
 import type { IEnvVar, IProbe } from "kubernetes-models/v1"
 import { execSync } from "node:child_process"
@@ -7,10 +8,11 @@ import { randomInt, randomUUID } from "node:crypto"
 import { join } from "node:path"
 import { assert, expect } from "vitest"
 import { root } from "../../scripts/run.ts"
+import type { RuntimeName } from "../../scripts/runtimes.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "../setup/support.ts"
 import { needing, onLinux } from "../support/needs.ts"
-import { blocks, container, deployment } from "./manifests.ts"
+import { blocks, commands, container, deployment, gossipContainer } from "./manifests.ts"
 import { Server } from "./server.ts"
 
 type Secrets = Readonly<Record<string, string>>
@@ -18,23 +20,26 @@ type Secrets = Readonly<Record<string, string>>
 const NAMES = Array.from({ length: 30 }, (_, n) => `counter-${n}`)
 const WEB_PORT = container.startupProbe!.tcpSocket!.port
 
-const bundle = (file: string): void => {
+const bundle = (entry: string, file: string): void => {
   const command = blocks("sh").find((text) => text.startsWith("npx esbuild"))!
-  execSync(command.replace("main.mjs", file), { cwd: join(root, "examples/deploy"), stdio: "pipe" })
+  execSync(command.replace("main.ts", entry).replace("main.mjs", file), {
+    cwd: join(root, "examples/deploy"),
+    stdio: "pipe"
+  })
 }
 
 const valueOf = ({ name, value, valueFrom }: IEnvVar, ip: string, secrets: Secrets): string => {
   if (value !== undefined) return value.replace("[::]", ip)
   if (valueFrom?.fieldRef?.fieldPath === "status.podIP") return ip
+  if (valueFrom?.fieldRef?.fieldPath === "metadata.name") return `counters-${randomUUID()}`
   return secrets[valueFrom?.secretKeyRef?.key ?? ""] ?? assert.fail(`${name} has no value`)
 }
 
 class Pod extends Server {
   readonly #ip: string
 
-  constructor(program: string, secrets: Secrets) {
-    const ip = [127, randomInt(1, 255), randomInt(1, 255), randomInt(1, 255)].join(".")
-    super(Object.fromEntries(container.env!.map((one) => [one.name, valueOf(one, ip, secrets)])), program)
+  constructor(program: string, env: ReadonlyArray<IEnvVar>, ip: string, secrets: Secrets) {
+    super(Object.fromEntries(env.map((one) => [one.name, valueOf(one, ip, secrets)])), program)
     this.#ip = ip
   }
 
@@ -58,13 +63,17 @@ class Pod extends Server {
   }
 }
 
-const killAndReplace = async (start: () => Promise<Pod>, token: string): Promise<void> => {
+const killAndReplace = async (
+  start: () => Promise<Pod>,
+  token: string,
+  backend: string
+): Promise<{ count: number; pods: ReadonlyArray<Pod> }> => {
   const pods = await Promise.all(Array.from({ length: deployment.replicas! }, start))
   expect(pods).toHaveLength(3)
   let count = 0
   const metrics = { httpGet: { ...container.readinessProbe!.httpGet!, path: "/metrics" } }
   for (const pod of pods) {
-    expect(pod.output).toContain("the strict backend")
+    expect(pod.output).toContain(backend)
     expect(pod.output).not.toContain("WARN")
     expect(await pod.status(metrics)).toBe(401)
     expect(await pod.status(metrics, { headers: { authorization: `Bearer ${token}` } })).toBe(200)
@@ -84,27 +93,58 @@ const killAndReplace = async (start: () => Promise<Pod>, token: string): Promise
     expect(await stopped, old.output).toBe(0)
   }
   for (const pod of pods) await pod.counts("GET", count)
-
-  // without any node, only the database has the counts
-  for (const pod of pods) expect(await pod.stop(), pod.output).toBe(0)
-  await (await start()).counts("GET", count)
+  return { count, pods }
 }
+
+/** Bundles a program, and returns a function that starts its next pod and waits until that pod is ready. */
+const podStarter = Effect.fnUntraced(function* (entry: string, variables: ReadonlyArray<IEnvVar>, secrets: Secrets) {
+  const program = join(yield* newFile, "../main.mjs")
+  bundle(entry, program)
+  const subnet = `127.${randomInt(1, 255)}.${randomInt(1, 255)}`
+  const started: Array<Pod> = []
+  yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all(started.map((pod) => pod.stop("SIGKILL")))))
+  return async (): Promise<Pod> => {
+    // A list of addresses stands for the headless service, and a folder that can't be created for the read-only disk.
+    const peers = started.flatMap((pod, at) => pod.hasEnded ? [] : [`${subnet}.${at + 1}:4100`])
+    const ip = `${subnet}.${started.length + 1}`
+    const list = { name: "SWORM_PEERS", value: [...peers, `${ip}:4100`].join() }
+    const env = [...variables.map((one) => one.name === "PEERS_DNS" ? list : one), {
+      name: "DENO_DIR",
+      value: join(program, "cache")
+    }]
+    const [runtime, ...flags] = commands[started.length % commands.length]!
+    class PodOfImage extends Pod {
+      static override readonly runtime = runtime as RuntimeName
+      static override readonly flags = flags
+    }
+    const pod = new PodOfImage(program, env, ip, secrets)
+    started.push(pod)
+    await pod.becomesReady()
+    return pod
+  }
+})
 
 needing(withPostgres, onLinux).live(
   "the pods of the Kubernetes manifest keep every count when one is killed, and all are replaced",
   Effect.fnUntraced(function* () {
-    const program = join(yield* newFile, "../main.mjs")
-    bundle(program)
     const secrets = { database: (yield* startServer()).url, secret: randomUUID(), token: randomUUID() }
-    const started: Array<Pod> = []
-    yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all(started.map((pod) => pod.stop("SIGKILL")))))
-    const start = async (): Promise<Pod> => {
-      const pod = new Pod(program, secrets)
-      started.push(pod)
-      await pod.becomesReady()
-      return pod
-    }
-    yield* Effect.promise(() => killAndReplace(start, secrets.token))
+    const start = yield* podStarter("main.ts", container.env!, secrets)
+    yield* Effect.promise(async () => {
+      const { count, pods } = await killAndReplace(start, secrets.token, "the strict backend")
+      // without any node, only the database has the counts
+      for (const pod of pods) expect(await pod.stop(), pod.output).toBe(0)
+      await (await start()).counts("GET", count)
+    })
+  }),
+  240_000
+)
+
+needing(onLinux).live(
+  "the pods of the manifest for gossip keep every count in the same way, without a database",
+  Effect.fnUntraced(function* () {
+    const secrets = { secret: randomUUID(), token: randomUUID() }
+    const start = yield* podStarter("gossip.ts", gossipContainer.env!, secrets)
+    yield* Effect.promise(() => killAndReplace(start, secrets.token, "gossip"))
   }),
   240_000
 )

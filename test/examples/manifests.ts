@@ -10,7 +10,10 @@ const read = (name: string): string => readFileSync(join(root, `docs/${name}.md`
 export const page = read("deploy")
 
 export const blocks = (language: string, name = "deploy"): ReadonlyArray<string> =>
-  Array.from(read(name).matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, "gms")), ([, text]) => text!)
+  Array.from(
+    read(name).matchAll(new RegExp(`^\`\`\`${language}(?: \\[\\w+\\])?\n(.*?)^\`\`\`$`, "gms")),
+    ([, text]) => text!
+  )
 
 const isCompose = (text: string): boolean => text.startsWith("# compose")
 
@@ -24,7 +27,16 @@ export const manifests = blocks("yaml").filter((text) => !isCompose(text)).flatM
   })
 )
 
-export const deployment = (manifests.find(({ kind }) => kind === "Deployment") as IDeployment).spec!
+const deployments = manifests.filter((one): one is IDeployment => one.kind === "Deployment")
+
+/** The command of each image, without the bundle's path. */
+export const commands: ReadonlyArray<ReadonlyArray<string>> = blocks("dockerfile").map((text) =>
+  (JSON.parse(text.split("CMD")[1]!.replaceAll("\\\n", "")) as ReadonlyArray<string>).slice(0, -1)
+)
+
+export const gossipDeployment = deployments[1]!.spec!
+export const gossipContainer = gossipDeployment.template.spec!.containers[0]!
+export const deployment = deployments[0]!.spec!
 export const pod = deployment.template.spec!
 export const container = pod.containers[0]!
 

@@ -37,6 +37,8 @@ const isCommand = (command: ReadonlyArray<unknown>): command is Command => typeo
 export class Server {
   /** A subclass can choose another runtime. */
   static readonly runtime: RuntimeName = currentRuntimeName
+  /** A subclass can replace the arguments that precede the script, such as Deno's permissions. */
+  static readonly flags: ReadonlyArray<string> | undefined = undefined
   readonly #child: ChildProcess
   /** Output so far. */
   output = ""
@@ -47,7 +49,8 @@ export class Server {
   constructor(...command: readonly [env: Readonly<Record<string, string>>, ...Command] | Command) {
     const [env, script, ...args] = isCommand(command) ? [{}, ...command] as const : command
     const runtime = findRuntime(new.target.runtime)!
-    this.#child = spawn(runtime.command, runtime.argsFor(resolve(root, "examples", script), args), {
+    const [path, { flags }] = [resolve(root, "examples", script), new.target]
+    this.#child = spawn(runtime.command, flags ? [...flags, path, ...args] : runtime.argsFor(path, args), {
       cwd: root,
       env: { ...process.env, ...env }
     })

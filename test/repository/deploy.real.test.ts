@@ -4,7 +4,18 @@ import { PodDisruptionBudget } from "kubernetes-models/policy/v1"
 import { Service } from "kubernetes-models/v1"
 import { describe, expect, it } from "vitest"
 import { parse } from "yaml"
-import { blocks, compose, container, manifests, page, pod } from "../examples/manifests.ts"
+import {
+  blocks,
+  commands,
+  compose,
+  container,
+  deployment,
+  gossipContainer,
+  gossipDeployment,
+  manifests,
+  page,
+  pod
+} from "../examples/manifests.ts"
 import { freePort, Server, until } from "../examples/server.ts"
 
 const kinds = { Deployment, PodDisruptionBudget, Service }
@@ -37,7 +48,8 @@ describe("docs/deploy.md", () => {
       readOnlyRootFilesystem: true
     })
     for (const port of container.ports!) expect(port).not.toHaveProperty("hostPort")
-    expect(blocks("dockerfile")[0]).toMatch(/^USER [1-9]\d*$/m)
+    expect(commands.map(([runtime]) => runtime)).toEqual(["deno", "bun", "node"])
+    for (const image of blocks("dockerfile")) expect(image).toMatch(/^USER [1-9]\d*$/m)
   })
 
   it("sets the variables of its table in every manifest, with the same addresses", () => {
@@ -45,12 +57,28 @@ describe("docs/deploy.md", () => {
     const listed = Array.from(table.matchAll(/`([A-Z_]+)`/g), ([, name]) => name!)
     expect(Object.keys(ofKubernetes).sort()).toEqual([...listed, "SWORM_ADVERTISE"].sort())
     const expected = {
-      ...Object.fromEntries(listed.map((name) => [name, ofKubernetes[name] ?? expect.any(String)])),
+      ...Object.fromEntries(
+        listed.filter((name) => name !== "SWORM_ID").map((name) => [name, ofKubernetes[name] ?? expect.any(String)])
+      ),
       DATABASE_URL: expect.stringMatching(/^postgres:/)
     }
     const ofSystemd = Array.from(unitVariables.matchAll(/^(\w+)=(.*)/gm), ([, name, value]) => [name, value])
+    // The containers of Compose share their variables, so they can't have an id.
+    expect(unit).toContain("Environment=SWORM_ID=%H")
     expect(compose.environment).toEqual(expected)
     expect(Object.fromEntries(ofSystemd)).toEqual(expected)
+  })
+
+  it("has a manifest for gossip that differs only in its variables, and names its headless service", () => {
+    const containers = [{ ...container, env: gossipContainer.env }]
+    expect(gossipDeployment).toEqual({
+      ...deployment,
+      template: { ...deployment.template, spec: { ...pod, containers } }
+    })
+    expect(gossipContainer.env).toContainEqual({ name: "SWORM_EXPECT", value: `${gossipDeployment.replicas}` })
+    const [name] = gossipContainer.env!.find(({ name }) => name === "PEERS_DNS")!.value!.split(".")
+    const spec = expect.objectContaining({ clusterIP: "None", publishNotReadyAddresses: true })
+    expect(manifests).toContainEqual(expect.objectContaining({ metadata: { name }, spec }))
   })
 
   it("gives the program the time to leave", () => {
