@@ -48,7 +48,14 @@ export const pagesIn = (folder: string): Array<string> =>
 
 /** All pages except generated ones. */
 export const readPages = (): ReadonlyMap<string, string> => {
-  const others = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/README.md", "bench/README.md"]
+  const others = [
+    "README.md",
+    "CHANGELOG.md",
+    "CHANGELOG-ARCHIVE.md",
+    "CONTRIBUTING.md",
+    "examples/README.md",
+    "bench/README.md"
+  ]
   return new Map([...others, ...pagesIn("docs")].map((path) => [path, readFileSync(join(root, path), "utf8")]))
 }
 

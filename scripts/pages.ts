@@ -22,6 +22,7 @@ const routes = (): ReadonlyMap<string, string> =>
   new Map([
     ["README.md", "/"],
     ["CHANGELOG.md", "/project/changelog"],
+    ["CHANGELOG-ARCHIVE.md", "/project/changelog-archive"],
     ["CONTRIBUTING.md", "/project/contributing"],
     ["bench/README.md", "/project/bench"],
     ["examples/README.md", "/project/examples/"],

@@ -70,7 +70,7 @@ const load = async (file: string): Promise<{ layers: ReadonlyArray<NamedLayer>; 
   if (process.exitCode) failure ??= `it sets the exit code ${process.exitCode}`
   if (reason === "layers" && !isOver) failure ??= "it doesn't end: mark it `no-run stays-up`"
   // `Setup.start` has built its layers if the file has loaded
-  const hasStarted = module !== undefined && readFileSync(file, "utf8").includes("await Setup.start(")
+  const hasStarted = module !== undefined && /await Setup\.start\w*\(/.test(readFileSync(file, "utf8"))
   if (layers.length === 0 && !hasStarted) failure ??= "it makes no layer with an adapter of Sworm, and exports none"
   return { layers, problems: failure === undefined ? [] : [failure] }
 }

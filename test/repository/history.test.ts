@@ -23,8 +23,9 @@ describe("dates and commit hashes", () => {
     expect(historyIn("a.ts", commentsOf(lines.join("\n")))).toHaveLength(3)
   })
 
-  it("are in no page", () => {
-    const found = [...readPages()].flatMap(([path, page]) => historyIn(path, page.split("\n")))
+  it("are in no page, except for the date of each release", () => {
+    const linesOf = (page: string) => page.replace(/^## \d\S*\n\nReleased on \S+$/gm, "").split("\n")
+    const found = [...readPages()].flatMap(([path, page]) => historyIn(path, linesOf(page)))
     expect(found).toEqual([])
   })
 
@@ -41,6 +42,12 @@ describe("dates and commit hashes", () => {
 describe("the version", () => {
   const versionOf = (path: string): string => (JSON.parse(read(path)) as { readonly version: string }).version
   const version = versionOf("package.json")
+
+  it("is the only one in the changelog that may lack a date", () => {
+    const changelog = read("CHANGELOG.md") + read("CHANGELOG-ARCHIVE.md")
+    const undated = Array.from(changelog.matchAll(/^## (\d\S*)\n\n(?!Released on )/gm), ([, release]) => release)
+    expect(undated.filter((release) => release !== version)).toEqual([])
+  })
 
   it("is the same in all manifests, the command and the changelog", () => {
     expect(["deno.json", "package-lock.json"].map(versionOf)).toEqual([version, version])
