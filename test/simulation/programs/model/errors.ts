@@ -101,7 +101,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "node has formed its own cluster",
     ["NotRegistered"],
-    ["splits", "Clusters that formed separately merge in the same way."],
+    ["cluster-reference", "Clusters that formed separately merge in the same way."],
     ({ run }, { faults }) => faults.hasStartedAlone(run)
   ),
   cause(
@@ -132,7 +132,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "overloaded mailbox",
     ["MailboxFull"],
-    ["load", "it accepts a call only if the handler can start within a quarter of the call's timeout."],
+    ["operate", "it accepts a call only if the handler can start within a quarter of the call's timeout."],
     (request, facts) => {
       // A process estimates the wait in its mailbox from its earlier turns, and from the restarts between them.
       const earlier = facts.runs.filter((run) =>
@@ -156,7 +156,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "registration finds no room",
     ["TooManyProcesses"],
-    ["load", "If all nodes are full, register fails with a TooManyProcesses error"],
+    ["operate", "If all nodes are full, register fails with a TooManyProcesses error"],
     (request, { faults }) => faults.lacksRoom(request)
   ),
   cause(NO_ROOM.id, TIMEOUTS, NO_ROOM.cites, NO_ROOM.applies),
@@ -181,7 +181,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "process pauses",
     ["Crashed"],
-    ["supervision", "During the pause, calls fail immediately with Crashed."],
+    ["supervisor", "During the pause, calls fail immediately with Crashed."],
     (request, facts) =>
       facts.failuresOf(request.target).some((atMs) =>
         intersect({ startMs: atMs, endMs: atMs + T.MAX_PAUSE_MS }, request)
@@ -223,13 +223,13 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "deletion would wait for its caller",
     ["Unavailable"],
-    ["guarantees", "is being handled by the handler that calls unregister, or is queued behind that handler"],
+    ["process-reference", "The same happens if a send of the worker is queued behind the calling handler"],
     holdsUpSendOfTarget
   ),
   cause(
     "commit or shutdown waits for the user's code",
     ["OutcomeUnknown"],
-    ["background", "Like a call, it can fail with a CallError"],
+    ["processes", "Like a call, it can fail with a CallError"],
     (request, facts) =>
       (is(request, "commit") || facts.faults.onProcess(request.target, request, STOPPING).length > 0) &&
       waitsForCode(request, facts)
@@ -237,7 +237,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "restart is delayed",
     [...TIMEOUTS, "MailboxFull"],
-    ["supervision", "While a process waits to restart, calls to it wait until their timeout."],
+    ["supervisor", "While a process waits to restart, calls to it wait until their timeout."],
     (request, facts) => isBackingOff(request.target, request, facts)
   ),
   cause(
@@ -278,7 +278,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "handler unregisters its own process",
     ["Unavailable"],
-    ["guarantees", "If a handler unregisters its own process, and that process has made or received sends"],
+    ["process-reference", "A handler can't unregister its own process until Sworm has settled"],
     (step, facts) =>
       unregistersOwnSender(step, facts) && holdsMailbox(step.run) && lengthOf(step) < T.promptMs(facts.program)
   ),
