@@ -11,7 +11,6 @@ import {
   UNKNOWN_IDENTITY
 } from "../../protocol/rules/projectionIdentity.ts"
 import {
-  type ChangeMarker,
   describeProjection,
   describeSharedTable,
   describeUnknownRows,
@@ -29,10 +28,11 @@ import type { IndexManager } from "../indexes/indexManager.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { makeMarkerCheck } from "./markerCheck.ts"
 import { PollTrigger, pollWhileActive, type ProjectionTriggers } from "./pollTrigger.ts"
 import { findProjections, hostsWith, readStatus } from "./status.ts"
 import { observed, projectionHosts, readIdentity, updateIdentity } from "./storedIdentity.ts"
-import { PROJECTION_PAGE_SIZE, StoredProjection } from "./storedProjection.ts"
+import { StoredProjection } from "./storedProjection.ts"
 import { runWriter } from "./writer.ts"
 
 const MONITOR_EVERY_MS = 15_000
@@ -151,7 +151,11 @@ export class Projections implements NodeProjections {
           Removed: NO_HOST
         }[current.status]
       })
-      return Effect.andThen(waitFor(checkBuild), waitFor(makeMarkerCheck(stored))).pipe(
+      const checkMarkers = Effect.map(
+        makeMarkerCheck(stored),
+        (marker) => marker && `the row of "${marker.name}" has not been written. ${WRITER_ADVICE}`
+      )
+      return Effect.andThen(waitFor(checkBuild), waitFor(checkMarkers)).pipe(
         Effect.timeoutOrElse({
           duration: timeoutMs,
           orElse: () => Effect.fail({ detail: `after ${timeoutMs} ms, ${obstacle}` })
@@ -251,21 +255,4 @@ const whyNeedsOperator = ({ sharesTableWith, unknownRows, waitsFor }: Projection
   if (sharesTableWith !== undefined) return `it ${describeSharedTable(sharesTableWith)}: ${SHARED_TABLE_ADVICE}`
   const subject = waitsFor === "confirmation" ? "it has changed, and its rebuild waits for a confirmation. It" : "it"
   return unknownRows === 0 ? undefined : `${subject} ${describeUnknownRows(unknownRows)}: ${UNKNOWN_ROWS_ADVICE}`
-}
-
-/**
- * Returns a check that names a change which the table still lacks. Its runs together read each page of markers only once,
- * so later changes can't keep a caller waiting.
- */
-const makeMarkerCheck = (stored: StoredProjection): Effect.Effect<string | undefined, StoreRequestFailure> => {
-  let page: ReadonlyArray<ChangeMarker> | undefined
-  let waiting: ChangeMarker | undefined
-  return Effect.gen(function* () {
-    for (page ??= yield* stored.markers(); page.length > 0; page = yield* stored.markers(page.at(-1))) {
-      if (waiting === undefined || !(yield* stored.rows.item(waiting.key))) waiting = (yield* stored.remaining(page))[0]
-      if (waiting !== undefined) return `the row of "${waiting.name}" has not been written. ${WRITER_ADVICE}`
-      if (page.length < PROJECTION_PAGE_SIZE) break
-    }
-    return undefined
-  })
 }

@@ -7,6 +7,7 @@ import type { NamedRow } from "../../model/hosted/projections.ts"
 import { admitWriter, isOtherTable, type WriterIdentity } from "../../protocol/rules/projectionIdentity.ts"
 import type { ProjectionId } from "../../protocol/rules/projections.ts"
 import { isEmptyRow } from "../../protocol/rules/rows.ts"
+import { makeMarkerCheck, type MarkerCheck } from "./markerCheck.ts"
 import { observed, readIdentity, type StoredIdentity, updateIdentity } from "./storedIdentity.ts"
 import { checkSample } from "./tableComparison.ts"
 import {
@@ -29,7 +30,9 @@ export class TableAccess {
   readonly #onStarted: () => void
   #identity: WriterIdentity | undefined
   /** Whether the table has accepted a row of this writer. */
-  hasAcceptedRow = false
+  #hasAcceptedRow = false
+  /** The build whose markers the next comparison waits for. */
+  #awaitedBuild: { readonly generation: number; readonly check: MarkerCheck } | undefined
 
   constructor(writing: WriterContext, onStarted: () => void) {
     this.#writing = writing
@@ -57,6 +60,28 @@ export class TableAccess {
     yield* stored.update(() => ({ writerBoot: stored.core.parts.node.boot }))
     this.#onStarted()
     return this.#identity = writer
+  })
+
+  /**
+   * Makes this writer start over if another writer has started since, for example across a network partition. The store
+   * names only the latest writer, and `caughtUp` would wait forever once that writer's node has ended.
+   */
+  readonly restartIfSuperseded: Effect.Effect<void, unknown> = Effect.gen({ self: this }, function* () {
+    if (this.#identity === undefined) return
+    const { stored } = this.#writing
+    const { writerBoot } = yield* stored.record()
+    if (writerBoot !== stored.core.parts.node.boot) this.#identity = undefined
+  })
+
+  /** Whether the table has accepted any row, or else all changes of a finished build, which may contain no row. */
+  readonly hasAcceptedBuild = Effect.fnUntraced({ self: this }, function* (this: TableAccess, generation: number) {
+    if (this.#hasAcceptedRow) return true
+    if (this.#awaitedBuild?.generation !== generation) {
+      this.#awaitedBuild = { generation, check: makeMarkerCheck(this.#writing.stored) }
+    }
+    if ((yield* this.#awaitedBuild.check) !== undefined) return false
+    this.#awaitedBuild = undefined
+    return true
   })
 
   /** Brings the stored identity up to date with this writer and with the hosts, and returns it. */
@@ -96,7 +121,7 @@ export class TableAccess {
             "check that row-level security permits DELETE, and then rebuild the projection"
         )
       yield* target.write(rows, version, { keepsRowsBelow: keepsOlderRows ? record.sinceVersion : 0, onSurvivor })
-      this.hasAcceptedRow ||= rows.some(([, row]) => row !== undefined)
+      this.#hasAcceptedRow ||= rows.some(([, row]) => row !== undefined)
     }
   )
 

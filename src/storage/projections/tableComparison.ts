@@ -80,7 +80,10 @@ export const checkIfForeign = Effect.fnUntraced(function* (
 })
 
 /** Compares the table after each build, on request, and once a day. Returns whether it has done so. */
-export const compareIfDue = (writing: WriterContext, hasAcceptedRow: boolean): Effect.Effect<boolean, unknown> =>
+export const compareIfDue = (
+  writing: WriterContext,
+  hasAcceptedBuild: (generation: number) => Effect.Effect<boolean, unknown>
+): Effect.Effect<boolean, unknown> =>
   Effect.gen(function* () {
     const { stored } = writing
     const before = yield* stored.record()
@@ -91,7 +94,7 @@ export const compareIfDue = (writing: WriterContext, hasAcceptedRow: boolean): E
       return false
     }
     // A table that has the right names, but rejects every row, may still be the wrong one.
-    if (mayDelete === "none" && !hasAcceptedRow && (yield* stored.markers(undefined, 1)).length > 0) return false
+    if (mayDelete === "none" && !(yield* hasAcceptedBuild(generation))) return false
 
     const { all, superfluous, unknown } = yield* scanTable(writing, "none", Infinity)
     const isOwnTable = mayDeleteUnknown(mayDelete, unknown, all)

@@ -29,16 +29,20 @@ export const runWriter = (
       onSuccess: (isEmpty) => isEmpty ? Infinity : 0
     })
     const maintainTable = Effect.gen(function* () {
-      const { record, sharers } = yield* table.admit
+      const { record, sharers } = yield* Effect.andThen(table.restartIfSuperseded, table.admit)
       if (sharers.length > 0) return 0
       if (
-        yield* record.isOutdated ? rebuildIfReady(writing, table, record) : compareIfDue(writing, table.hasAcceptedRow)
+        yield* record.isOutdated
+          ? rebuildIfReady(writing, table, record)
+          : compareIfDue(writing, table.hasAcceptedBuild)
       ) onProgress()
       if (!isPrivate() || (yield* stored.build()).phase !== "whole") return 0
       return remainingValidityMs(yield* stored.record(), stored.core.parts.wallMs())
-    }).pipe(Effect.catchCause((cause) =>
-      Effect.as(Effect.map(reportFailedComparison(writing, cause), triggers.activity.fire), 0)
-    ))
+    }).pipe(
+      Effect.catchCause((cause) =>
+        Effect.as(Effect.map(reportFailedComparison(writing, cause), triggers.activity.fire), 0)
+      )
+    )
     return Effect.all([
       pollWhileActive(triggers, isPrivate, DRAIN_POLL_MS, drainMarkers),
       pollWhileActive(triggers, isPrivate, COMPARISON_POLL_MS, maintainTable)
