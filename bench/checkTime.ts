@@ -1,6 +1,6 @@
 /** Measures how long `deno check` takes after an edit: with the built package, with a clone, and with only Effect. */
 import { execFileSync } from "node:child_process"
-import { writeFileSync } from "node:fs"
+import { symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { makeConsumer } from "../scripts/package/consumer.ts"
 import { root, runScript } from "../scripts/run.ts"
@@ -24,6 +24,8 @@ export const checkFigures: Figures = async (_wanted, options) => {
   const { code, output } = await runScript("scripts/build.ts", [], { capture: true })
   if (code !== 0) throw new Error(`Cannot build the package: ${output}`)
   const folder = makeConsumer("check-time")
+  // Deno looks for the types of Node only in the project's own folder.
+  symlinkSync(join(root, "node_modules/@types"), join(folder, "node_modules/@types"))
   const ofPackage = ["@sworm/sworm", ...ADAPTERS.map((name) => `@sworm/sworm/${name}`)]
   const ofClone = ["mod.ts", ...ADAPTERS.map((name) => `adapters/${name}/mod.ts`)].map((path) => join(root, path))
   await measure({
