@@ -9,12 +9,14 @@
 //   ```ts no-run etcd      needs a real etcd: test/etcd/manual.real.test.ts runs it
 //   ```ts no-run browser   the code of a page: only its types and imports are checked
 //   ```ts no-run framework needs a web framework: test/package/frameworks checks its types, and runs it
+//   ```ts fragment         a short example in a docstring: scripts/fragments.ts completes it, and it is run
 //
 // A first line `// file: counter.ts` names the block, and the page's other blocks may import "./counter.ts".
 // With comments `// prints: …`, the lines of stdout must be those, in that order.
 import { randomUUID } from "node:crypto"
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
+import { FRAGMENT_FOLDER, programOf } from "./fragments.ts"
 import { pagesIn } from "./links.ts"
 import { withPackageImports } from "./package/readme.ts"
 import { type Outcome, root, run, runScript } from "./run.ts"
@@ -45,10 +47,11 @@ export const snippetsOf = (path: string, page: string): Array<Snippet> => {
     const code = body.split("\n").map((text) => text.startsWith(indent) ? text.slice(indent.length) : text).join("\n")
     const name = /^\s*\/\/ file: (\S+)/.exec(code)?.[1] ?? `line-${line}.ts`
     const prints = [...code.matchAll(/\/\/ prints: (.*)$/gm)].map(([, text = ""]) => text.trim())
+    const isFragment = /\bfragment\b/.test(info)
     snippets.push({
       where: `${path}:${line}`,
-      file: `${folder}/${name}`,
-      code: withPackageImports(code),
+      file: isFragment ? `${FRAGMENT_FOLDER}/${path.replace(/\W/g, "-")}-${name}` : `${folder}/${name}`,
+      code: isFragment ? programOf(code) : withPackageImports(code),
       runs: !/\bno-run\b/.test(info),
       reason: /\bno-run (\S+)/.exec(info)?.[1],
       prints: prints.length > 0 ? prints : undefined

@@ -43,6 +43,12 @@ export const Self: Context.Service<Self, Self> = Context.Service<Self>("sworm/Di
 /**
  * Uses a fixed list of `host:port` addresses, ignoring surrounding whitespace. The list may include the node's own
  * address, so all nodes can share one list.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * const discovery = Discovery.seeds(["127.0.0.1:4100", "127.0.0.1:4101"])
+ * export const TransportLive = WebSocketTransport.layer({ discovery })
+ * ```
  */
 export const seeds = (addresses: ReadonlyArray<string>): Discovery => ({
   addresses: Effect.succeed(addresses.map((address) => address.trim()))

@@ -38,13 +38,38 @@ export type HandoffAnswer<State> =
 /**
  * Return this from `beginHandoff` to move the process with the given state. It is unrelated to the service method
  * `handoff.resume`, which resumes rebalancing.
+ *
+ * @example
+ * ```ts fragment
+ * const CounterLive = Counters.toLayer(Counter, {
+ *   init,
+ *   handlers,
+ *   beginHandoff: (self) => Effect.map(Ref.get(self.state), Handoff.resume)
+ * })
+ * ```
  */
 export const resume = <State>(state: State): HandoffAnswer<State> => ({ _tag: "Resume", state })
 
-/** Return this from `beginHandoff` to restart the process from its args on the new node. */
+/**
+ * Return this from `beginHandoff` to restart the process from its args on the new node.
+ *
+ * @example
+ * ```ts fragment
+ * const beginHandoff = () => Effect.succeed(Handoff.restart)
+ * const CounterLive = Counters.toLayer(Counter, { init, handlers, beginHandoff })
+ * ```
+ */
 export const restart: HandoffAnswer<never> = { _tag: "Restart" }
 
-/** Return this from `beginHandoff` to keep the process on its current node. */
+/**
+ * Return this from `beginHandoff` to keep the process on its current node.
+ *
+ * @example
+ * ```ts fragment
+ * const beginHandoff = () => Effect.succeed(Handoff.ignore)
+ * const CounterLive = Counters.toLayer(Counter, { init, handlers, beginHandoff })
+ * ```
+ */
 export const ignore: HandoffAnswer<never> = { _tag: "Ignore" }
 
 /** A completed move, reported on the source node. */
@@ -108,21 +133,48 @@ export interface Handoff {
    * Moves a process to the given node. You can call this from any node. If any step fails, one live instance remains
    * and keeps the state. The move first waits for any other change in progress, and each of its steps can take up to
    * `handoffTimeout`.
+   *
+   * @example
+   * ```ts fragment
+   * const ref = yield* handoff.move("Counters", "visits", "b")
+   * console.log(ref.node) // prints: b
+   * ```
    */
   readonly move: (
     sworm: string,
     name: string,
     node: string
   ) => Effect.Effect<ProcessRef, NotRegistered | HandoffError | Unavailable>
-  /** Streams future moves away from this node. A subscriber that falls 4,096 moves behind misses the oldest. */
+  /**
+   * Streams future moves away from this node. A subscriber that falls 4,096 moves behind misses the oldest.
+   *
+   * @example
+   * ```ts fragment
+   * const log = Stream.runForEach(handoff.moves, (move) => Effect.log(move.name))
+   * yield* Effect.forkScoped(log, { startImmediately: true })
+   * ```
+   */
   readonly moves: Stream.Stream<Move>
   /**
    * Cordons a node, so that it keeps its processes but receives no new ones. The node remains a member, and
    * `Membership` shows it as cordoned. A process still starts there if the placement accepts no other node. The cordon
    * lasts until you call `uncordon` or the node restarts.
+   *
+   * @example
+   * ```ts fragment
+   * yield* handoff.cordon()
+   * console.log((yield* membership.self).cordoned) // prints: true
+   * ```
    */
   readonly cordon: (node?: string) => Effect.Effect<void, Unavailable>
-  /** Ends a cordon or a drain: the node gets its share of the processes again. */
+  /**
+   * Ends a cordon or a drain: the node gets its share of the processes again.
+   *
+   * @example
+   * ```ts fragment
+   * yield* handoff.uncordon("b")
+   * ```
+   */
   readonly uncordon: (node?: string) => Effect.Effect<void, Unavailable>
   /**
    * Cordons a node and moves its processes to uncordoned nodes, `concurrentMoves` at a time. The node remains a member.
@@ -134,19 +186,10 @@ export interface Handoff {
    * drain, and the original deadline applies.
    *
    * @example
-   * ```ts
-   * import { Effect, Stream } from "effect"
-   * import { Handoff } from "@sworm/sworm"
-   *
-   * // before a machine is shut down: returns what could not be moved
-   * export const empty = (node: string) =>
-   *   Effect.gen(function* () {
-   *     const handoff = yield* Handoff.Handoff
-   *     const last = yield* Stream.runLast(
-   *       handoff.drain({ node, deadline: "30 seconds" })
-   *     )
-   *     return last._tag === "Some" ? last.value.stays : []
-   *   })
+   * ```ts fragment
+   * const progress = handoff.drain({ node: "b", deadline: "30 seconds" })
+   * const last = Option.getOrThrow(yield* Stream.runLast(progress))
+   * console.log(last.left) // prints: 0
    * ```
    */
   readonly drain: (options?: DrainOptions) => Stream.Stream<DrainProgress, Unavailable>
@@ -154,9 +197,21 @@ export interface Handoff {
    * Pauses rebalancing away from a node, even for processes that the placement assigns elsewhere. The node can still
    * receive processes, and `move`, `drain` and graceful shutdown still work. The pause lasts until you call `resume` or
    * the node restarts.
+   *
+   * @example
+   * ```ts fragment
+   * yield* handoff.pause("b")
+   * ```
    */
   readonly pause: (node?: string) => Effect.Effect<void, Unavailable>
-  /** Resumes rebalancing after `pause`. It is unrelated to `Handoff.resume(state)`, which `beginHandoff` returns. */
+  /**
+   * Resumes rebalancing after `pause`. It is unrelated to `Handoff.resume(state)`, which `beginHandoff` returns.
+   *
+   * @example
+   * ```ts fragment
+   * yield* handoff.resume("b")
+   * ```
+   */
   readonly resume: (node?: string) => Effect.Effect<void, Unavailable>
   /**
    * Runs `wait`, the step of a node's shutdown that waits for work such as workflow activities (see `RetriedWork`).
@@ -167,7 +222,15 @@ export interface Handoff {
   readonly finishWork?: (<A>(wait: Effect.Effect<A>) => Effect.Effect<A>) | undefined
 }
 
-/** The key of the service: `yield* Handoff.Handoff`. */
+/**
+ * The key of the service that moves processes between nodes. Every backend provides the service.
+ *
+ * @example
+ * ```ts fragment
+ * const handoff = yield* Handoff.Handoff
+ * yield* handoff.cordon()
+ * ```
+ */
 export const Handoff: Context.Service<Handoff, Handoff> = backendServiceKey<Handoff>("sworm/Handoff")
 
 // ---- for modules that are built on Sworm

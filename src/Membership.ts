@@ -31,14 +31,18 @@ export type { Status } from "./protocol/rules/members.ts"
 
 /** A node of the cluster, as this node knows it. */
 export interface Member {
+  /** The node's id, which is unique in the cluster. */
   readonly id: string
+  /** Identifies one start of the node. A restart with the same id has a higher value. */
   readonly boot: number
+  /** The node's status, as this node sees it. */
   readonly status: Status
   readonly incarnation: number
   /** The address on which the node listens, or an empty string if it does not listen. */
   readonly address: string
   /** Whether the node has caught up with the cluster. Only synced nodes register names and run processes. */
   readonly synced: boolean
+  /** The labels by which placements select nodes. */
   readonly labels: Readonly<Record<string, string>>
   /** Whether the node keeps its processes but receives no new ones (see `Handoff.cordon`). */
   readonly cordoned: boolean
@@ -46,7 +50,9 @@ export interface Member {
 
 /** A change of one member. `before` is missing for a new node. */
 export interface MemberChange {
+  /** The member after the change. */
   readonly member: Member
+  /** The member before the change. */
   readonly before: Member | undefined
 }
 
@@ -71,11 +77,38 @@ export interface Difference {
 
 /** Lists the nodes of the cluster, reports their changes, and lets this node leave. */
 export interface Membership {
-  /** This node, as others see it. */
+  /**
+   * This node, as others see it.
+   *
+   * @example
+   * ```ts fragment
+   * const { id, status } = yield* membership.self
+   * console.log(id, status) // prints: a alive
+   * ```
+   */
   readonly self: Effect.Effect<Member>
-  /** All known members in order of id, including this node and dead ones. */
+  /**
+   * All known members in order of id, including this node and dead ones.
+   *
+   * @example
+   * ```ts fragment
+   * const members = yield* membership.members
+   * console.log(members.find(({ id }) => id === "b")?.status) // prints: alive
+   * ```
+   */
   readonly members: Effect.Effect<ReadonlyArray<Member>>
-  /** Streams future membership changes. A subscriber that falls 1,024 changes behind misses the oldest. */
+  /**
+   * Streams future membership changes. A subscriber that falls 1,024 changes behind misses the oldest.
+   *
+   * @example
+   * ```ts fragment
+   * const log = Stream.runForEach(
+   *   membership.changes,
+   *   ({ member }) => Effect.log(`${member.id} is ${member.status}`)
+   * )
+   * yield* Effect.forkScoped(log, { startImmediately: true })
+   * ```
+   */
   readonly changes: Stream.Stream<MemberChange>
   /**
    * Waits until this node has caught up with the cluster, and every other live node knows which sworms it hosts. From
@@ -83,23 +116,49 @@ export interface Membership {
    *
    * Fails with `Unavailable` if this node has not caught up within 30 seconds, unless it is still receiving names.
    * Waits at most 2 seconds for an unresponsive node.
+   *
+   * @example
+   * ```ts fragment
+   * yield* membership.awaitSynced
+   * console.log((yield* membership.self).synced) // prints: true
+   * ```
    */
   readonly awaitSynced: Effect.Effect<void, Unavailable>
   /**
    * Replaces this node's placement labels. The change replicates to all nodes, and processes are rebalanced
    * accordingly. The labels last until you change them again or the node restarts. Fails with `InvalidInput` if a label
    * is not a string, or if there are more than 64 labels or 4,096 characters in total.
+   *
+   * @example
+   * ```ts fragment
+   * yield* membership.setLabels({ zone: "west" })
+   * console.log((yield* membership.self).labels["zone"]) // prints: west
+   * ```
    */
   readonly setLabels: (labels: Readonly<Record<string, string>>) => Effect.Effect<void, InvalidInput>
   /**
    * Hands off all processes within the shutdown timeout, and then leaves the cluster permanently. Closing the layer's
    * scope does the same. Storing and closing the processes that could not move can take up to 10 seconds longer. A
    * second call does nothing.
+   *
+   * @example
+   * ```ts fragment
+   * yield* membership.leave
+   * console.log((yield* membership.self).status) // prints: left
+   * ```
    */
   readonly leave: Effect.Effect<void>
 }
 
-/** The key of the service: `yield* Membership.Membership`. */
+/**
+ * The key of the service that tracks the nodes of the cluster. Every backend provides the service.
+ *
+ * @example
+ * ```ts fragment
+ * const membership = yield* Membership.Membership
+ * console.log((yield* membership.self).id) // prints: a
+ * ```
+ */
 export const Membership: Context.Service<Membership, Membership> = backendServiceKey<Membership>("sworm/Membership")
 
 /**

@@ -97,6 +97,11 @@ export interface Placement {
 /**
  * Rendezvous hashing (Thaler and Ravishankar, 1998), which is the default. It spreads processes evenly. When a node
  * joins or leaves, only the processes that it gains or loses move.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.labels({ role: "worker" }, Placement.rendezvous)
+ * ```
  */
 export const rendezvous: Placement = {
   name: `rendezvous/${HASH_ID}`,
@@ -135,6 +140,14 @@ const hasWeight = (_: string, candidate: Candidate): boolean => labelledWeight(c
 /**
  * Weighted rendezvous hashing. Each node receives processes in proportion to its weight, which defaults to its `weight`
  * label. A node with weight 0 receives none.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.weighted(
+ *   ({ labels }) => Number(labels["cores"] ?? 1),
+ *   "cores"
+ * )
+ * ```
  */
 export const weighted = (
   weightOf: (candidate: Candidate) => number = labelledWeight,
@@ -168,6 +181,11 @@ const makeRing = (candidates: ReadonlyArray<Candidate>, points: number): Ring =>
  * A consistent hashing ring (Karger et al., 1997), as in Swarm and libring. Each node has `points` points (128 by
  * default), multiplied by its `weight` label. Use this if you are porting a program from those libraries. Otherwise
  * prefer `rendezvous`, which is more even and needs no ring.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.ring({ points: 256 })
+ * ```
  */
 export const ring = ({ points = 128 }: { readonly points?: number } = {}): Placement => {
   if (!Number.isSafeInteger(points) || points < 1 || points > 10_000) {
@@ -201,6 +219,11 @@ const totalLoad = (candidates: ReadonlyArray<Candidate>): number => candidates.r
  * Rendezvous hashing with bounded loads (after Mirrokni, Thorup and Zadimoghaddam, 2016). A process goes to the
  * highest-ranked node whose load is below `1 + epsilon` times the average. `epsilon` defaults to 0.25. A lower value
  * spreads processes more evenly, but causes more moves.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.boundedLoads({ epsilon: 0.1 })
+ * ```
  */
 export const boundedLoads = ({ epsilon = 0.25 }: { readonly epsilon?: number } = {}): Placement => {
   if (!(epsilon >= 0)) {
@@ -222,6 +245,11 @@ export const boundedLoads = ({ epsilon = 0.25 }: { readonly epsilon?: number } =
 /**
  * Selects the node with the fewest processes relative to its weight. When nodes join, a node that exceeds the average
  * by more than 10%, and by at least one process, hands off the excess.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.labels({ gpu: "yes" }, Placement.leastLoaded)
+ * ```
  */
 export const leastLoaded: Placement = {
   name: `least-loaded/${HASH_ID}`,
@@ -241,7 +269,14 @@ export const leastLoaded: Placement = {
   }
 }
 
-/** Selects a random node. */
+/**
+ * Selects a random node.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.deny(["web-*"], Placement.random)
+ * ```
+ */
 export const random: Placement = {
   name: "random",
   isSticky: true,
@@ -273,7 +308,14 @@ const wrapPlacement = (then: Placement, overrides: Omit<Placement, "quorum">): P
   }
 }
 
-/** Selects the node that registers the process, if that node is eligible. Otherwise falls back to `then`. */
+/**
+ * Selects the node that registers the process, if that node is eligible. Otherwise falls back to `then`.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.preferLocal(Placement.leastLoaded)
+ * ```
+ */
 export const preferLocal = (then: Placement = rendezvous): Placement =>
   wrapPlacement(then, {
     name: "prefer-local",
@@ -285,7 +327,18 @@ export const preferLocal = (then: Placement = rendezvous): Placement =>
 
 // ---- filters
 
-/** Restricts the placement `then` to nodes that `allows` accepts. Change the name whenever you change the function. */
+/**
+ * Restricts the placement `then` to nodes that `allows` accepts. Change the name whenever you change the function.
+ *
+ * @example
+ * ```ts fragment
+ * // The process "eu/ada" runs on a node with the label region=eu.
+ * const placement = Placement.where(
+ *   "region",
+ *   (node, name) => name.startsWith(`${node.labels["region"]}/`)
+ * )
+ * ```
+ */
 export const where = (
   name: string,
   allows: (candidate: Candidate, key: string) => boolean,
@@ -329,7 +382,17 @@ const labelsName = (wanted: Labels): string =>
   Object.entries(wanted).map(([key, value]) => `${key}=${typeof value === "string" ? value : value.join("|")}`)
     .sort(compareText).join(",")
 
-/** Restricts the placement `then` to nodes with these labels, such as a role, a zone or a machine type. */
+/**
+ * Restricts the placement `then` to nodes with these labels, such as a role, a zone or a machine type.
+ *
+ * @example
+ * ```ts fragment
+ * class Workers extends Sworm.Service<Workers>()("Workers", {
+ *   processes: [Counter],
+ *   placement: Placement.labels({ role: "worker" })
+ * }) {}
+ * ```
+ */
 export const labels = (wanted: Labels, then: Placement = rendezvous): Placement =>
   restrict(`labels/${labelsName(wanted)}`, (candidate) => hasLabels(candidate, wanted), then)
 
@@ -361,11 +424,25 @@ const patternsName = (patterns: ReadonlyArray<NodePattern>): string =>
   )
     .join(";")
 
-/** Restricts the placement `then` to nodes that match one of the patterns. */
+/**
+ * Restricts the placement `then` to nodes that match one of the patterns.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.allow(["worker-*", { role: "spare" }])
+ * ```
+ */
 export const allow = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
   restrict(`allow/${patternsName(patterns)}`, (candidate) => patterns.some((item) => isMatch(candidate, item)), then)
 
-/** Restricts the placement `then` to nodes that match none of the patterns. */
+/**
+ * Restricts the placement `then` to nodes that match none of the patterns.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.deny(["web-*"])
+ * ```
+ */
 export const deny = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
   restrict(`deny/${patternsName(patterns)}`, (candidate) => !patterns.some((item) => isMatch(candidate, item)), then)
 
@@ -376,6 +453,11 @@ export const deny = (patterns: ReadonlyArray<NodePattern>, then: Placement = ren
  *
  * The two sides never run the same process concurrently. The minority stops `stopWithin` after its last contact with a
  * quorum, and the majority waits longer than that before it takes over (see `GossipOptions`).
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.quorum(3) // for a cluster of four or five nodes
+ * ```
  */
 export const quorum = (size: number, then: Placement = rendezvous): Placement => {
   if (!Number.isSafeInteger(size) || size < 1) {
@@ -413,6 +495,11 @@ const withSplitPolicy = (name: string, survives: SplitPolicy, then: Placement): 
  * the side with the lowest node id wins. A dead member counts until a node restarts with its id or at its address, until
  * you run `sworm forget`, or until `forgetAfter` has passed. Members that left gracefully don't count. On PostgreSQL and
  * etcd, a member counts only while it has a lease.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.keepMajority(Placement.weighted())
+ * ```
  */
 export const keepMajority = (then: Placement = rendezvous): Placement =>
   withSplitPolicy("keep-majority", (side, all) => {
@@ -460,6 +547,15 @@ export interface SpreadOptions {
  * If there are more processes than nodes or values, the assignment wraps around. `then` selects among the nodes that
  * share a value. If the selected node is full, the process goes to the last nodes in the order, which have the fewest
  * processes with its key.
+ *
+ * @example
+ * ```ts fragment
+ * // The processes "doc/0" and "doc/1" run in different zones.
+ * const placement = Placement.spread({
+ *   across: "zone",
+ *   of: (name) => ({ key: "doc", index: Number(name.split("/")[1]) })
+ * })
+ * ```
  */
 export const spread = (options: SpreadOptions, then: Placement = rendezvous): Placement =>
   makeSpreadPlacement(reportOptions("Placement.spread", Known.spread, options), then)
@@ -502,6 +598,12 @@ const makeSpreadPlacement = ({ across, of }: SpreadOptions, then: Placement): Pl
 /**
  * Pins processes to specific nodes. `nodeOf` returns the id of a process's node, or `undefined` to let `then` place the
  * process. While its node is unavailable, a pinned process waits instead of failing over.
+ *
+ * @example
+ * ```ts fragment
+ * // The process "printer@office" runs on the node "office".
+ * const placement = Placement.pin((name) => name.split("@")[1])
+ * ```
  */
 export const pin = (nodeOf: (name: string) => string | undefined, then: Placement = rendezvous): Placement =>
   wrapPlacement(then, {
@@ -518,7 +620,17 @@ export const pin = (nodeOf: (name: string) => string | undefined, then: Placemen
     }
   })
 
-/** Creates a placement from your own function. Change the placement's name whenever you change the function. */
+/**
+ * Creates a placement from your own function. Change the placement's name whenever you change the function.
+ *
+ * @example
+ * ```ts fragment
+ * const placement = Placement.make(
+ *   "lowest-id",
+ *   (_, candidates) => candidates.toSorted((a, b) => a.id < b.id ? -1 : 1)[0]
+ * )
+ * ```
+ */
 export const make = (
   name: string,
   choose: Placement["pick"],

@@ -240,6 +240,13 @@ export interface Supervisor {
   /**
    * Registers a name and starts its process, on the node that placement picks among those that host the sworm. Returns
    * once `init` has finished and a second node has stored the registration.
+   *
+   * @example
+   * ```ts fragment
+   * const likes = { name: "likes", type: "Counter", args: { start: 0 } }
+   * const ref = yield* supervisor.start({ sworm: "Counters", ...likes })
+   * console.log(ref.node) // prints: a
+   * ```
    */
   readonly start: (request: StartRequest) => Effect.Effect<ProcessRef, RegisterError>
   /** Starts many processes of one sworm, as `start` does for one. Returns the result of each, in the same order. */
@@ -248,7 +255,15 @@ export interface Supervisor {
   ) => Effect.Effect<ReadonlyArray<Exit.Exit<ProcessRef, RegisterError>>>
   /** Stops and deletes a process on any node, including its stored state. */
   readonly terminate: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Lists the sworm's processes with their status, on one node or on all nodes. **Omits sleeping processes.** */
+  /**
+   * Lists the sworm's processes with their status, on one node or on all nodes. **Omits sleeping processes.**
+   *
+   * @example
+   * ```ts fragment
+   * const [child] = yield* supervisor.which("Counters")
+   * console.log(child?.ref.name, child?.status) // prints: visits running
+   * ```
+   */
   readonly which: (sworm: string, node?: string) => Effect.Effect<ReadonlyArray<Child>>
   /** Counts the processes on each node. **Omits sleeping processes.** */
   readonly countChildren: (sworm: string) => Effect.Effect<ReadonlyMap<string, number>>
@@ -287,9 +302,25 @@ export interface Supervisor {
    * @internal
    */
   readonly host: (sworm: Hosted) => Effect.Effect<void, never, Scope.Scope>
-  /** Streams this node's future supervisor events. A subscriber that falls 4,096 events behind misses the oldest. */
+  /**
+   * Streams this node's future supervisor events. A subscriber that falls 4,096 events behind misses the oldest.
+   *
+   * @example
+   * ```ts fragment
+   * const log = Stream.runForEach(supervisor.events, Effect.log)
+   * yield* Effect.forkScoped(log, { startImmediately: true })
+   * ```
+   */
   readonly events: Stream.Stream<SupervisorEvent>
 }
 
-/** The key of the service: `yield* Supervisor.Supervisor`. */
+/**
+ * The key of the service that starts, restarts, links and stops processes. Every backend provides the service.
+ *
+ * @example
+ * ```ts fragment
+ * const supervisor = yield* Supervisor.Supervisor
+ * console.log((yield* supervisor.which("Counters")).length) // prints: 1
+ * ```
+ */
 export const Supervisor: Context.Service<Supervisor, Supervisor> = backendServiceKey<Supervisor>("sworm/Supervisor")

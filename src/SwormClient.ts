@@ -72,6 +72,7 @@ export interface MulticallResult<A, E> {
   readonly exit: Exit.Exit<A, E | CallError>
 }
 
+/** The union of the messages in the protocol of the process type `P`. */
 export type RpcsOf<P> = P extends Process.ProcessType<string, infer _A, infer _S, infer Rpcs> ? Rpcs : never
 type RpcOfTag<P, Tag extends string> = Process.Tagged<RpcsOf<P>, Tag>
 type TagsOf<P> = Process.EffectTags<RpcsOf<P>>
@@ -116,6 +117,12 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * @param type - One of the sworm's process types.
    * @param args - The arguments that `init` receives on every start of the process.
    * @param options - Metadata, a lease, and options that override those of the type.
+   *
+   * @example
+   * ```ts fragment
+   * const ref = yield* counters.register("likes", Counter, { start: 0 })
+   * console.log(ref.name, ref.node) // prints: likes a
+   * ```
    */
   readonly register: <Q extends P>(
     name: Key,
@@ -128,6 +135,12 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    *
    * The result is confirmed by the node that runs the process. If the process is being deleted, this method waits up to
    * 30 seconds for the deletion, and then registers a new process.
+   *
+   * @example
+   * ```ts fragment
+   * const ref = yield* counters.whereisOrRegister("visits", Counter, { start: 0 })
+   * console.log(ref.node) // prints: a
+   * ```
    */
   readonly whereisOrRegister: <Q extends P>(
     name: Key,
@@ -138,6 +151,13 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Registers many processes like `register`, but sends hundreds of them in each request between nodes. Returns one
    * result per process, in input order. A failed registration does not affect the others.
+   *
+   * @example
+   * ```ts fragment
+   * const wanted = ["likes", "visits"].map((name) => ({ name, args: { start: 0 } }))
+   * const [likes, visits] = yield* counters.registerAll(Counter, wanted)
+   * console.log(likes?.exit._tag, visits?.exit._tag) // prints: Success Failure
+   * ```
    */
   readonly registerAll: <Q extends P>(
     type: Q,
@@ -149,6 +169,13 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    *
    * Despite its name, this is the batch form of `whereisOrRegister`, not of `ensure`: it starts the processes
    * immediately, and returns references instead of clients.
+   *
+   * @example
+   * ```ts fragment
+   * const wanted = ["likes", "visits"].map((name) => ({ name, args: { start: 0 } }))
+   * const results = yield* counters.ensureAll(Counter, wanted)
+   * console.log(results.every(({ exit }) => Exit.isSuccess(exit))) // prints: true
+   * ```
    */
   readonly ensureAll: <Q extends P>(
     type: Q,
@@ -157,39 +184,84 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Stops and deletes a process, **including its stored state**, and frees its name and aliases. If you pass an alias,
    * only the alias is removed. If the process has failed permanently, it is removed from `givenUp`, and `reset` can't start it again.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.unregister("visits")
+   * console.log(yield* counters.exists("visits")) // prints: false
+   * ```
    */
   readonly unregister: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Deletes many processes like `unregister`. Returns one result per name, in input order. */
+  /**
+   * Deletes many processes like `unregister`. Returns one result per name, in input order.
+   *
+   * @example
+   * ```ts fragment
+   * const [result] = yield* counters.unregisterAll(["visits"])
+   * console.log(result?.exit._tag) // prints: Success
+   * ```
+   */
   readonly unregisterAll: (
     names: Iterable<Key>
   ) => Effect.Effect<ReadonlyArray<Outcome<Key, void, NotRegistered | InvalidInput | Unavailable>>>
   /** The same as `unregister`, so it also deletes the stored state. It is named after Horde's `terminate_child`. */
   readonly terminate: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
-  /**
-   * Registers a name for something that already runs on this node, such as an incoming socket. Sworm never moves or
-   * restarts it, and frees the name when the scope closes.
-   *
-   * If you pass a process type and handlers, any node can send that type's messages to the name. Otherwise, calls to
-   * the name fail.
-   */
+  /** Registers a name for something that already runs on this node, with or without handlers for its messages. */
   readonly adopt: {
+    /**
+     * Registers a name for something that already runs on this node, such as an incoming socket. Sworm never moves or
+     * restarts it, and frees the name when the scope closes. Any node can send the messages of `type` to the name.
+     *
+     * @example
+     * ```ts fragment
+     * yield* counters.adopt("constant", Counter, {
+     *   Add: () => Effect.succeed(7),
+     *   Get: () => Effect.succeed(7)
+     * })
+     * console.log(yield* counters.client(Counter, "constant").Get()) // prints: 7
+     * ```
+     */
     <Q extends P, H extends Process.Answers<RpcsOf<Q>, never> | Process.Answers<RpcsOf<Q>, unknown>>(
       name: Key,
       type: Q,
       handlers: H & Process.NoOthers<H, RpcsOf<Q>["_tag"]>,
       options?: AdoptOptions<Metadata> & ReplaceOptions
     ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope | Process.UnprovidedServices<H, RpcsOf<Q>>>
+    /**
+     * Registers a name on this node until the scope closes, for lookups only. Calls to the name fail.
+     *
+     * @example
+     * ```ts fragment
+     * yield* counters.adopt("socket/17", { metadata: { user: "ada" } })
+     * ```
+     */
     (
       name: Key,
       options?: AdoptOptions<Metadata> & ReplaceOptions
     ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
   }
-  /** Gives a process an additional name, which works for both lookups and calls. */
+  /**
+   * Gives a process an additional name, which works for both lookups and calls.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.alias("hits", "visits")
+   * console.log(yield* counters.client(Counter, "hits").Get()) // prints: 0
+   * ```
+   */
   readonly alias: (
     alias: Key,
     name: Key
   ) => Effect.Effect<ProcessRef, NameTaken | NotRegistered | InvalidInput | Unavailable>
-  /** Renews the lease of a registration. Does nothing if the name was registered without a `lease`. */
+  /**
+   * Renews the lease of a registration. Does nothing if the name was registered without a `lease`.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.register("trial", Counter, { start: 0 }, { lease: "1 minute" })
+   * yield* counters.renew("trial")
+   * ```
+   */
   readonly renew: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
 
   // ---- look-ups
@@ -197,6 +269,11 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Checks whether a name or an alias is registered, without waking its process. Includes running processes, sleeping
    * processes and adopted names, on every backend. Under `Effect.runSync`, it fails with `Unavailable` if it needs the database.
+   *
+   * @example
+   * ```ts fragment
+   * console.log(yield* counters.exists("visits")) // prints: true
+   * ```
    */
   readonly exists: (name: Key) => Effect.Effect<boolean, Unavailable>
   // `list`, `stored` and `countStored` are methods, so that a mock whose parameter is a `DurableQuery` is assignable to them.
@@ -204,31 +281,71 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * Streams the registered names that match a prefix, group, process type or predicate. Includes running processes,
    * sleeping processes and adopted names, on every backend. The names are read page by page in UTF-8 byte order, and no
    * process is woken.
+   *
+   * @example
+   * ```ts fragment
+   * const [first] = yield* Stream.runCollect(counters.list({ prefix: "vis" }))
+   * console.log(first?.name, first?.isAsleep) // prints: visits false
+   * ```
    */
   list(
     query?: ListingQuery<Metadata | undefined>
   ): Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
-  /**
-   * Looks up a process in this node's replica of the registry. **Returns `None` for a sleeping process**, so use
-   * `exists` to check whether a name is taken.
-   *
-   * You can request a stronger guarantee, and the result then states which guarantee it meets. `"owner"` wakes a
-   * sleeping process. `"linearizable"` queries PostgreSQL or etcd, and fails with `Unavailable` on the gossip backend.
-   */
+  /** Looks up a process, either in this node's replica of the registry or with a stronger guarantee. */
   readonly whereis: {
+    /**
+     * Looks up a process in this node's replica of the registry. **Returns `None` for a sleeping process**, so use
+     * `exists` to check whether a name is taken.
+     *
+     * @example
+     * ```ts fragment
+     * const ref = yield* counters.whereis("visits")
+     * if (Option.isSome(ref)) console.log(ref.value.node) // prints: a
+     * ```
+     */
     (name: Key): Effect.Effect<Option.Option<ProcessRef>>
+    /**
+     * Looks up a process with a stronger guarantee. The result states which guarantee it meets. `"owner"` wakes a
+     * sleeping process. `"linearizable"` queries PostgreSQL or etcd, and fails with `Unavailable` on the gossip backend.
+     *
+     * @example
+     * ```ts fragment
+     * const lookup = yield* counters.whereis("visits", "owner")
+     * console.log(lookup.guarantee) // prints: owner
+     * ```
+     */
     (name: Key, guarantee: Guarantee): Effect.Effect<Lookup, Unavailable>
   }
-  /** Lists the sworm's processes, sorted by name. **Omits sleeping processes**; use `list` to include them. */
+  /**
+   * Lists the sworm's processes, sorted by name. **Omits sleeping processes**; use `list` to include them.
+   *
+   * @example
+   * ```ts fragment
+   * for (const ref of yield* counters.registered) console.log(ref.name)
+   * // prints: visits
+   * ```
+   */
   readonly registered: Effect.Effect<ReadonlyArray<ProcessRef>>
   /**
    * Returns the registry entry for a name or an alias. **Returns `None` for a sleeping process**; use `list` to find
    * it.
+   *
+   * @example
+   * ```ts fragment
+   * const entry = Option.getOrThrow(yield* counters.entry("visits"))
+   * console.log(entry.type, entry.ref.node) // prints: Counter a
+   * ```
    */
   readonly entry: (name: Key) => Effect.Effect<Option.Option<Entry<Metadata | undefined>>>
   /**
    * Returns the entries that match a prefix, node, process type, group or predicate, sorted by name. **Omits sleeping
    * processes**; use `list` to include them.
+   *
+   * @example
+   * ```ts fragment
+   * const [first] = yield* counters.select({ node: "a", prefix: "vis" })
+   * console.log(first?.ref.name) // prints: visits
+   * ```
    */
   readonly select: (
     query?: Query<Metadata | undefined>
@@ -237,28 +354,87 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * Streams the durable names that match a prefix, group, process type or predicate, including those of sleeping
    * processes. The names are read page by page in UTF-8 byte order, and no process is woken. On the gossip backend, the
    * stream fails unless the sworm is durable; `list` works for every sworm.
+   *
+   * @example
+   * ```ts fragment
+   * const [first] = yield* Stream.runCollect(counters.stored({ prefix: "vis" }))
+   * console.log(first?.name) // prints: visits
+   * ```
    */
   stored(
     query?: ListingQuery<Metadata | undefined>
   ): Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
-  /** Counts the names that `stored` lists. It has to read each name, so a prefix or a group makes it faster. */
+  /**
+   * Counts the names that `stored` lists. It has to read each name, so a prefix or a group makes it faster.
+   *
+   * @example
+   * ```ts fragment
+   * console.log(yield* counters.countStored({ prefix: "vis" })) // prints: 1
+   * ```
+   */
   countStored(query?: ListingQuery<Metadata | undefined>): Effect.Effect<number, Unavailable>
-  /** Returns the name of a process, followed by its aliases. **Returns an empty array for a sleeping process.** */
+  /**
+   * Returns the name of a process, followed by its aliases. **Returns an empty array for a sleeping process.**
+   *
+   * @example
+   * ```ts fragment
+   * const ref = yield* counters.alias("hits", "visits")
+   * console.log(...yield* counters.keys(ref)) // prints: visits hits
+   * ```
+   */
   readonly keys: (ref: ProcessRef) => Effect.Effect<ReadonlyArray<string>>
-  /** Decodes the name in a process reference with the sworm's `key` schema. */
+  /**
+   * Decodes the name in a process reference with the sworm's `key` schema.
+   *
+   * @example
+   * ```ts fragment
+   * const refs = yield* counters.registered
+   * console.log(...yield* Effect.forEach(refs, counters.keyOf)) // prints: visits
+   * ```
+   */
   readonly keyOf: (ref: Pick<ProcessRef, "name">) => Effect.Effect<Key, InvalidInput>
-  /** Counts the names on one node, or in the whole cluster. **Omits sleeping processes**; see `countStored`. */
+  /**
+   * Counts the names on one node, or in the whole cluster. **Omits sleeping processes**; see `countStored`.
+   *
+   * @example
+   * ```ts fragment
+   * console.log(yield* counters.count()) // prints: 1
+   * ```
+   */
   readonly count: (node?: string) => Effect.Effect<number>
   /**
    * Streams the current entries and then every change, with no gap between the two. **The initial entries omit sleeping
    * processes.**
+   *
+   * @example
+   * ```ts fragment
+   * const events = counters.watch({ prefix: "vis" }).pipe(Stream.take(1))
+   * yield* Stream.runForEach(events, (event) => Console.log(event._tag))
+   * // prints: Present
+   * ```
    */
   readonly watch: (what: Watched<Key>) => Stream.Stream<WatchEvent<Metadata | undefined>>
-  /** Streams whether one process is up or down: first its current status, and then each change with its reason. */
+  /**
+   * Streams whether one process is up or down: first its current status, and then each change with its reason.
+   *
+   * @example
+   * ```ts fragment
+   * const events = counters.monitor("visits").pipe(Stream.take(1))
+   * yield* Stream.runForEach(events, (event) => Console.log(event._tag))
+   * // prints: Up
+   * ```
+   */
   readonly monitor: (name: Key) => Stream.Stream<MonitorEvent>
   /**
    * Streams future changes in which process holds each name, like Horde's listeners. A slow subscriber misses the
    * oldest changes. If that matters, use `watch`, which misses none but begins with all current entries.
+   *
+   * @example
+   * ```ts fragment
+   * const log = Stream.runForEach(counters.changes, ({ name }) => Console.log(name))
+   * yield* Effect.forkScoped(log, { startImmediately: true })
+   * yield* counters.unregister("visits") // prints: visits
+   * ```
    */
   readonly changes: Stream.Stream<RegistryChange>
 
@@ -267,6 +443,12 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Returns a typed client for the process with this name, with one method per message. You can create the client
    * before the process exists, but its calls never register the process. Use `ensure` for that.
+   *
+   * @example
+   * ```ts fragment
+   * const visits = counters.client(Counter, "visits", { timeout: "2 seconds" })
+   * console.log(yield* visits.Add({ by: 2 })) // prints: 2
+   * ```
    */
   readonly client: <Q extends P>(type: Q, name: Key, options?: CallOptions) => Process.Client<RpcsOf<Q>, CallError>
   /**
@@ -275,6 +457,12 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    *
    * The stream fails with `Stopped` when the process is deleted, with `NotRegistered` if the name is not registered, or
    * with the error of the view's middleware.
+   *
+   * @example
+   * ```ts fragment
+   * const totals = counters.follow(Total, "visits").pipe(Stream.take(1))
+   * yield* Stream.runForEach(totals, (total) => Console.log(total)) // prints: 0
+   * ```
    */
   readonly follow: <V extends Schema.Top, M extends RpcMiddleware.AnyService = never>(
     view: ViewOf<P, V, M>,
@@ -289,40 +477,11 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * new process, which executes the call again.
    *
    * @example
-   * ```ts
-   * import { Effect, Layer, Ref, Schema } from "effect"
-   * import { Rpc } from "effect/rpc"
-   * import { Memory, Process, Sworm } from "@sworm/sworm"
-   *
-   * const Counter = Process.make("Counter", {
-   *   args: { start: Schema.Int },
-   *   state: Schema.Int,
-   *   protocol: [Rpc.make("Increment", { success: Schema.Int })]
-   * })
-   *
-   * class Counters
-   *   extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
-   *
-   * const CounterLive = Counters.toLayer(Counter, {
-   *   init: ({ args }) => Effect.succeed(args.start),
-   *   handlers: {
-   *     Increment: (_, self) => Ref.updateAndGet(self.state, (n) => n + 1)
-   *   }
-   * })
-   *
-   * const program = Effect.gen(function* () {
-   *   const counters = yield* Counters
-   *   const visits = counters.ensure(Counter, "visits", { start: 0 })
-   *   // The first call starts the process, and the second call reuses it.
-   *   yield* visits.Increment()
-   *   console.log(yield* visits.Increment()) // prints: 2
-   * })
-   *
-   * const App = Counters.layer.pipe(
-   *   Layer.provide(CounterLive),
-   *   Layer.provide(Memory.layer)
-   * )
-   * await Effect.runPromise(Effect.provide(program, App))
+   * ```ts fragment
+   * const likes = counters.ensure(Counter, "likes", { start: 0 })
+   * // The first call starts the process, and the second call reuses it.
+   * yield* likes.Add({ by: 1 })
+   * console.log(yield* likes.Get()) // prints: 1
    * ```
    */
   readonly ensure: <Q extends P>(
@@ -356,6 +515,11 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * @param name - Its name, or an alias.
    * @param tag - The message, as named in `Rpc.make`.
    * @param payload - The message's payload, if it has one.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.cast(Counter, "visits", "Add", { by: 1 })
+   * ```
    */
   readonly cast: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
@@ -366,16 +530,45 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   // ---- groups
 
-  /** Adds a process to a group. */
+  /**
+   * Adds a process to a group, so that `publish` and `multicall` reach the process. A group needs no declaration, and
+   * joining twice has no further effect.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.join("daily", "visits")
+   * ```
+   */
   readonly join: (group: string, name: Key) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
-  /** Removes a process from a group. */
+  /**
+   * Removes a process from a group.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.leave("daily", "visits")
+   * ```
+   */
   readonly leave: (group: string, name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
   /**
    * Lists the members of a group, sorted by name. **Omits sleeping processes**; use `list` with a `group` to include
    * them.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.join("daily", "visits")
+   * console.log((yield* counters.members("daily"))[0]?.name) // prints: visits
+   * ```
    */
   readonly members: (group: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** Lists the groups that have members, sorted by name. **Omits groups whose members are all sleeping.** */
+  /**
+   * Lists the groups that have members, sorted by name. **Omits groups whose members are all sleeping.**
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.join("daily", "visits")
+   * console.log(...yield* counters.groups) // prints: daily
+   * ```
+   */
   readonly groups: Effect.Effect<ReadonlyArray<string>>
   /**
    * Casts a message to all members of a group, and returns the number of recipients. Sleeping members are woken
@@ -384,6 +577,13 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    *
    * `publish` doesn't fail if it has to skip members, as in an outage of the database. The result omits them, and this node emits
    * `CastDropped`. Use `multicall` if you need to know that every member was reached.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.join("daily", "visits")
+   * const recipients = yield* counters.publish(Counter, "daily", "Add", { by: 5 })
+   * console.log(recipients) // prints: 1
+   * ```
    */
   readonly publish: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
@@ -397,6 +597,15 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    *
    * If the members can't be listed, as in an outage of the database, the known members are called, and the last result is a
    * `StoreUnavailable` failure whose `ref.name` is empty.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.join("daily", "visits")
+   * const results = yield* counters.multicall(Counter, "daily", "Get")
+   * for (const { exit, ref } of results) {
+   *   if (Exit.isSuccess(exit)) console.log(ref.name, exit.value)
+   * } // prints: visits 0
+   * ```
    */
   readonly multicall: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
@@ -407,7 +616,14 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   // ---- metadata
 
-  /** Replaces the metadata of a process. You can call this on any node. */
+  /**
+   * Replaces the metadata of a process. You can call this on any node.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.setMetadata("visits", { owner: "ada" })
+   * ```
+   */
   readonly setMetadata: (
     name: Key,
     metadata: Metadata
@@ -415,6 +631,11 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Updates the metadata of a process atomically, and returns the new value. Call this on the node that runs the
    * process, for example in a handler. On other nodes it fails with `NotOwner`.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.updateMetadata("visits", (old) => old ?? { owner: "ada" })
+   * ```
    */
   readonly updateMetadata: (
     name: Key,
@@ -423,41 +644,127 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Reads a sworm-wide value that `putMeta` has written. These values are replicated to every node, and the last write
    * wins. They are unrelated to the `metadata` of a process.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.putMeta("limit", 100)
+   * console.log(Option.getOrNull(yield* counters.meta("limit"))) // prints: 100
+   * ```
    */
   readonly meta: (key: string) => Effect.Effect<Option.Option<unknown>>
-  /** Writes a sworm-wide value, which `meta` reads. To change the metadata of a process, use `setMetadata`. */
+  /**
+   * Writes a sworm-wide value, which `meta` reads. To change the metadata of a process, use `setMetadata`.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.putMeta("limit", 100)
+   * ```
+   */
   readonly putMeta: (key: string, value: unknown) => Effect.Effect<void, InvalidInput | Unavailable>
-  /** Removes a sworm-wide value that `putMeta` has written. */
+  /**
+   * Removes a sworm-wide value that `putMeta` has written.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.deleteMeta("limit")
+   * ```
+   */
   readonly deleteMeta: (key: string) => Effect.Effect<void, InvalidInput | Unavailable>
 
   // ---- supervision
 
-  /** Lists the sworm's processes with their status, on one node or on all nodes. **Omits sleeping processes.** */
+  /**
+   * Lists the sworm's processes with their status, on one node or on all nodes. **Omits sleeping processes.**
+   *
+   * @example
+   * ```ts fragment
+   * const [child] = yield* counters.which()
+   * console.log(child?.ref.name, child?.status) // prints: visits running
+   * ```
+   */
   readonly which: (node?: string) => Effect.Effect<ReadonlyArray<Child>>
-  /** Counts the processes on each node. **Omits sleeping processes.** */
+  /**
+   * Counts the processes on each node. **Omits sleeping processes.**
+   *
+   * @example
+   * ```ts fragment
+   * console.log((yield* counters.countChildren).get("a")) // prints: 1
+   * ```
+   */
   readonly countChildren: Effect.Effect<ReadonlyMap<string, number>>
-  /** Links processes, so that they restart together and fail permanently together. */
+  /**
+   * Links processes, so that they restart together and fail permanently together.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.register("likes", Counter, { start: 0 })
+   * yield* counters.link({ strategy: "one_for_all", names: ["visits", "likes"] })
+   * ```
+   */
   readonly link: (
     link: Omit<LinkOptions, "names"> & { readonly names: ReadonlyArray<Key> }
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
-  /** Removes a process from its link. */
+  /**
+   * Removes a process from its link.
+   *
+   * @example
+   * ```ts fragment
+   * yield* counters.unlink("visits")
+   * ```
+   */
   readonly unlink: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Lists the processes that failed permanently by exceeding their restart limit, and have not been started since. */
+  /**
+   * Lists the processes that failed permanently by exceeding their restart limit, and have not been started since.
+   *
+   * @example
+   * ```ts fragment
+   * for (const { name, detail } of yield* counters.givenUp) {
+   *   yield* Effect.logError(`${name} has failed permanently: ${detail}`)
+   * }
+   * ```
+   */
   readonly givenUp: Effect.Effect<ReadonlyArray<GivenUp>>
   /**
    * Restarts a process that has failed permanently.
    *
    * If the process is waiting because no node can decode its state, **`reset` deletes that state**, even without
    * `dropState`.
+   *
+   * @example
+   * ```ts fragment
+   * for (const { name } of yield* counters.givenUp) yield* counters.reset(name)
+   * ```
    */
   readonly reset: (name: Key, options?: ResetOptions) => Effect.Effect<ProcessRef, NotRegistered | RegisterError>
-  /** Explains where a process runs, why it was placed there, and what has happened to it recently. */
+  /**
+   * Explains where a process runs, why it was placed there, and what has happened to it recently.
+   *
+   * @example
+   * ```ts fragment
+   * const { holder, status } = yield* counters.explain("visits")
+   * console.log(status, holder?.node) // prints: running a
+   * ```
+   */
   readonly explain: (name: Key) => Effect.Effect<Explanation>
   /**
    * Previews which processes would move after a change of placement or nodes, without moving any. Works only on a node
    * that hosts the sworm.
+   *
+   * @example
+   * ```ts fragment
+   * const plan = yield* counters.plan({ without: ["a"], with: [{ id: "new" }] })
+   * console.log(Option.getOrThrow(plan).moves[0]?.to) // prints: new
+   * ```
    */
   readonly plan: (change: PlanChange) => Effect.Effect<Option.Option<Plan>>
-  /** Streams future supervisor events for the sworm's processes on this node. */
+  /**
+   * Streams future supervisor events for the sworm's processes on this node.
+   *
+   * @example
+   * ```ts fragment
+   * const crashes = Stream.filter(counters.events, ({ _tag }) => _tag === "Crashed")
+   * yield* Effect.forkScoped(Stream.runForEach(crashes, Effect.logError))
+   * ```
+   */
   readonly events: Stream.Stream<SupervisorEvent>
 }

@@ -240,6 +240,12 @@ const adviceByReason: Readonly<Partial<Record<CallFailure, string>>> = {
  * Sworm passes `code` and `mayHaveRun` to callers on other nodes and in browsers. These two properties are not fields
  * of the schema, so they don't affect how an error is encoded or compared. If you decode an error yourself, both have
  * their default values.
+ *
+ * @example
+ * ```ts fragment
+ * const error = yield* Effect.flip(counters.client(Counter, "nobody").Get())
+ * console.log(error.code, error.mayHaveRun) // prints: NotRegistered false
+ * ```
  */
 export class CallError extends CallErrorBase {
   static {
@@ -384,6 +390,12 @@ export class Repeatable extends CallError {
  * The idempotency key was already used with a different payload, which `Process.SamePayload` forbids. The handler did
  * not run, and the saved response to the first call is unchanged. The `reason` is `"Encoding"`, as for other invalid
  * payloads.
+ *
+ * @example
+ * ```ts fragment
+ * const statusOf = (error: SwormError.CallError) =>
+ *   error.code === "KeyReused" ? 422 : 503
+ * ```
  */
 export class KeyReused extends CallError {
   static {
@@ -398,15 +410,33 @@ export class KeyReused extends CallError {
   }
 }
 
-/**
- * Recovers from a `CallError` that has this code, or one of these codes, as `Effect.catchTag` does for tags. `CallError` stays in the
- * error type, since the call can still fail with other codes.
- */
+/** Recovers from a `CallError` by its code. */
 export const catchCode: {
+  /**
+   * Recovers from a `CallError` that has this code, or one of these codes, as `Effect.catchTag` does for tags.
+   * `CallError` stays in the error type, since the call can still fail with other codes.
+   *
+   * @example
+   * ```ts fragment
+   * const total = yield* counters.client(Counter, "nobody").Get().pipe(
+   *   SwormError.catchCode("NotRegistered", () => Effect.succeed(0))
+   * )
+   * console.log(total) // prints: 0
+   * ```
+   */
   <const Code extends CallCode, A2, E2, R2>(
     code: Code | ReadonlyArray<Code>,
     recover: (error: CallError & { readonly code: Code }) => Effect.Effect<A2, E2, R2>
   ): <A, E, R>(self: Effect.Effect<A, E, R>) => Effect.Effect<A | A2, E | E2, R | R2>
+  /**
+   * Runs `self`, and recovers from a `CallError` that has this code, or one of these codes.
+   *
+   * @example
+   * ```ts fragment
+   * const get = counters.client(Counter, "nobody").Get()
+   * yield* SwormError.catchCode(get, "NotRegistered", () => Effect.succeed(0))
+   * ```
+   */
   <A, E, R, const Code extends CallCode, A2, E2, R2>(
     self: Effect.Effect<A, E, R>,
     code: Code | ReadonlyArray<Code>,
@@ -425,6 +455,12 @@ const TRANSIENT_REASONS: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped",
  * Whether a retry is safe and may succeed: either the call has not run and the cause is transient, such as an overloaded node or an
  * unreachable server, or the error is `Repeatable` because the message has an idempotency key. A call through a client
  * or node that you have closed is never retryable.
+ *
+ * @example
+ * ```ts fragment
+ * const error = yield* Effect.flip(counters.client(Counter, "nobody").Get())
+ * console.log(SwormError.isRetryable(error)) // prints: false
+ * ```
  */
 export const isRetryable = (error: unknown): boolean => {
   if (!hasNotRun(error)) return error instanceof Repeatable
@@ -442,14 +478,31 @@ export interface RetryOptions {
 const defaultBackoff = (): Schedule.Schedule<unknown> =>
   Schedule.jittered(Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("5 seconds")]))
 
-/**
- * Retries a call as long as `isRetryable` accepts the error. The final error has `mayHaveRun: false` only if no attempt
- * has run.
- *
- * Apply this function to a single call. Retrying a larger effect would also run its successful calls again.
- */
+/** Retries a single call as long as `isRetryable` accepts the error. */
 export const retrySafely: {
+  /**
+   * Retries a call as long as `isRetryable` accepts the error. The final error has `mayHaveRun: false` only if no attempt
+   * has run.
+   *
+   * Apply this function to a single call. Retrying a larger effect would also run its successful calls again.
+   *
+   * @example
+   * ```ts fragment
+   * const add = counters.client(Counter, "visits").Add({ by: 1 })
+   * console.log(yield* add.pipe(SwormError.retrySafely({ times: 3 }))) // prints: 1
+   * ```
+   */
   (options?: RetryOptions): <A, E, R>(self: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+  /**
+   * Retries the call `self` as long as `isRetryable` accepts the error. Pass a single call, because retrying a larger
+   * effect would also run its successful calls again.
+   *
+   * @example
+   * ```ts fragment
+   * const add = counters.client(Counter, "visits").Add({ by: 1 })
+   * console.log(yield* SwormError.retrySafely(add)) // prints: 1
+   * ```
+   */
   <A, E, R>(self: Effect.Effect<A, E, R>, options?: RetryOptions): Effect.Effect<A, E, R>
 } = /* @__PURE__ */ dual(
   (args) => Effect.isEffect(args[0]),

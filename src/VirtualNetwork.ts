@@ -121,7 +121,14 @@ export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> =
   }
 )
 
-/** Provides a new virtual network. */
+/**
+ * Provides a new virtual network.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * export const Backend = Layer.provide(Memory.layerNode(), VirtualNetwork.layer())
+ * ```
+ */
 export const layer = (options?: NetworkOptions): Layer.Layer<VirtualNetwork> =>
   Layer.effect(VirtualNetwork)(make(options))
 

@@ -75,6 +75,11 @@ const readVariable = (variable: string): string | undefined =>
 /**
  * Reads addresses from an environment variable, separated by commas or whitespace. An unset variable yields no
  * addresses. With `SWORM_PEERS`, the source also finds the nodes that `sworm run` starts.
+ *
+ * @example
+ * ```ts fragment
+ * const NodeLive = Setup.layerWithoutDatabase({ peers: Discover.env("PEERS") })
+ * ```
  */
 export const env = (variable: string): Source => {
   const read = makeListReader(`The variable ${variable}`)
@@ -85,7 +90,15 @@ const POLL_MS = 1000
 /** The maximum size of the file. */
 const MAX_BYTES = 1024 * 1024
 
-/** Reads addresses from a file with one address per line, and rereads the file when it changes. `#` starts a comment. */
+/**
+ * Reads addresses from a file with one address per line, and rereads the file when it changes. `#` starts a comment.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.file("peers.txt")
+ * const NodeLive = Setup.layerWithoutDatabase({ peers, expect: 3 })
+ * ```
+ */
 export const file = (path: string): Source => {
   const name = `The file "${path}"`
   const read = makeListReader(name)

@@ -20,7 +20,14 @@ interface SourceState {
   failure: string | undefined
 }
 
-/** Combines the addresses of all sources. A failed source does not remove nodes: its last addresses stay in use. */
+/**
+ * Combines the addresses of all sources. A failed source does not remove nodes: its last addresses stay in use.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.from(Discover.env("PEERS"), Discover.file("peers.txt"))
+ * ```
+ */
 export const from = <const Makers extends ReadonlyArray<Source | Effect.Effect<Source, never, unknown>>>(
   ...sourcesOrEffects: Makers
 ): Effect.Effect<Discovery, never, Scope.Scope | Needs<Makers[number]>> =>

@@ -41,7 +41,14 @@ export const Instances = Schema.fromJsonString(Schema.Array(Schema.Struct({
   Service: Schema.Struct({ Address: Schema.String, Port: Schema.Number })
 })))
 
-/** Finds peers among the instances of a Consul service. */
+/**
+ * Finds peers among the instances of a Consul service.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.consul({ service: "counters" })
+ * ```
+ */
 export const consul = (options: ConsulOptions): Source => {
   reportOptions("Discover.consul", Known.consul, options)
   const name = `Consul's service "${options.service}"`

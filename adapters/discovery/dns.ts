@@ -88,6 +88,11 @@ const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "serv
  * Finds peers in the A and AAAA records of a DNS name, such as that of a headless Kubernetes service. Pass a fully
  * qualified name, because search domains are not applied. An empty response counts as a failure, because it may come
  * from a faulty server.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.dns("counters.example", { port: 4100 })
+ * ```
  */
 export const dns = (host: string, options: DnsOptions = {}): Source => {
   reportOptions("Discover.dns", Known.dns, options)
@@ -114,6 +119,11 @@ const TARGET_TIMEOUT_MS = 2000
 /**
  * Finds peers and their ports in SRV records, such as `_sworm._tcp.nodes.example`. The same DNS servers resolve the
  * records' targets.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.dnsSrv("_sworm._tcp.counters.example")
+ * ```
  */
 export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {}): Source => {
   reportOptions("Discover.dnsSrv", Known.dns, options)
@@ -141,7 +151,14 @@ export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {
   }
 }
 
-/** Finds peers with the system's resolver, which also uses the hosts file and search domains. */
+/**
+ * Finds peers with the system's resolver, which also uses the hosts file and search domains.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.host("counters", { port: 4100 })
+ * ```
+ */
 export const host = (name: string, options: Pick<DnsOptions, "port"> = {}): Source => {
   reportOptions("Discover.host", Known.dns, options)
   const source = `The system's look-up of "${name}"`

@@ -27,6 +27,11 @@ const REVOKE_TIMEOUT_MS = 1000
 /**
  * Registers this node in etcd, and finds the cluster's other nodes that have done so. This source is for gossip
  * clusters, because the etcd backend needs no discovery.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.etcd({ endpoints: ["http://127.0.0.1:2379"] })
+ * ```
  */
 export const etcd = (options: EtcdSourceOptions): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.matchEffect(make(reportOptions("Discover.etcd", Known.etcdSource, options)), {

@@ -58,6 +58,11 @@ const HTTP_GONE = 410
  * Finds peers through the Kubernetes API. The source lists the pods once, and then watches for changes. Listing them on
  * every lookup would cause N² requests when N nodes start, because each new node triggers a lookup on all others. The
  * token and certificate are reread for each request, because Kubernetes rotates them.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.kubernetes({ labelSelector: "app=counters" })
+ * ```
  */
 export const kubernetes = (options: KubernetesOptions): Source => {
   reportOptions("Discover.kubernetes", Known.kubernetes, options)

@@ -47,7 +47,14 @@ const MIN_REPLY_DELAY_MS = 75
 /** The first lookup waits this long for replies, because a node that sees no other nodes would form its own cluster. */
 const FIRST_LOOKUP_DELAY_MS = 500
 
-/** Finds all nodes with the same cluster and secret in the local network, without any configured address. */
+/**
+ * Finds all nodes with the same cluster and secret in the local network, without any configured address.
+ *
+ * @example
+ * ```ts fragment
+ * const peers = Discover.multicast()
+ * ```
+ */
 export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.gen(function* () {
     reportOptions("Discover.multicast", Known.multicast, options)

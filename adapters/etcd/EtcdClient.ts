@@ -51,5 +51,12 @@ export interface EtcdClient {
   readonly statuses?: Effect.Effect<ReadonlyArray<T.Status>>
 }
 
-/** The service that `Etcd.layerClient` needs. `Etcd.layerEtcdClient` and `EtcdMemory.layerClient` provide it. */
+/**
+ * The service that `Etcd.layerClient` needs. `Etcd.layerEtcdClient` and `EtcdMemory.layerClient` provide it.
+ *
+ * @example
+ * ```ts fragment
+ * const readLimit = Etcd.EtcdClient.use((etcd) => etcd.get("limits/orders"))
+ * ```
+ */
 export const EtcdClient: Context.Service<EtcdClient, EtcdClient> = Context.Service<EtcdClient>("sworm/EtcdClient")

@@ -35,6 +35,14 @@ export type { Services } from "../../src/services/services.ts"
 /**
  * Provides the etcd backend on the `EtcdClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
  * on which processes can run.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * export const Backend = Layer.provide(Etcd.layerClient(), [
+ *   Etcd.layerEtcdClient({ endpoints: ["http://127.0.0.1:2379"] }),
+ *   WebSocketTransport.layer()
+ * ])
+ * ```
  */
 export const layerClient = (
   options: BackendOptions = {}
@@ -50,6 +58,14 @@ export const layerClient = (
 /**
  * Provides `Registry`, `Supervisor`, `Membership`, `Handoff` and `Dispatch` for one node. When the scope closes, the
  * node hands off its processes and leaves the cluster.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * const endpoints = ["http://127.0.0.1:2379"]
+ * export const Backend = Etcd.layer({ endpoints }).pipe(
+ *   Layer.provide(WebSocketTransport.layer())
+ * )
+ * ```
  */
 export const layer = (
   options: EtcdBackendOptions

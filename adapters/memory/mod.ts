@@ -62,7 +62,17 @@ const NameStoreLayer: Layer.Layer<NameStore.NameStore, never, VirtualNetwork.Vir
   })
 )
 
-/** Provides one node of a cluster on a shared `VirtualNetwork`. */
+/**
+ * Provides one node of a cluster on a shared `VirtualNetwork`.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * export const Nodes = Layer.mergeAll(
+ *   Memory.layerNode({ id: "a" }),
+ *   Memory.layerNode({ id: "b", seeds: ["a"] })
+ * ).pipe(Layer.provide(VirtualNetwork.layer()))
+ * ```
+ */
 export const layerNode = (
   options: MemoryOptions = {}
 ): Layer.Layer<Services, InvalidInput, VirtualNetwork.VirtualNetwork> => {

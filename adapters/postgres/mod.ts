@@ -53,6 +53,14 @@ export const layer = (
  *
  * With a client from `@effect/sql-pg`, Sworm opens its own connections with the client's configuration. With any other
  * client, Sworm shares the client's pool and receives no notifications.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * export const Backend = Layer.provide(Postgres.layerClient(), [
+ *   Postgres.layerSqlClient({ url: "postgres://127.0.0.1/shop" }),
+ *   WebSocketTransport.layer()
+ * ])
+ * ```
  */
 export const layerClient = (
   options: ClientBackendOptions = {}
@@ -66,6 +74,12 @@ export const layerClient = (
  * Provides a `SqlClient` for `layerClient`, `layerFencedStore`, `Sql.layer` and your own statements. Unlike
  * `PgClient.layer`, it supports `sslmode`, `sslrootcert` and several hosts as libpq does, and follows the primary after
  * a failover. The client connects when it runs its first statement. Requires the package `@effect/sql-pg`.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * const Database = Postgres.layerSqlClient({ url: "postgres://127.0.0.1/shop" })
+ * export const Stores = Layer.provide(Sql.layer(), Database)
+ * ```
  */
 export const layerSqlClient = (
   options: SqlClientOptions

@@ -96,6 +96,13 @@ const layerForChosenBackend = <Options extends ClusterOptions, Chosen extends Ba
  * Provides a node with its transport, backend and stores, which are selected by `database`, `peers` and `etcd`. Fails
  * with `InvalidInput` if an option is unknown, if `database` is missing or unsupported, or if nodes with a different
  * backend use the same database.
+ *
+ * @example
+ * ```ts fragment
+ * const App = Layer.provide(Live, Setup.layer({ database: ":memory:" }))
+ * const count = Counters.use((client) => client.count())
+ * console.log(await Effect.runPromise(Effect.provide(count, App))) // prints: 0
+ * ```
  */
 export const layer = (options: SetupOptions): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> =>
   layerForChosenBackend(options, choose, backendOf)

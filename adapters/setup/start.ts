@@ -47,6 +47,14 @@ const FINISH_CALLS_MS = 5000
 /**
  * Starts a node with your program's layer, for code that uses promises. The promise rejects if the setup or your layer
  * fails. For the `signals` option, listeners installed by the `signal-exit` package don't count as your program's own.
+ *
+ * @example
+ * ```ts fragment
+ * const node = await Setup.start(Live, { database: ":memory:" })
+ * const likes = node.sworm(Counters).ensure(Counter, "likes", { start: 0 })
+ * console.log(await likes.Add({ by: 1 })) // prints: 1
+ * await node.close()
+ * ```
  */
 export const start = <Provided, E>(
   program: Layer.Layer<Provided, E, SetupServices | SnapshotStore>,

@@ -39,6 +39,12 @@ export interface SqliteOptions {
 /**
  * Stores names and state in one SQLite file, using the built-in SQLite module of Node 22.13 or later, Deno 2.2 or
  * later, or Bun. A write succeeds only once it is on disk, and concurrent writes share one flush.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * const Stores = Sql.layerSqlite({ file: "shop.db" })
+ * export const Backend = Layer.provide(Memory.layer, Stores)
+ * ```
  */
 export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError> =>
   Layer.effectContext(Effect.gen(function* () {

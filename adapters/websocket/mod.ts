@@ -113,6 +113,13 @@ export type Services = Node.Node | Transport | Discovery.Discovery
 /**
  * Provides a node that listens on a WebSocket port. The layer fails with `TransportError` if the port is taken, if an
  * address is invalid, or if the node would listen beyond loopback without a secret.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * export const Backend = Gossip.layer().pipe(
+ *   Layer.provide(WebSocketTransport.layer({ listen: "127.0.0.1:4100" }))
+ * )
+ * ```
  */
 export const layer = (options: WebSocketOptions = {}): Layer.Layer<Services, TransportError | InvalidInput> =>
   Layer.effectContext(make(options))

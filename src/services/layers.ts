@@ -41,7 +41,15 @@ export { Engine } from "../Engine.ts"
 const layerOf = <S>(key: Context.Service<S, S>, select: (engine: Engine) => S): Layer.Layer<S, never, Engine> =>
   Layer.fresh(Layer.effect(key)(Effect.map(Engine, select)))
 
-/** Provides the engine's `Registry`. */
+/**
+ * Provides the engine's `Registry`.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * const EngineLive = Engine.layerFrom(Memory.layer)
+ * export const RegistryLive = Layer.provide(Engine.layerRegistry, EngineLive)
+ * ```
+ */
 export const layerRegistry: Layer.Layer<Registry, never, Engine> = layerOf(Registry, ({ registry }) => registry)
 
 /** Provides the engine's `Supervisor`. */
@@ -62,7 +70,15 @@ export const layerHandoff: Layer.Layer<Handoff, never, Engine> = layerOf(Handoff
 /** Provides the engine's `Dispatch`, through which a sworm's client sends calls, casts and streams. */
 export const layerDispatch: Layer.Layer<Dispatch, never, Engine> = layerOf(Dispatch, ({ dispatch }) => dispatch)
 
-/** Provides the four services and `Dispatch`. */
+/**
+ * Provides the four services and `Dispatch`.
+ *
+ * @example
+ * ```ts fragment no-run layers
+ * const EngineLive = Engine.layerFrom(Memory.layer)
+ * export const Backend = Layer.provide(Engine.layerServices, EngineLive)
+ * ```
+ */
 export const layerServices: Layer.Layer<Services, never, Engine> = Layer.fresh(Layer.mergeAll(
   layerRegistry,
   layerSupervisor,

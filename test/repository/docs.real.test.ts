@@ -69,6 +69,20 @@ describe("the parser of docstring examples", () => {
     expect(others).toEqual([])
     expect(snippet).toMatchObject({ where: "src/X.ts:4", file: "source/src/X/line-4.ts", code: "console.log(1)\n" })
   })
+
+  it("completes each kind of fragment to a program that fails if the fragment fails", async () => {
+    const sharedSworm = findSnippets().filter(({ file }) => file === "source/src/Sworm/counters.ts")
+    const blocks = ["Effect.succeed", "Effect.die"].flatMap((outcome) => [
+      `await Effect.runPromise(${outcome}(1))`,
+      `yield* ${outcome}(yield* counters.count())`,
+      `yield* ${outcome}(cluster.nodes)`,
+      `yield* ${outcome}(self.name)`,
+      `const CounterLive = Counters.toLayer(Counter, { init, handlers, run: () => ${outcome}(1) })`
+    ]).map((code) => ` * ${fence}ts fragment\n * ${code}\n * ${fence}`)
+    const found = docstringsOf("src/X.ts", blocks.join("\n"))
+    const ended = await runSnippets(found, writeSnippets([...sharedSworm, ...found], `fragments-${currentRuntimeName}`))
+    expect(found.map((one) => ended.has(one))).toEqual(blocks.map((block) => block.includes("succeed")))
+  }, runTime_ms)
 })
 
 describe("the checker of a page's examples", () => {
