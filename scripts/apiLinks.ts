@@ -2,24 +2,12 @@
 import { existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { anchorOf } from "./anchors.ts"
+import { apiModules, routeOf } from "./apiModules.ts"
 import { anchorsOf } from "./links.ts"
 import { root } from "./run.ts"
 
-/** The entry points that the manual imports under another name than their own. */
-const entryPoints: Readonly<Record<string, string>> = {
-  Discover: "discovery",
-  WebSocketTransport: "websocket",
-  Workflows: "workflow"
-}
-
 /** The methods of a sworm's client whose names have no other meaning in the manual. */
 const CLIENT_METHOD = /^((ensure|register|unregister)(All)?|whereis(OrRegister)?|cast|multicall|publish|follow|adopt)$/
-
-/** The pages on which a namespace may be, below `/api/`. */
-const pagesOf = (namespace: string): ReadonlyArray<string> => {
-  const entry = entryPoints[namespace] ?? namespace.toLowerCase()
-  return [...["sworm", "backend", "testing"].map((of) => `${of}/namespaces/${namespace}`), entry, `${entry}/index`]
-}
 
 const anchors = new Map<string, ReadonlySet<string>>()
 
@@ -35,6 +23,6 @@ export const apiLinkOf = (code: string): string | undefined => {
   const [, qualifier, member] = /^(?:([A-Z]\w+)\.)?(\w+)(?:\(.*\))?$/.exec(code) ?? []
   if (member === undefined) return undefined
   const namespace = qualifier ?? (CLIENT_METHOD.test(member) ? "SwormClient" : /^[A-Z]/.test(member) && "SwormError")
-  const page = namespace && pagesOf(namespace).find((one) => anchorsOn(one).has(anchorOf(member)))
-  return page ? `/api/${page.replace(/index$/, "")}#${anchorOf(member)}` : undefined
+  const module = apiModules.find(({ name }) => name === namespace)
+  return module && anchorsOn(module.page).has(anchorOf(member)) ? `${routeOf(module)}#${anchorOf(member)}` : undefined
 }

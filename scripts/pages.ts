@@ -1,8 +1,9 @@
 // Generates pages of the site from other files: the changelog, the guide for contributors, the examples with their code,
 // and the first page of the API. They are written into folders that git ignores.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, extname, join } from "node:path"
 import { join as joinPath, normalize } from "node:path/posix"
+import { type ApiModule, apiSections, routeOf } from "./apiModules.ts"
 import { anchorsOf } from "./links.ts"
 import { root } from "./run.ts"
 
@@ -58,43 +59,24 @@ const exampleOf = (name: string): string => {
   return [`# Example: ${name}`, "How to run it is said [with the others](./).", ...blocks].join("\n\n") + "\n"
 }
 
-/** The purpose of a file: the first paragraph of its first comment. */
-export const purposeOf = (source: string): string => {
-  const [, comment = ""] = /^\/\*\*(.*?)\*\//s.exec(source) ?? []
-  const text = comment.split("\n").map((line) => line.replace(/^\s*\* ?/, "").trim()).join("\n").trim()
-  return text.split("\n\n")[0]!.replaceAll("\n", " ").replaceAll("|", "\\|")
+/** A row of the API's first page. The purpose is the first paragraph of prose on the page that typedoc has written. */
+const rowOf = (module: ApiModule): string => {
+  const purpose = read(`docs/api/${module.page}.md`).split(/\n\n+/)[1] ?? ""
+  if (!/^[^#]/.test(purpose)) throw new Error(`The module ${module.name} needs a comment with the tag @module`)
+  return `| [\`${module.name}\`](${routeOf(module)}) | ${purpose.replaceAll("\n", " ").replaceAll("|", "\\|")} |`
 }
 
-/** The name of a module's page. Vitepress, and disks that ignore case, take `Index` for the first page of its folder. */
-export const pageOfModule = (path: string): string => path.replace(/\bIndex$/, "Indexes")
-
-/** The first page of the API: the purpose of each entry of the package, and of each module of the main one. */
-const apiIndex = (): string => {
-  const { exports } = JSON.parse(read("package.json")) as { readonly exports: Readonly<Record<string, string>> }
-  const entries = Object.entries(exports).filter(([, path]) => path.endsWith(".ts"))
-  const [[, main = ""] = [], ...others] = entries
-  others.sort(([a], [b]) => Number(b === "./setup") - Number(a === "./setup"))
-  const routeOf = (name: string): string => existsSync(join(root, `docs/api/${name}.md`)) ? `./${name}` : `./${name}/`
-  const modules = [...read(main).matchAll(/^export \* as (\w+) from "\.\/(.+)"$/gm)]
-  return [
+/** The first page of the API: the purpose of each module, in the sections of the manual. */
+const apiIndex = (): string =>
+  [
     "# API",
     "Most programs need four pages: [`Process`](./sworm/namespaces/Process) to define a process, " +
     "[`Sworm`](./sworm/namespaces/Sworm) to implement and host it, [`SwormClient`](./sworm/namespaces/SwormClient) to " +
     "register and call it, and [`Setup`](./setup) to start a node. [Options and limits](/options) has all defaults.",
-    ["| import | for |", "| --- | --- |", `| [\`@sworm/sworm\`](./sworm/) | ${purposeOf(read(main))} |`]
-      .concat(
-        others.map(([name, path]) =>
-          `| [\`@sworm/sworm/${name.slice(2)}\`](${routeOf(name.slice(2))}) | ${purposeOf(read(path))} |`
-        )
-      ).join("\n"),
-    "## What `@sworm/sworm` has",
-    ["| module | for |", "| --- | --- |"].concat(
-      modules.map(([, name, path]) =>
-        `| [\`${name}\`](./sworm/namespaces/${pageOfModule(name!)}) | ${purposeOf(read(path!))} |`
-      )
-    ).join("\n")
+    ...Object.entries(apiSections).map(([title, modules]) =>
+      [`## ${title}\n`, "| module | for |", "| --- | --- |", ...modules.map(rowOf)].join("\n")
+    )
   ].join("\n\n") + "\n"
-}
 
 /** Removes numbers that typedoc adds to links of unique headings. */
 const mendLinks = (page: string): string => {

@@ -8,25 +8,32 @@ import {
   DeclarationReflection,
   PageEvent,
   type ProjectReflection,
+  ReferenceType,
   type Reflection,
   ReflectionFlag,
   ReflectionKind
 } from "typedoc"
 import { ModuleRouter } from "typedoc-plugin-markdown"
+import { anchorOf } from "./anchors.ts"
+import { apiModules, pageOfModule } from "./apiModules.ts"
+import { auxiliaryTypes } from "./auxiliaryTypes.ts"
 import { ofProcessMake, ofSwormService } from "./options/sections.ts"
-import { pageOfModule } from "./pages.ts"
 
-/** Interfaces whose members are what users call, each with the variable by which they call them. */
-const services: Readonly<Record<string, string>> = {
-  "Handoff.Handoff": "handoff",
-  "Membership.Membership": "membership",
-  "Registry.Registry": "registry",
-  "Supervisor.Supervisor": "supervisor",
-  "Sworm.ServiceClass": "MySworm"
+/** Interfaces whose members users call or write, each with the variable that holds it, and the section of its members. */
+const services: Readonly<Record<string, readonly [variable: string, section?: string]>> = {
+  "Handoff.Handoff": ["handoff"],
+  "Membership.Membership": ["membership"],
+  "Process.Implementation": ["implementation", "Handlers and hooks"],
+  "Process.Self": ["self", "Inside a process"],
+  "Process.Timers": ["timers", "Setting timers"],
+  "Registry.Registry": ["registry"],
+  "Supervisor.Supervisor": ["supervisor"],
+  "Sworm.ServiceClass": ["MySworm"],
+  "TestCluster.Cluster": ["cluster", "Controlling the cluster"]
 }
 
 const find = (project: ProjectReflection, path: string, kind: ReflectionKind): DeclarationReflection => {
-  const found = project.getReflectionsByKind(kind).find((one) => one.getFullName() === `sworm.${path}`)
+  const found = project.getReflectionsByKind(kind).find((one) => `.${one.getFullName()}`.endsWith(`.${path}`))
   if (found instanceof DeclarationReflection) return found
   throw new Error(`The reference has no ${path}: correct scripts/reference.ts`)
 }
@@ -51,20 +58,22 @@ const toFunction = (member: DeclarationReflection, name: string, group: string =
   setGroup(member, group)
   if (signatures === undefined) return
   for (const signature of signatures) Object.assign(signature, { name, parent: member })
+  // The summary of an overloaded field is for editors. Here, it would repeat the comments of the overloads.
+  if (signatures.length > 1 && signatures.every(({ comment }) => comment !== undefined)) member.comment!.summary = []
   member.signatures = signatures
   delete member.type
 }
 
 /** Moves the members of a service to the page of its module, where the outline shows them. */
-const spread = (service: DeclarationReflection, variable: string): void => {
+const spread = (service: DeclarationReflection, variable: string, section: string = "Functions"): void => {
   const own = (service.children ?? []).filter(({ inheritedFrom, kind }) =>
-    inheritedFrom === undefined && kind === ReflectionKind.Property
+    inheritedFrom === undefined && (kind === ReflectionKind.Property || kind === ReflectionKind.Method)
   )
   for (const member of own) {
-    toFunction(member, `${variable}.${member.name}`)
+    toFunction(member, `${variable}.${member.name}`, section)
     move(member, service.parent as DeclarationReflection)
   }
-  const text = "\n\nIts members are under [Functions](#functions)."
+  const text = `\n\nIts members are under [${section}](#${anchorOf(section)}).`
   service.comment ??= new Comment()
   service.comment.summary.push({ kind: "text", text })
 }
@@ -115,9 +124,28 @@ const giveOwnPage = (client: DeclarationReflection): void => {
   move(client, client.parent!.parent as DeclarationReflection)
 }
 
+/** Shows `toLayer` without its ten type parameters, which are always inferred, and links to the types that users write. */
+const simplifyToLayer = (project: ProjectReflection): void => {
+  const linkTo = (name: string): ReferenceType =>
+    ReferenceType.createResolvedReference(name, find(project, `Process.${name}`, ReflectionKind.Interface), project)
+  for (const signature of find(project, "MySworm.toLayer", ReflectionKind.Function).signatures!) {
+    delete signature.typeParameters
+    delete (signature.type as ReferenceType).typeArguments
+    signature.parameters![0]!.type = linkTo("ProcessType")
+    signature.parameters!.at(-1)!.type = linkTo("Implementation")
+  }
+}
+
 const shape = (project: ProjectReflection): void => {
-  for (const [path, variable] of Object.entries(services)) {
-    spread(find(project, path, ReflectionKind.Interface), variable)
+  for (const [path, [variable, section]] of Object.entries(services)) {
+    spread(find(project, path, ReflectionKind.Interface), variable, section)
+  }
+  simplifyToLayer(project)
+  for (const name of ["catchCode", "retrySafely"]) {
+    toFunction(find(project, `SwormError.${name}`, ReflectionKind.Variable), name)
+  }
+  for (const path of auxiliaryTypes) {
+    setGroup(find(project, path, ReflectionKind.Interface | ReflectionKind.TypeAlias), "Auxiliary types")
   }
   giveOwnPage(find(project, "Sworm.SwormClient", ReflectionKind.Interface))
   for (const name of ["singleton", "daemons"]) {
@@ -159,13 +187,40 @@ const tidied = (page: string): string =>
       return bounded.length === 0 ? "" : `<small>Where ${bounded.join("; ")}.</small>\n`
     })
     .replace(/^#{4,6} Returns\n\n.+\n(?=\n(?:#|\*\*\*)|\s*(?![^]))/gm, "")
-    .replace(/^#{4,6} (?:Parameters|Properties|Call Signature|Type Declaration|Type Literal|Get Signature)\n/gm, "")
-    .replace(/^#{4,6} (Returns|Example|Extends|Extended by|Implements|Union Members|Methods|Accessors)$/gm, "**$1**")
+    .replace(
+      /^#{4,6} (?:Parameters|Properties|Call Signature|Type Declaration|Example|Type Literal|Get Signature)\n/gm,
+      ""
+    )
+    .replace(/^#{4,6} (Returns|Extends|Extended by|Implements|Union Members|Methods|Accessors)$/gm, "**$1**")
     .replaceAll('\\[`"args"`\\]\\[`"~type.make.in"`\\]', "'s args")
     // a union of events fills a screen, and its members follow one by one
     .replace(/^(> \*\*\w+\*\*.*? = )\\\{.{500,}$/gm, "$1one of the following")
     .replace(/^## Variables$/m, "## Values")
     .replace(/^## Type Aliases$/m, "## Other types")
+
+/** Lowers the headings of the auxiliary types below the levels that the outline shows. Their anchors stay. */
+const withShortOutline = (page: string): string =>
+  page.replace(
+    /(?<=^## Auxiliary types\n)[^]*?(?=^## |(?![^]))/m,
+    (section) => `\nTypeScript infers these types, so programs rarely name them.\n${section.replace(/^###/gm, "####")}`
+  )
+
+/** Titles a page with the name that the manual uses, and shows the module's import after the first paragraph. */
+const withIntroduction = (url: string, page: string): string => {
+  const module = apiModules.find((one) => `${one.page}.md` === url)
+  if (module === undefined) return page
+  const usesSharedSworm = /^```ts fragment.*\n[^`]*\b(Counters?|counters|Live|yield)\b/m.test(page)
+  const additions = [
+    ...module.statement === undefined ? [] : ["```ts\n" + module.statement + "\n```"],
+    ...usesSharedSworm && module.name !== "Sworm"
+      ? ["The short examples use [a sworm of counters](/api/sworm/namespaces/Sworm#example), and omit their imports."]
+      : []
+  ]
+  return page.replace(
+    /^# .*\n\n+((?:.+\n)+)/,
+    (_, purpose: string) => [`# ${module.name}`, purpose.trimEnd(), ...additions].join("\n\n") + "\n"
+  )
+}
 
 class Router extends ModuleRouter {
   override getIdealBaseName(reflection: Reflection): string {
@@ -179,6 +234,7 @@ export const load = (app: Application): void => {
   app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => shape(project), 100)
   app.converter.on(Converter.EVENT_END, ({ project }) => sortClient(project))
   app.renderer.on(PageEvent.END, (page) => {
-    page.contents = withMainFunction(page.url, tidied(page.contents ?? ""))
+    const contents = withShortOutline(tidied(page.contents ?? ""))
+    page.contents = withIntroduction(page.url, withMainFunction(page.url, contents))
   })
 }

@@ -1,6 +1,7 @@
-import { existsSync, readFileSync } from "node:fs"
+import { readFileSync } from "node:fs"
 import { type DefaultTheme, defineConfig, type Plugin } from "vitepress"
 import { anchorOf } from "../../scripts/anchors.ts"
+import { apiSections, routeOf } from "../../scripts/apiModules.ts"
 import { writeLlmsText } from "../../scripts/llms.ts"
 import { contents, openSections, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
@@ -17,22 +18,6 @@ const docs = new URL("../", import.meta.url)
 
 const readJson = (path: string): unknown => JSON.parse(readFileSync(new URL(path, docs), "utf8"))
 
-/** The modules that most programs need, before the others. */
-const firstModules = ["Process", "Sworm", "SwormClient", "Sends", "Registry", "Supervisor", "Membership", "Handoff"]
-
-/** The API's pages, of typedoc's list; it writes them before the site is built. */
-const api = (): Array<Item> => {
-  const list = "api/typedoc-sidebar.json"
-  const entries = existsSync(new URL(list, docs)) ? readJson(list) as Array<Item> : []
-  const pagesOf = ({ items = [] }: Item): Array<Item> => items.flatMap((one) => one.link ? [one] : pagesOf(one))
-  const rank = ({ text = "" }: Item): number => [...firstModules, text].indexOf(text)
-  const modules = entries.filter(({ text }) => text === "sworm").flatMap(pagesOf).sort((a, b) => rank(a) - rank(b))
-  const adapters = entries.filter(({ text }) => text !== "sworm")
-    .map((entry) => entry.items === undefined ? entry : { ...entry, items: pagesOf(entry) })
-    .sort((a, b) => Number(b.text === "setup") - Number(a.text === "setup"))
-  return [{ text: "@sworm/sworm", link: "/api/", items: modules }, { text: "@sworm/sworm/…", items: adapters }]
-}
-
 const page = (text: string, link: string): Item => ({ text, link })
 
 /** For people who use Sworm, in the order of what they do. The sidebar omits the part of a title after a colon. */
@@ -40,6 +25,13 @@ const using: Array<Item> = Object.entries(contents).map(([text, pages]) => ({
   text,
   collapsed: !openSections.includes(text),
   items: pages.map((name) => page(titleOf(name).split(":")[0]!, `/${name}`))
+}))
+
+/** The API's modules, in the sections of the manual. */
+const api: Array<Item> = Object.entries(apiSections).map(([text, modules]) => ({
+  text,
+  collapsed: false,
+  items: modules.map((module) => page(module.name, routeOf(module)))
 }))
 
 const toManual: Item = { text: "Using Sworm", items: [page("The manual", "/install")] }
@@ -135,7 +127,7 @@ export default defineConfig({
     // the first that fits: "/" fits all
     sidebar: {
       ...Object.fromEntries(workingPaths.map((path) => [path, working])),
-      "/api/": [...api(), toManual],
+      "/api/": [page("Overview", "/api/"), ...api, toManual],
       "/": using
     }
   }

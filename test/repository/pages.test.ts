@@ -5,7 +5,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { EtcdError } from "../../adapters/etcd/mod.ts"
 import { badLinks, badSiteLinks, readPages } from "../../scripts/links.ts"
-import { asSitePage, purposeOf, withProjectLinks } from "../../scripts/pages.ts"
+import { asSitePage, withProjectLinks } from "../../scripts/pages.ts"
 import { root } from "../../scripts/run.ts"
 import { baseOf } from "../../scripts/siteBase.ts"
 import * as SwormError from "../../src/SwormError.ts"
@@ -88,14 +88,6 @@ describe("the README", () => {
     const code = [...page("README.md").matchAll(/^```\w.*?\n(.*?)^```/gms)].flatMap(([, text]) => text!.split("\n"))
     assert.isAbove(code.length, 30)
     assert.deepStrictEqual(code.filter((line) => line.length > 80), [])
-  })
-})
-
-describe("the API's first page", () => {
-  it("says what each module is for", () => {
-    assert.strictEqual(purposeOf("/**\n * One\n * line.\n *\n * Another.\n */\nimport"), "One line.")
-    const entries = readFileSync(join(root, "mod.ts"), "utf8").matchAll(/ from "\.\/(.+)"/g)
-    for (const [, path] of entries) assert.isAbove(purposeOf(readFileSync(join(root, path!), "utf8")).length, 10, path)
   })
 })
 

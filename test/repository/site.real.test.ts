@@ -171,6 +171,13 @@ needing(onNode).describe("the site", () => {
     assert.strictEqual(/<h3 id="([^"]+)"/.exec(built("api/sworm/namespaces/SwormClient"))?.[1], "ensure")
   })
 
+  it("keeps auxiliary types below the levels of the outline", () => {
+    const page = built("api/sworm/namespaces/Sworm")
+    for (const heading of ['<h3 id="selfof"', '<h4 id="unfithandlers"', '<h4 id="rpcsof"']) {
+      assert.include(page, heading)
+    }
+  })
+
   it("links the names in a guide to the API reference", () => {
     assert.include(built("processes"), `href="${BASE}/api/sworm/namespaces/Process#make"`)
     assert.include(built("start"), `href="${BASE}/api/sworm/namespaces/SwormClient#ensure"`)
