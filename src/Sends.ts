@@ -37,6 +37,8 @@
  *       : Ref.update(state, (n) => n + payload.cents)
  * })
  * ```
+ *
+ * @module
  */
 import type { Effect } from "effect"
 import type { Rpc } from "effect/rpc"
