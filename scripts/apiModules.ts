@@ -31,6 +31,7 @@ const entryPoint = (name: string, page: string = name.toLowerCase(), clause: str
 export const apiSections: Readonly<Record<string, ReadonlyArray<ApiModule>>> = {
   "Core": [
     ...namespaces("sworm", "Process", "Sworm"),
+    { name: "Handlers and self", page: "sworm/namespaces/HandlersAndSelf" },
     { name: "SwormClient", page: "sworm/namespaces/SwormClient" },
     ...namespaces("sworm", "SwormError", "Registry", "Supervisor", "Membership"),
     entryPoint("Discover", "discovery"),

@@ -64,16 +64,22 @@ const toFunction = (member: DeclarationReflection, name: string, group: string =
   delete member.type
 }
 
-/** Moves the members of a service to the page of its module, where the outline shows them. */
-const spread = (service: DeclarationReflection, variable: string, section: string = "Functions"): void => {
+/** Moves the members of a service to a page, where the outline shows them. */
+const spread = (
+  service: DeclarationReflection,
+  page: DeclarationReflection,
+  variable: string,
+  section: string = "Functions"
+): void => {
   const own = (service.children ?? []).filter(({ inheritedFrom, kind }) =>
     inheritedFrom === undefined && (kind === ReflectionKind.Property || kind === ReflectionKind.Method)
   )
   for (const member of own) {
     toFunction(member, `${variable}.${member.name}`, section)
-    move(member, service.parent as DeclarationReflection)
+    move(member, page)
   }
-  const text = `\n\nIts members are under [${section}](#${anchorOf(section)}).`
+  const file = page === service.parent ? "" : `${page.name}.md`
+  const text = `\n\nIts members are under [${section}](${file}#${anchorOf(section)}).`
   service.comment ??= new Comment()
   service.comment.summary.push({ kind: "text", text })
 }
@@ -136,9 +142,27 @@ const simplifyToLayer = (project: ProjectReflection): void => {
   }
 }
 
+/** Adds a page for the hooks, `self` and the timers, which would make the page of `Process` too long. */
+const addHandlersPage = (project: ProjectReflection): DeclarationReflection => {
+  const main = find(project, "sworm", ReflectionKind.Module)
+  const page = new DeclarationReflection("HandlersAndSelf", ReflectionKind.Namespace, main)
+  const text = "The handlers and hooks that you pass to a sworm's `toLayer`, and the `self` argument that they receive."
+  page.comment = new Comment([{ kind: "text", text }])
+  project.registerReflection(page, undefined, undefined)
+  main.addChild(page)
+  return page
+}
+
 const shape = (project: ProjectReflection): void => {
+  const handlersPage = addHandlersPage(project)
   for (const [path, [variable, section]] of Object.entries(services)) {
-    spread(find(project, path, ReflectionKind.Interface), variable, section)
+    const service = find(project, path, ReflectionKind.Interface)
+    spread(
+      service,
+      path.startsWith("Process.") ? handlersPage : service.parent as DeclarationReflection,
+      variable,
+      section
+    )
   }
   simplifyToLayer(project)
   for (const name of ["catchCode", "retrySafely"]) {
@@ -205,7 +229,7 @@ const withShortOutline = (page: string): string =>
     (section) => `\nTypeScript infers these types, so programs rarely name them.\n${section.replace(/^###/gm, "####")}`
   )
 
-/** Titles a page with the name that the manual uses, and shows the module's import after the first paragraph. */
+/** Titles a page with the name that the manual uses, and shows the module's import before the first section. */
 const withIntroduction = (url: string, page: string): string => {
   const module = apiModules.find((one) => `${one.page}.md` === url)
   if (module === undefined) return page
@@ -217,8 +241,8 @@ const withIntroduction = (url: string, page: string): string => {
       : []
   ]
   return page.replace(
-    /^# .*\n\n+((?:.+\n)+)/,
-    (_, purpose: string) => [`# ${module.name}`, purpose.trimEnd(), ...additions].join("\n\n") + "\n"
+    /^# .*\n+([^]*?)(?=\n## )/,
+    (_, text: string) => [`# ${module.name}`, text.trimEnd(), ...additions].join("\n\n") + "\n"
   )
 }
 

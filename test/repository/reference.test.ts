@@ -18,7 +18,7 @@ describe("the sidebar of the API", () => {
       return entry === "sworm" || entry === "testing" ? names : [entry, ...names]
     })
     expect(apiModules.map(({ page }) => page.replace(/\/index$/, "")).sort())
-      .toEqual([...pages.map(pageOfModule), "sworm/namespaces/SwormClient"].sort())
+      .toEqual([...pages.map(pageOfModule), "sworm/namespaces/Handlers", "sworm/namespaces/SwormClient"].sort())
   })
 })
 
