@@ -1,6 +1,6 @@
 /**
- * The gossip backend on an in-memory network. Use `layer` for a single node, `layerTest` in tests, and `layerNode` for
- * several nodes in one program. Frames between nodes go through the real codec.
+ * The gossip backend on an in-memory network. Use `layer` for a single node, and `layerNode` for several nodes in one
+ * program. Frames between nodes go through the real codec. To test a program, use `TestCluster`.
  *
  * @module
  */

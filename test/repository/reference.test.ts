@@ -18,7 +18,7 @@ describe("the sidebar of the API", () => {
       return entry === "sworm" || entry === "testing" ? names : [entry, ...names]
     })
     expect(apiModules.map(({ page }) => page.replace(/\/index$/, "")).sort())
-      .toEqual([...pages.map(pageOfModule), "sworm/namespaces/Handlers", "sworm/namespaces/SwormClient"].sort())
+      .toEqual([...pages.map(pageOfModule), "sworm/namespaces/HandlersAndSelf", "sworm/namespaces/SwormClient"].sort())
   })
 })
 
@@ -32,7 +32,7 @@ describe("the docstrings", () => {
     ["Timers", "src/Process.ts", []],
     ["Membership", "src/Membership.ts", []],
     ["Handoff", "src/Handoff.ts", ["finishWork"]],
-    ["Cluster", "adapters/testing/types.ts", ["nodes", "warnings", "logs", "world"]]
+    ["Cluster", "adapters/testing/types.ts", ["world"]]
   ])("have examples for the members of %s", (name, path, exceptions) => {
     const [, body = ""] = new RegExp(`^export interface ${name}\\b.*?\\{\\n(.*?)^\\}`, "ms").exec(read(path)) ?? []
     const members = [...body.matchAll(MEMBER)]
