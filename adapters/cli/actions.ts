@@ -132,15 +132,15 @@ export const drain = Command.make(
         lastProgress = progress
         if (options.json) return Console.log(line)
         return Effect.sync(() =>
-          stdout.write(process.stdout.isTTY ? `\r${progressBar(progress)}` : `${progressBar(progress)}\n`)
+          stdout.writeVerbatim(process.stdout.isTTY ? `\r${progressBar(progress)}` : `${progressBar(progress)}\n`)
         )
       })
       if (!options.json && process.stdout.isTTY) yield* Console.log("")
       if (lastProgress === undefined || lastProgress.left === 0) return
-      const remainingList = lastProgress.stays.map(({ detail, name }) => `"${name}": ${detail}`).join("\n")
       return yield* new CommandError({
         code: ExitCode.refused,
-        message: `${lastProgress.left} processes stay where they are\n${remainingList}`
+        message: `${lastProgress.left} processes stay where they are`,
+        details: lastProgress.stays.map(({ detail, name }) => `"${name}": ${detail}`)
       })
     }))
 ).pipe(Command.withDescription("Moves all processes off a node, so that the node can be stopped"))

@@ -6,7 +6,12 @@ import { fetchPastProxies } from "../internal/httpClient/fetch.ts"
 import { isValidInHeader } from "../internal/httpClient/token.ts"
 
 /** A command has failed; `code` is its exit code. */
-export class CommandError extends Data.TaggedError("Failed")<{ readonly message: string; readonly code: number }> {}
+export class CommandError extends Data.TaggedError("Failed")<{
+  readonly message: string
+  /** The lines that follow the message, which is printed as one line. */
+  readonly details?: ReadonlyArray<string>
+  readonly code: number
+}> {}
 
 /** Exit codes other than 0. */
 export const ExitCode = { refused: 1, usage: 2, unreachable: 3 } as const

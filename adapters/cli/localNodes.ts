@@ -73,7 +73,8 @@ export const portAdvice = ({ hasPortConflict }: RunningNode): string =>
     ? ". A port that it listens on is in use: give each node its own, for example 8080 + Number(process.env.SWORM_NUMBER)"
     : ""
 
-export const log = (position: number, text: string): void => stdout.line(`${faint(`[${position + 1}]`)} ${text}`)
+export const log = (position: number, text: string): void =>
+  stdout.writeVerbatim(`${faint(`[${position + 1}]`)} ${text}\n`)
 
 /**
  * Returns the positions of the nodes that can take a connection to the web port of `position`. Ready nodes come first,

@@ -46,6 +46,7 @@ export const main = (args: ReadonlyArray<string>, version = "0.6.0"): Effect.Eff
       if (Cause.hasDies(exit.cause)) stderr.line(red(String(error)))
       if (!(error instanceof CommandError)) return ExitCode.usage
       if (error.message !== "") stderr.line(red(error.message))
+      for (const line of error.details ?? []) stderr.line(red(line))
       return error.code
     }),
     Effect.flatMap((code) =>

@@ -1,6 +1,6 @@
 /** Formats output for the terminal: aligned columns, colours, and escaped control characters. */
 import process from "node:process"
-import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
+import { asLine, escapeControls } from "../../src/protocol/wire/sanitizeText.ts"
 
 export type Row = ReadonlyArray<string | number | undefined>
 
@@ -23,7 +23,9 @@ export const table = (headings: ReadonlyArray<string>, rows: ReadonlyArray<Row>)
 const isColoured = (): boolean =>
   (process.env["NO_COLOR"] ?? "") === "" && process.env["TERM"] !== "dumb" && process.stdout.isTTY === true
 
-const coloured = (code: number) => (text: string): string => isColoured() ? `\u001b[${code}m${text}\u001b[0m` : text
+/** Colours one line. The line is escaped first, because it may contain names. */
+const coloured = (code: number) => (text: string): string =>
+  isColoured() ? `\u001b[${code}m${escapeControls(text)}\u001b[0m` : escapeControls(text)
 
 export const green: (text: string) => string = coloured(32)
 export const red: (text: string) => string = coloured(31)

@@ -14,7 +14,7 @@ import type { MembersResponse, NamesResponse, StoredResponse, SwormsResponse } f
 import { get, streamWithReconnect } from "./httpClient.ts"
 import { commonFlags, printingOutput, processArguments, swormFlag, swormOf, withTarget } from "./options.ts"
 import { faint, red, table } from "./output.ts"
-import { untilOutputCloses } from "./stdio.ts"
+import { stdout, untilOutputCloses } from "./stdio.ts"
 import { CLEAR_SCREEN, formatLoad, type LoadSample } from "./top.ts"
 
 // ---- nodes
@@ -55,10 +55,8 @@ export const top = Command.make(
       yield* Effect.sleep("1 second")
       while (true) {
         const sample = yield* takeSample
-        const isInteractive = !options.once && process.stdout.isTTY
-        const text = `${isInteractive ? CLEAR_SCREEN : ""}${formatLoad(sample, previousSample)}${
-          options.once ? "" : "\n"
-        }`
+        if (!options.once && !options.json && process.stdout.isTTY) stdout.writeVerbatim(CLEAR_SCREEN)
+        const text = `${formatLoad(sample, previousSample)}${options.once ? "" : "\n"}`
         yield* Console.log(options.json ? JSON.stringify(sample.nodes) : text)
         if (options.once) return
         previousSample = sample

@@ -6,6 +6,15 @@
 import { type Console, Deferred, Effect } from "effect"
 import process from "node:process"
 import { format } from "node:util"
+import { escapeControls } from "../../src/protocol/wire/sanitizeText.ts"
+
+/** Matches the controls with which the command formats its own output: line breaks, tabs and colours. */
+// deno-lint-ignore no-control-regex
+const FORMATTING = /([\n\t]|\u001b\[[\d;]*m)/
+
+/** Escapes all other controls. JSON keeps its meaning, because it can have such characters only within strings. */
+const escapeOutput = (text: string): string =>
+  text.split(FORMATTING).map((part, index) => index % 2 === 0 ? escapeControls(part) : part).join("")
 
 /** Writes to stdout or stderr, and stops writing after the first error, such as EPIPE. */
 class OutputStream {
@@ -31,6 +40,11 @@ class OutputStream {
   })
 
   write(text: string): void {
+    this.writeVerbatim(escapeOutput(text))
+  }
+
+  /** Writes without escaping, for cursor movements and for the output of the user's own program. */
+  writeVerbatim(text: string): void {
     if (this.#error !== undefined) return
     const stream = this.#stream()
     if (this.#lastWrite === undefined) stream.on("error", this.#fail)

@@ -22,6 +22,13 @@ const MAX_LINE_LENGTH = 4000
  */
 const SCHEMA_PATH = /\n +at (\[.*)(\n?)/g
 
+/** Replaces control characters and line breaks with their escape sequences in JSON. */
+export const escapeControls = (text: string): string =>
+  text.replace(
+    CONTROLS,
+    (control) => control === "\n" ? "\\n" : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
+  )
+
 /** Formats a string as one log line: control characters are escaped, and a very long string is truncated. */
 export const asLine = (text: string): string => {
   const truncated = text.length <= MAX_LINE_LENGTH
@@ -31,10 +38,7 @@ export const asLine = (text: string): string => {
     SCHEMA_PATH,
     (_, path: string, next: string) => ` at ${path}${next === "" ? "" : "; "}`
   )
-  return joined.replace(
-    CONTROLS,
-    (control) => control === "\n" ? "\\n" : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
-  )
+  return escapeControls(joined)
 }
 
 const NON_ASCII = /[\u0080-\uffff]/
