@@ -8,6 +8,7 @@ import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { errorForMistakes } from "../../src/util/setupMistakes.ts"
+import { NodeDrains, runDrainStep, type ServerDrain } from "../internal/httpServer/drains.ts"
 import {
   type AbortOptions,
   type CallPromise,
@@ -36,8 +37,9 @@ export interface SetupNode<in Provided, in Store = SnapshotStore> {
     options?: AbortOptions
   ) => CallPromise<A, E>
   /**
-   * Shuts the node down. Waits up to 5 seconds for this node's calls, and up to 5 seconds for requests to a
-   * `Web.fetchHandler`. The node then hands off its processes and leaves the cluster. Later calls fail.
+   * Shuts the node down. Calls keep working while the node drains each `Web.layerServer`, `Web.handlers` and
+   * `Web.fetchHandler` that it has built. The node then rejects new calls, waits up to 5 seconds for running calls, hands
+   * off its processes and leaves the cluster.
    */
   readonly close: () => Promise<void>
 }
@@ -80,18 +82,30 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
   const { signals = false, ...setupOptions } = { ...options }
   const scope = Scope.makeUnsafe()
   const app = Layer.provideMerge(program, layerOf(setupOptions))
-  const buildNode = Effect.all([Layer.build(app), FiberSet.make(), FiberSet.make()])
+  const drains = new Set<ServerDrain>()
+  const buildApp = Effect.provideService(Layer.build(app), NodeDrains, drains)
+  const buildNode = Effect.all([buildApp, FiberSet.make(), FiberSet.make()])
   const startupFiber = Effect.runFork(
     Effect.onError(Scope.provide(buildNode, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
   )
 
   // A node may host processes before all layers are built, so a signal must close it during the start, too.
   let closePromise: Promise<void> | undefined
+  const closedFiberSets = new Set<FiberSet.FiberSet>()
   const shutDown = Effect.gen(function* () {
     startupFiber.interruptUnsafe()
     const exit = yield* Fiber.await(startupFiber)
     if (Exit.isFailure(exit)) return
-    const [, callFibers] = exit.value
+    const [, callFibers, streamPullFibers] = exit.value
+    yield* runDrainStep(drains, "giveNotice")
+    // A route that forwards an endless stream would make its server wait for the whole `leaveTimeout`.
+    yield* Effect.forkChild(Effect.gen(function* () {
+      yield* Effect.sleep(FINISH_CALLS_MS)
+      closedFiberSets.add(streamPullFibers)
+      yield* FiberSet.clear(streamPullFibers)
+    }))
+    yield* runDrainStep(drains, "finishRequests")
+    closedFiberSets.add(callFibers).add(streamPullFibers)
     yield* Effect.timeoutOption(FiberSet.awaitEmpty(callFibers), FINISH_CALLS_MS)
     yield* Scope.close(scope, Exit.void)
   })
@@ -110,11 +124,11 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
       throw new Unavailable({ operation: "start the node", detail: "a signal has closed it" })
     }
   )
-  const fork = Effect.runForkWith(Context.add(services, Scope.Scope, scope))
+  const fork = Effect.runForkWith(services.pipe(Context.add(Scope.Scope, scope), Context.add(NodeDrains, drains)))
 
   const makePromiseRunner = (fibers: FiberSet.FiberSet): RunAsPromise =>
     makeRunAsPromise({
-      isOpen: () => closePromise === undefined,
+      isOpen: () => !closedFiberSets.has(fibers),
       closed: (name, mayHaveRun) =>
         new CallError({
           name,
@@ -126,7 +140,7 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
         }),
       run: (effect, signal) =>
         new Promise((resolve) => {
-          if (closePromise !== undefined) return resolve(Exit.interrupt())
+          if (closedFiberSets.has(fibers)) return resolve(Exit.interrupt())
           const fiber = fork(effect, { signal })
           FiberSet.addUnsafe(fibers, fiber)
           fiber.addObserver(resolve)

@@ -1,11 +1,14 @@
 /** Serves routes inside a server that the program already has, and drains their requests when the scope closes. */
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
 import { HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { withShutdownClock } from "../../src/util/shutdownClock.ts"
+import { exactMs } from "../../src/util/clocks.ts"
+import { forkInScope } from "../../src/util/forkInScope.ts"
+import { throttledWarnings } from "../../src/util/log.ts"
 import { ActiveRequests } from "../internal/httpServer/activeRequests.ts"
 import { makeAppRunner, type RequestHost, type RunApp } from "../internal/httpServer/appRunner.ts"
+import { drainOnClose } from "../internal/httpServer/drains.ts"
 import { encodedCallError } from "../remote/frames.ts"
-import { type HttpResponse, mapStreamedBody, notServingResponse } from "./httpHelpers.ts"
+import { type HttpRequest, type HttpResponse, mapStreamedBody, notServingResponse, USED_BODY } from "./httpHelpers.ts"
 import { statusByReason } from "./httpStatuses.ts"
 import { logBugOf, loggingDefects } from "./logDefects.ts"
 import { applyFilters, CurrentFilters, type RequestFilter } from "./requestGuard.ts"
@@ -22,6 +25,14 @@ const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
   encodedCallError("", "OutcomeUnknown", "this server has closed before the answer came"),
   { status: statusByReason.OutcomeUnknown }
 )
+
+/**
+ * Rejects a request after the routes have closed. On a connection that stayed open, a client's retries would keep this
+ * server alive, and would never reach the next one. A `Request` doesn't reveal its version of HTTP, so the server has to drop
+ * the header for HTTP/2, as those of all three runtimes do.
+ */
+const lastResponse = (request: HttpRequest): HttpResponse =>
+  HttpServerResponse.setHeader(notServingResponse(request), "connection", "close")
 
 /**
  * Ends a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
@@ -48,6 +59,8 @@ const replaceInvalid: HttpEffect.PreResponseHandler = (request, response) =>
 /** The ways in which a request can reach the routes. */
 export interface HostedRoutes extends RequestHost {
   readonly fetch: (request: Request) => Promise<Response>
+  /** Logs a mistake in how the routes are mounted, at a limited rate for each `kind`. */
+  readonly warnRarely: (kind: string, text: string) => void
 }
 
 interface HostingOptions {
@@ -64,6 +77,7 @@ export const hostRoutes = <E, R>(
 ): Effect.Effect<HostedRoutes, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
   Effect.gen(function* () {
     const [leaving, requests, closeLatch] = [new ServerShutdown(), new ActiveRequests(), Latch.makeUnsafe()]
+    const warnRarely = throttledWarnings(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* forkInScope)
     const app = yield* HttpRouter.toHttpEffect(routes as Layer.Layer<never>).pipe(
       Effect.provideService(CurrentFilters, filters),
       Effect.provideService(CurrentShutdown, leaving),
@@ -72,7 +86,7 @@ export const hostRoutes = <E, R>(
 
     const untilTimeout = Effect.as(closeLatch.await, CLOSED_RESPONSE)
     const serve = Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
-      if (leaving.isLeaving) return Effect.succeed(notServingResponse(request))
+      if (leaving.isLeaving) return Effect.succeed(lastResponse(request))
       const filteredRequest = applyFilters(filters ?? [], request)
       const route = Effect.provideService(app, HttpServerRequest.HttpServerRequest, filteredRequest)
       return Effect.interruptible(Effect.raceFirst(loggingDefects(request, route), untilTimeout))
@@ -84,7 +98,7 @@ export const hostRoutes = <E, R>(
     const begin = (): () => void => leaving.isLeaving ? () => {} : requests.begin()
 
     const hasClients = (): boolean => !requests.isIdle || (sockets?.count ?? 0) > 0
-    const shutDown = Effect.gen(function* () {
+    const finishRequests = Effect.gen(function* () {
       leaving.announce()
       if (hasClients()) {
         // `finish` runs a second time, because a request that was in flight may have opened a WebSocket.
@@ -98,7 +112,7 @@ export const hostRoutes = <E, R>(
       yield* runner.interruptAll
       sockets.terminateAll()
     })
-    yield* Effect.addFinalizer(() => withShutdownClock(shutDown))
+    yield* drainOnClose({ giveNotice: Effect.void, finishRequests })
 
     // The scope of a request lasts until its body has been sent, so a streamed response counts as in flight.
     const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
@@ -112,5 +126,12 @@ export const hostRoutes = <E, R>(
       )
     )
     // The wrapper drops the second argument that servers pass, which Effect would mistake for a context.
-    return { fetch: (request) => handle(request), run, requests: { begin }, isLeaving: () => leaving.isLeaving }
+    const fetch = async (request: Request): Promise<Response> => {
+      const wasBodyUsed = request.bodyUsed
+      const response = await handle(request)
+      // A route that ignores the body still works.
+      if (wasBodyUsed && response.status === 500) warnRarely("body", `A request has failed, and ${USED_BODY}`)
+      return response
+    }
+    return { fetch, warnRarely, run, requests: { begin }, isLeaving: () => leaving.isLeaving }
   })

@@ -38,6 +38,10 @@ export const CORS_EXPOSE_HEADERS = { "access-control-expose-headers": "sworm-ref
 export const rejectionResponse = (status: number, error: string): HttpResponse =>
   HttpServerResponse.jsonUnsafe({ error }, { status, headers: NOT_BEGUN_HEADERS })
 
+/** Explains why a fetch handler can't read the body of a `Request`. */
+export const USED_BODY: string = "your framework has already read the body of the request: turn off its parser for " +
+  `Sworm's routes, as with { parse: "none" } in Elysia, or let it read request.clone()`
+
 /**
  * Returns the response for a request that arrives while no routes are served. Pages of any origin may read it, because
  * it reveals nothing else.

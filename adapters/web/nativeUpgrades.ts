@@ -77,10 +77,33 @@ const denoUpgrade = (deno: DenoUpgrades, silenceMs: number): NativeUpgrade => (r
   return response
 }
 
-/** Returns this runtime's way to upgrade a `Request`, if it has one. `server` is the second argument of `fetch`. */
-export const nativeUpgradeOf = (server: unknown, silenceMs: number): NativeUpgrade | undefined => {
-  const { Deno: deno } = globalThis as { readonly Deno?: DenoUpgrades }
-  return isBunServer(server) ? bunUpgrade(server) : deno && denoUpgrade(deno, silenceMs)
+const FOREIGN_HANDLERS =
+  "Bun has accepted a WebSocket, but hasn't passed it to Web.handlers, so new clients now use HTTP. Give Bun.serve the option " +
+  "{ websocket: web.websocket }. In Elysia, give that option to listen(), and not to the constructor"
+
+/**
+ * Returns a function that finds this runtime's way to upgrade a `Request`, if it has one. `server` is the second argument of
+ * `fetch`. A Bun server whose sockets never reach Sworm has no such way, so that its clients fall back to HTTP.
+ */
+export const makeNativeUpgrades = (
+  silenceMs: number,
+  warn: (text: string) => void
+): (server: unknown) => NativeUpgrade | undefined => {
+  /** Whether a server passes its sockets on. One socket proves that it does, so no client can disable the sockets later. */
+  const passesSockets = new WeakMap<BunServer, boolean>()
+  const watchedUpgrade = (server: BunServer): NativeUpgrade => (request, socket) => {
+    socket.once("open", () => passesSockets.set(server, true)).once("timeout", () => {
+      if (passesSockets.has(server)) return
+      passesSockets.set(server, false)
+      warn(FOREIGN_HANDLERS)
+    })
+    return bunUpgrade(server)(request, socket)
+  }
+  return (server) => {
+    if (isBunServer(server)) return passesSockets.get(server) === false ? undefined : watchedUpgrade(server)
+    const { Deno: deno } = globalThis as { readonly Deno?: DenoUpgrades }
+    return deno && denoUpgrade(deno, silenceMs)
+  }
 }
 
 /** Lets a request open a socket, as well as the modified copies that routers and middleware make of that request. */
@@ -94,7 +117,10 @@ const withSocket = (request: HttpRequest, socket: Effect.Effect<Socket.Socket>):
   return Object.defineProperty(Object.assign(request, overrides), "upgrade", { value: socket })
 }
 
-/** Deno reports nothing if a middleware discards the response of a handshake, so the wait for the socket is limited. */
+/**
+ * Limits the wait for a socket. Deno reports nothing if a middleware discards the response of a handshake, and Bun reports
+ * nothing if its server has other socket handlers.
+ */
 const OPEN_TIMEOUT_MS = 10_000
 
 /** Serves a request for a WebSocket. The routes either open the socket, or reject the request with a response. */
@@ -113,7 +139,10 @@ export const serveNativeUpgrade = (
     const accept = sockets.acceptWith(scope, (maxBytes, onOpen, onFailure) => {
       hasBegunHandshake = true
       const socket = new NativeSocket(maxBytes)
-      const timer = setTimeout(() => socket.terminate(), OPEN_TIMEOUT_MS)
+      const timer = setTimeout(() => {
+        socket.emit("timeout")
+        socket.terminate()
+      }, OPEN_TIMEOUT_MS)
       socket.once("open", () => {
         clearTimeout(timer)
         markResponded()

@@ -10,7 +10,7 @@ import { HttpServer, HttpServerResponse } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { reportOptions } from "../../src/util/setupMistakes.ts"
-import { withShutdownClock } from "../../src/util/shutdownClock.ts"
+import { drainOnClose } from "../internal/httpServer/drains.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
 import { ServerSockets } from "./sockets.ts"
@@ -121,11 +121,13 @@ const makeServer = Effect.fnUntraced(function* (
     webSockets: new ServerSockets(options.maxMessageBytes, silenceMs, budget)
   })
 
-  const shutDown = Effect.gen(function* () {
+  const giveNotice = Effect.gen(function* () {
     if (hasLoadBalancer && millisOfOption("notice", notice) > 0) {
       leaving.announce()
       yield* Effect.sleep(notice)
     }
+  })
+  const finishRequests = Effect.gen(function* () {
     // Without a notice period, the port closes before the shutdown is announced. A proxy then still uses its existing
     // connections, instead of opening new connections to a port that is about to close.
     yield* stopAccepting
@@ -138,7 +140,7 @@ const makeServer = Effect.fnUntraced(function* (
   })
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>
-    Effect.andThen(server.serve(app, middleware as never), Effect.addFinalizer(() => withShutdownClock(shutDown)))
+    Effect.andThen(server.serve(app, middleware as never), drainOnClose({ giveNotice, finishRequests }))
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(
     Context.add(CurrentShutdown, leaving),

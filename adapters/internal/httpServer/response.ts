@@ -3,6 +3,7 @@ import { Effect, Latch, Stream } from "effect"
 import { Cookies, type HttpBody, HttpServerResponse } from "effect/http"
 import { Buffer } from "node:buffer"
 import { type ServerResponse, STATUS_CODES, validateHeaderName, validateHeaderValue } from "node:http"
+import type { Http2ServerResponse } from "node:http2"
 import { Readable } from "node:stream"
 import type { IncomingBody } from "./incomingBody.ts"
 
@@ -139,6 +140,8 @@ const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireRespo
   if (outgoing.req.httpVersionMajor === 2) {
     delete fields["connection"]
     outgoing.writeHead(status, fields)
+    // The equivalent of that header is a GOAWAY frame, which lets the session's open streams finish.
+    if (isLast) (outgoing as unknown as Http2ServerResponse).stream.session?.close()
   } else outgoing.writeHead(status, statusText || (STATUS_CODES[status] ?? ""), fields)
   return (hasContent ? writeContent(outgoing, response) : Effect.void).pipe(
     Effect.andThen(fields["connection"] === "close" ? body.linger : Effect.void),

@@ -7,7 +7,7 @@ import type { AddressInfo, Server } from "node:net"
 import { WebSocket } from "ws"
 import * as Web from "@sworm/sworm/web"
 
-interface Listening {
+export interface Listening {
   readonly port: number
   /** Stops the server, and waits for its open connections. */
   readonly stop: () => Promise<unknown>
@@ -25,7 +25,7 @@ export const listen = async (server: Server): Promise<Listening> => {
   return { port: (server.address() as AddressInfo).port, stop: () => new Promise((done) => server.close(done)) }
 }
 
-const starters = {
+export const starters = {
   "node:http": (web) => listen(createServer(web.listener).on("upgrade", web.upgrade)),
   "Deno.serve": (web) => {
     const server = Deno!.serve({ ...LOOPBACK, onListen: () => {} }, web.fetch)
