@@ -13,7 +13,7 @@ import { freePort, until } from "../../examples/server.ts"
 import { psql, startServer, withPostgres } from "../../postgres/servers.ts"
 import { Browser, type Page, withChromium } from "../../support/browser.ts"
 import { needing, onNode } from "../../support/needs.ts"
-import { timeout_ms, useProjects } from "../projects.ts"
+import { timeout_ms, tsc, useProjects } from "../projects.ts"
 import { type FrameworkServer, startFramework } from "./frameworkServer.ts"
 import { manualFiles, packages, pinned, writeProject } from "./project.ts"
 
@@ -36,7 +36,7 @@ const isolated = (line: string): string =>
   `npm_config_registry=http://127.0.0.1:${(emptyRegistry.address() as AddressInfo).port} ${line}`
 
 const run = (line: string): string => sh("package", isolated(line))
-const serve = (line: string): Promise<FrameworkServer> => startFramework(isolated(line), folder, port)
+const serve = (line: string, cwd = folder): Promise<FrameworkServer> => startFramework(isolated(line), cwd, port)
 
 /** A development server compiles each route at its first request, which can take longer than a client waits. */
 const compileRoutes = async (paths = ["/", "/chats/openapi.json", "/login"]): Promise<void> => {
@@ -92,11 +92,12 @@ interface Expectations {
   readonly hasWebSockets: boolean
   /** A development server is stopped with Ctrl+C, and reloads its pages when it returns. */
   readonly isDevelopment?: boolean
+  readonly cwd?: string
 }
 
 /** Tries a login, a call, a room, ten views, a change of user, a restart of the server, and a logout. */
-const assertChatWorks = async (line: string, { hasWebSockets, isDevelopment }: Expectations): Promise<void> => {
-  const first = await serve(line)
+const assertChatWorks = async (line: string, { cwd, hasWebSockets, isDevelopment }: Expectations): Promise<void> => {
+  const first = await serve(line, cwd)
   const page = await openAs("ada")
   await submit(page, "text", "hello")
   await shows(page, "p", "ada: hello")
@@ -114,7 +115,7 @@ const assertChatWorks = async (line: string, { hasWebSockets, isDevelopment }: E
   await page.evaluate("globalThis.isFirstLoad = true")
   const exitCode = await first.stop(isDevelopment ? "SIGINT" : "SIGTERM")
   await page.until(`document.querySelector("h2").innerText.startsWith("reconnecting")`)
-  const second = await serve(line)
+  const second = await serve(line, cwd)
   if (isDevelopment) {
     await compileRoutes()
     await page.until("!globalThis.isFirstLoad")
@@ -161,7 +162,7 @@ needing(onNode, withChromium).describe("the examples of the page on frameworks",
     writeProject(folder, port)
     run("vite build")
   })
-  beforeEach(() => void sh("package", "rm -f chat.db*"))
+  beforeEach(() => void sh("package", "rm -f chat.db* kit/chat.db*"))
   afterAll(() => void emptyRegistry.close())
 
   it.for([
@@ -171,11 +172,29 @@ needing(onNode, withChromium).describe("the examples of the page on frameworks",
     ["Express", "node express.ts"]
   ])("%s serves the chat over a WebSocket", ([, line]) => assertChatWorks(line!, { hasWebSockets: true }))
 
-  it("Fastify serves a call, a view and a room over both protocols, and closes on SIGTERM", async () => {
-    const server = await serve("node fastify.ts")
+  it.for([
+    ["Fastify", "node fastify.ts"],
+    ["Elysia", "bun elysia.ts"]
+  ])("%s serves a call, a view and a room over both protocols, and closes on SIGTERM", async ([, line]) => {
+    const server = await serve(line!)
     for (const protocol of ["websocket", "http"]) await assertClientWorks("/chats", protocol)
     assert.strictEqual(await server.stop("SIGTERM"), 0)
   })
+
+  it.for(["node", "deno run -A", "bun"])(
+    "The recipe for draining serves requests after SIGTERM with %s",
+    async (runtime) => {
+      const server = await serve(`${runtime} graceful.ts`)
+      const untilReadyIs = (status: number) =>
+        vi.waitUntil(async () => (await fetch(`${url}/ready`)).status === status, { timeout: 60_000 })
+      await untilReadyIs(200)
+      for (const protocol of ["websocket", "http"]) await assertClientWorks("/chats", protocol)
+      const exitCode = server.stop("SIGTERM")
+      await untilReadyIs(503)
+      assert.strictEqual(await (await fetch(`${url}/count`)).text(), "0")
+      assert.strictEqual(await exitCode, 0)
+    }
+  )
 
   it("Vite serves the chat over a WebSocket", () => assertChatWorks(VITE, { hasWebSockets: true, isDevelopment: true }))
 
@@ -190,6 +209,18 @@ needing(onNode, withChromium).describe("the examples of the page on frameworks",
     await page.until(`!globalThis.isFirstLoad && document.querySelector("p")`)
     await submit(page, "text", "new")
     await shows(page, "p", "bot: old", "ada says new")
+  })
+
+  describe("SvelteKit", () => {
+    const cwd = join(folder, "kit")
+    beforeAll(() => void sh("package/kit", isolated("DATABASE_URL=build.db vite build")))
+
+    it("starts no node during the build", () => assert.isFalse(existsSync(join(cwd, "build.db"))))
+    it("accepts the types of the hooks", () => void run(`node ${tsc} --project kit`))
+    it("serves the chat over a WebSocket", () =>
+      assertChatWorks(`HOST=127.0.0.1 PORT=${port} ORIGIN=${url} node server.js`, { cwd, hasWebSockets: true }))
+    it("serves the chat over HTTP in development", () =>
+      assertChatWorks(VITE, { cwd, hasWebSockets: false, isDevelopment: true }))
   })
 
   describe("next dev", () => {

@@ -14,11 +14,16 @@ export const pinned = (name: string): string => `${name}@${devDependencies[name]
 /** The packages of the examples. The frameworks are pinned here, so that a clone of Sworm doesn't install them. */
 export const packages: ReadonlyArray<string> = [
   "@hono/node-server@2.2.0",
+  "@sveltejs/adapter-node@6.0.6",
+  "@sveltejs/kit@3.7.0",
+  "@sveltejs/vite-plugin-svelte@7.4.0",
   "@types/express@5.0.6",
+  "elysia@1.4.32",
   "express@5.3.0",
   "fastify@5.12.10",
   "hono@5.0.7",
   "next@16.5.3",
+  "svelte@5.64.0",
   ...["@types/node", "@types/react", "effect", "react", "react-dom", "typescript", "vite"].map(pinned)
 ]
 
@@ -50,7 +55,7 @@ const otherFiles: Readonly<Record<string, string>> = {
   "hono-deno.js": honoOn("Deno"),
   "hono-bun.js": honoOn("Bun"),
   // `create-next-app` generates these two files. With this `include`, `next build` checks the types of all examples.
-  "tsconfig.json": JSON.stringify({ compilerOptions, include: ["**/*.ts", "**/*.tsx"] }),
+  "tsconfig.json": JSON.stringify({ compilerOptions, include: ["**/*.ts", "**/*.tsx"], exclude: ["kit"] }),
   "app/layout.tsx": "export default ({ children }: React.PropsWithChildren) => <html><body>{children}</body></html>",
   // Without this option, Next.js would ask the internet for advisories.
   "next.config.ts": "export default { experimental: { agentUpgrade: false } }",
@@ -89,10 +94,32 @@ const otherFiles: Readonly<Record<string, string>> = {
     await chats.close()`
 }
 
+/** SvelteKit has its own configuration of Vite, so its project is in the folder `kit`. */
+const pathOf = (name: string): string => /^(src\/|server\.js$)/.test(name) ? `kit/${name}` : name
+
+/** The chat's files, and a minimal project of SvelteKit. */
+const kitFiles: Readonly<Record<string, string>> = {
+  "src/lib/api.ts": manualFiles["api.ts"]!,
+  "src/lib/chats.ts": manualFiles["chats.ts"]!,
+  "src/app.html":
+    '<!doctype html><head><link rel="icon" href="data:,">%sveltekit.head%</head><div>%sveltekit.body%</div>',
+  "kit/package.json": JSON.stringify({ type: "module", dependencies: { "@sworm/sworm": "*", effect: "*" } }),
+  "kit/tsconfig.json": JSON.stringify({
+    extends: "$app/tsconfig",
+    compilerOptions: { ...compilerOptions, types: ["node", "$app/types"] },
+    include: ["src"]
+  }),
+  "kit/vite.config.js": `
+    import adapter from "@sveltejs/adapter-node"
+    import { sveltekit } from "@sveltejs/kit/vite"
+
+    export default { plugins: [sveltekit({ adapter: adapter() })], server: { fs: { allow: ["../node_modules"] } } }`
+}
+
 /** Writes all files. The servers listen at `port` instead of the manual's 3000. */
 export const writeProject = (folder: string, port: number): void => {
-  for (const [name, code] of Object.entries({ ...manualFiles, ...otherFiles })) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), code.replace(/\b3000\b/, `${port}`))
+  for (const [name, code] of Object.entries({ ...manualFiles, ...otherFiles, ...kitFiles })) {
+    mkdirSync(dirname(join(folder, pathOf(name))), { recursive: true })
+    writeFileSync(join(folder, pathOf(name)), code.replace(/\b3000\b/, `${port}`))
   }
 }
