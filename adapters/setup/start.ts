@@ -8,7 +8,7 @@ import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { errorForMistakes } from "../../src/util/setupMistakes.ts"
-import { NodeDrains, runDrainStep, type ServerDrain } from "../internal/httpServer/drains.ts"
+import { NodeDrains, runDrainStep, type ServerDrain } from "../../src/util/serverDrains.ts"
 import {
   type AbortOptions,
   type CallPromise,
