@@ -93,10 +93,15 @@ interface Expectations {
   /** A development server is stopped with Ctrl+C, and reloads its pages when it returns. */
   readonly isDevelopment?: boolean
   readonly cwd?: string
+  /** An error that the framework logs for a reason of its own. */
+  readonly knownError?: string
 }
 
 /** Tries a login, a call, a room, ten views, a change of user, a restart of the server, and a logout. */
-const assertChatWorks = async (line: string, { cwd, hasWebSockets, isDevelopment }: Expectations): Promise<void> => {
+const assertChatWorks = async (
+  line: string,
+  { cwd, hasWebSockets, isDevelopment, knownError = "" }: Expectations
+): Promise<void> => {
   const first = await serve(line, cwd)
   const page = await openAs("ada")
   await submit(page, "text", "hello")
@@ -134,7 +139,7 @@ const assertChatWorks = async (line: string, { cwd, hasWebSockets, isDevelopment
     page.errors.filter((error) => !/^(Failed to load resource|WebSocket connection)/.test(error)),
     []
   )
-  for (const server of [first, second]) assert.notMatch(server.output(), /warn|error/i)
+  for (const server of [first, second]) assert.notMatch(server.output().replaceAll(knownError, ""), /warn|error/i)
 }
 
 /** Lets the page's copy of Sworm start the node for the routes' copy, and then the other way round. */
@@ -220,7 +225,13 @@ needing(onNode, withChromium).describe("the examples of the page on frameworks",
     it("serves the chat over a WebSocket", () =>
       assertChatWorks(`HOST=127.0.0.1 PORT=${port} ORIGIN=${url} node server.js`, { cwd, hasWebSockets: true }))
     it("serves the chat over HTTP in development", () =>
-      assertChatWorks(VITE, { cwd, hasWebSockets: false, isDevelopment: true }))
+      assertChatWorks(VITE, {
+        cwd,
+        hasWebSockets: false,
+        isDevelopment: true,
+        // SvelteKit's `getRequest` throws this error if a client disconnects while Vite is still loading the hooks.
+        knownError: "TypeError: Response body object should not be disturbed or locked"
+      }))
   })
 
   describe("next dev", () => {
