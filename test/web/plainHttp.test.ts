@@ -70,3 +70,24 @@ itVirtual("Only requests that no handler has seen are marked as not begun", () =
       assert.deepStrictEqual([status, headers["sworm-refused"]], expected)
     }
   }))
+
+itVirtual("An idempotency key that is reused with another payload gets status 409", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* asking((yield* startFeeds).layer())
+    const responses = yield* Effect.forEach([1, 1, 2], (cents) => ask("POST /feeds/a/Pay", { body: { id: "x", cents } }))
+    assert.deepStrictEqual(responses.map(({ status }) => status), [204, 204, 409])
+  }))
+
+itVirtual("The OpenAPI document lists the methods and statuses of each message", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* asking((yield* startFeeds).layer())
+    const { paths } = JSON.parse((yield* ask("GET /feeds/openapi.json")).text)
+    const operationsOf = (tag: string) => paths[`/feeds/{name}/${tag}`]
+    const methods = ["Post", "Find", "Events", "Filtered"].map((tag) => Object.keys(operationsOf(tag)).sort().join())
+    assert.deepStrictEqual(methods, ["post", "get,post", "get,post", "post"])
+    const common = ["400", "403", "404", "500", "502", "503", "504"]
+    assert.hasAllKeys(operationsOf("Post").post.responses, [...common, "200", "413", "415", "422"])
+    assert.hasAllKeys(operationsOf("Pay").post.responses, [...common, "204", "409", "413", "415"])
+    assert.hasAllKeys(operationsOf("Find").get.responses, [...common, "200"])
+    assert.hasAllKeys(operationsOf("Count").get.responses["200"].content, ["text/event-stream"])
+  }))

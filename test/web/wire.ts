@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer"
 import { STATUS_CODES } from "node:http"
 import { connect } from "node:net"
+import type { Duplex } from "node:stream"
 
 export const head = (line: string, ...fields: ReadonlyArray<string>): string =>
   [`${line} HTTP/1.1`, "host: here", ...fields, "\r\n"].join("\r\n")
@@ -70,11 +71,11 @@ const FREE = ["date", "keep-alive", "transfer-encoding"]
 
 /** Sends each step once the one before has its response. */
 export const converse = async (
-  port: number,
+  portOrSocket: number | Duplex,
   steps: ReadonlyArray<Step>,
   { showsConnection = false } = {}
 ): Promise<ReadonlyArray<Seen>> => {
-  const socket = connect(port, "127.0.0.1")
+  const socket: Duplex = typeof portOrSocket === "number" ? connect(portOrSocket, "127.0.0.1") : portOrSocket
   let [text, isClosed, onChange] = ["", false, (): void => {}]
   socket.on("data", (data: Buffer) => (text += data.toString("latin1"), onChange()))
   for (const event of ["error", "end", "close"]) socket.on(event, () => (isClosed = true, onChange()))
