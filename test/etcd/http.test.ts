@@ -57,7 +57,8 @@ describe("the gateway over HTTP", () => {
     it.effect(`reports ${title} as ${reason}, and a write ${mayHaveRun ? "may have" : "has not"} run`, () =>
       Effect.gen(function* () {
         const failure = yield* Effect.flip(gatewayWith(outcome).post(endpoint, write))
-        const errorOf = (isRepeatable: boolean): object => toError(failure, { endpoint, isRepeatable, operation: "put" })
+        const errorOf = (isRepeatable: boolean): object =>
+          toError(failure, { endpoint, isRepeatable, operation: "put" })
         assert.include(errorOf(false), { reason, isUnknown: mayHaveRun })
         assert.include(errorOf(true), { reason, isUnknown: false })
       }))

@@ -1,42 +1,10 @@
 // `stored` lists the same names on a strict backend as on gossip, from the registry and from a store beside it.
 import { assert, describe } from "@effect/vitest"
-import { Context, Effect, Layer, Schema, Scope, Stream } from "effect"
-import { Membership, Memory, Process, Registry, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
-import { Buffer } from "node:buffer"
+import { Effect, Layer, Stream } from "effect"
+import { Memory, Registry } from "@sworm/sworm"
 import { ColdStorageThreshold, CoolAfterMs } from "../../src/node/directory/coldStorageManager.ts"
 import { itVirtual } from "../support/virtualTime.ts"
-import { harnessOn } from "./nodes.ts"
-
-const Lot = Process.make("Lot", { protocol: [] })
-const Hall = Process.make("Hall", { protocol: [] })
-const metadata = Schema.Struct({ price: Schema.BigInt })
-class Lots extends Sworm.Service<Lots>()("Lots", { processes: [Lot, Hall], names: "durable", metadata }) {}
-const implementation = { init: () => Effect.void, handlers: {} }
-const Hosting = Lots.layer.pipe(Layer.provide([Lots.toLayer(Lot, implementation), Lots.toLayer(Hall, implementation)]))
-
-const inOrder = (names: ReadonlyArray<string>) =>
-  names.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
-const namesOf = <E>(entries: Stream.Stream<{ readonly name: string }, E>) =>
-  Stream.runCollect(Stream.map(entries, ({ name }) => name))
-
-const partsOf = (context: Context.Context<Lots | Registry.Registry>) => ({
-  lots: Context.get(context, Lots),
-  stored: Context.get(context, Registry.Registry).stored!
-})
-
-/** Returns a function that starts the nodes of one cluster. */
-const onEtcd = Effect.gen(function* () {
-  const etcd = yield* Etcd.EtcdMemory.make
-  const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis" }))
-  return Effect.fnUntraced(function* (id: string, app: Layer.Layer<Lots, never, Sworm.Backend> = Hosting) {
-    const scope = yield* Scope.fork(yield* Effect.scope)
-    const { kill, services } = yield* Scope.provide(harness.start({ id, seeds: [] }), scope)
-    yield* Context.get(services, Membership.Membership).awaitSynced
-    const layer = Layer.fresh(Layer.provideMerge(app, Layer.succeedContext(services)))
-    return { ...partsOf(yield* Layer.buildWithScope(layer, scope)), kill: kill! }
-  })
-})
+import { Hall, Hosting, inOrder, Lot, Lots, namesOf, onEtcd, partsOf } from "./storedFixtures.ts"
 
 const backends = {
   gossip: Effect.map(Layer.build(Layer.fresh(Layer.provideMerge(Hosting, Memory.layerTest))), partsOf),
@@ -118,15 +86,4 @@ describe("on a strict backend", () => {
         assert.include((yield* Effect.flip(caller.stored.page("Ltos"))).message, "no node that keeps")
       })
   )
-
-  itVirtual("a page is complete although 850 deleted names precede it", () =>
-    Effect.gen(function* () {
-      const { lots, stored } = yield* (yield* onEtcd)("a")
-      const names = Array.from({ length: 900 }, (_, at) => `lot ${String(at * 7 % 900).padStart(3, "0")}`)
-      yield* lots.registerAll(Lot, names.map((name) => ({ name, args: {} })))
-      const all = inOrder(names)
-      assert.deepStrictEqual(yield* namesOf(lots.stored()), all)
-      yield* lots.unregisterAll(all.slice(0, 850))
-      assert.deepStrictEqual((yield* stored.page("Lots")).map(({ name }) => name), all.slice(850))
-    }))
 })

@@ -1,6 +1,6 @@
 // The HTTP server's handling of requests, over connections in memory.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, References } from "effect"
+import { Effect, Fiber } from "effect"
 import { HttpRouter } from "effect/http"
 import { createServer } from "node:http"
 import { vi } from "vitest"
@@ -29,13 +29,16 @@ const serve = Effect.fnUntraced(function* (isLeaving: boolean = false) {
   yield* Effect.addFinalizer(() => Effect.sync(() => sockets.terminateAll()))
   const server = createServer(onlyWebSockets)
     .on("request", (incoming, outgoing) => serveRequest(host, incoming, outgoing, new IncomingBody(incoming)))
-    .on("checkContinue", (incoming, outgoing) =>
-      serveRequest(host, incoming, outgoing, new IncomingBody(incoming, () => outgoing.writeContinue())))
+    .on(
+      "checkContinue",
+      (incoming, outgoing) =>
+        serveRequest(host, incoming, outgoing, new IncomingBody(incoming, () => outgoing.writeContinue()))
+    )
     .on("upgrade", (incoming, stream, head) => serveUpgrade(host, sockets, { incoming, stream, head }))
   const send = (...steps: ReadonlyArray<Step>) =>
     Effect.promise(() => converse(connectTo(server), steps, { showsConnection: true }))
   return { interruptAll, noted, requests, send, server }
-}, Effect.provideService(References.MinimumLogLevel, "None"))
+})
 
 describe("the HTTP server", () => {
   for (const [title, steps, expected] of conversations) {
@@ -71,17 +74,20 @@ describe("the HTTP server", () => {
     }))
 
   for (const path of ["/endless", "/endless/stream"]) {
-    it.effect.each(["the client disconnects", "the server stops"])(`interrupts ${path} when %s`, (event) =>
-      Effect.gen(function* () {
-        const { interruptAll, noted, requests, server } = yield* serve()
-        const client = connectTo(server)
-        client.write(get(path))
-        yield* until(() => noted.includes(`begun ${path}`))
-        assert.isFalse(requests.isIdle)
-        if (event === "the server stops") yield* interruptAll
-        else client.destroy()
-        yield* until(() => noted.includes(`closed ${path}`) && requests.isIdle)
-      }))
+    it.effect.each(["the client disconnects", "the server stops"])(
+      `interrupts ${path} when %s`,
+      (event) =>
+        Effect.gen(function* () {
+          const { interruptAll, noted, requests, server } = yield* serve()
+          const client = connectTo(server)
+          client.write(get(path))
+          yield* until(() => noted.includes(`begun ${path}`))
+          assert.isFalse(requests.isIdle)
+          if (event === "the server stops") yield* interruptAll
+          else client.destroy()
+          yield* until(() => noted.includes(`closed ${path}`) && requests.isIdle)
+        })
+    )
   }
 
   for (const [path, expected] of socketExchanges) {
@@ -98,19 +104,22 @@ describe("the HTTP server", () => {
   }
 })
 
-itVirtual("a server is idle only after all requests have ended, and no more are arriving", () =>
-  Effect.gen(function* () {
-    const requests = new ActiveRequests()
-    const [endFirst, endSecond] = [requests.begin(), requests.begin()]
-    const idle = yield* Effect.forkChild(requests.untilIdle)
-    endFirst()
-    endFirst()
-    yield* Effect.sleep("1 minute")
-    endSecond()
-    for (const pauseMs of [50, 400, 400, 400]) {
-      yield* Effect.sleep(pauseMs)
-      assert.isUndefined(idle.pollUnsafe())
-      requests.begin()()
-    }
-    yield* Effect.timeout(Fiber.join(idle), "2 seconds")
-  }))
+itVirtual(
+  "a server is idle only after all requests have ended, and no more are arriving",
+  () =>
+    Effect.gen(function* () {
+      const requests = new ActiveRequests()
+      const [endFirst, endSecond] = [requests.begin(), requests.begin()]
+      const idle = yield* Effect.forkChild(requests.untilIdle)
+      endFirst()
+      endFirst()
+      yield* Effect.sleep("1 minute")
+      endSecond()
+      for (const pauseMs of [50, 400, 400, 400]) {
+        yield* Effect.sleep(pauseMs)
+        assert.isUndefined(idle.pollUnsafe())
+        requests.begin()()
+      }
+      yield* Effect.timeout(Fiber.join(idle), "2 seconds")
+    })
+)

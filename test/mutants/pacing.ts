@@ -74,7 +74,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       "const MAX_CONCURRENT_WAKES = 256",
       "const MAX_CONCURRENT_WAKES = Infinity"
     ),
-    test: ["test/engine/storage/names/groups.test.ts", "reaches all members, however long waking them takes"]
+    test: ["test/engine/storage/names/groups.long.test.ts", "reaches all members, however long waking them takes"]
   },
   {
     id: "waking-member-left-out",

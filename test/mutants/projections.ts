@@ -1,7 +1,7 @@
 /** Mutants of projections. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const TESTS = "test/projection/cluster.long.test.ts"
+const TESTS = "test/projection/cluster.test.ts"
 const rule = "projections"
 
 export const projectionMutants: ReadonlyArray<Mutant> = [
@@ -50,7 +50,7 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     what: "a rebuild skips a process that keeps committing",
     rule,
     edits: edit("src/storage/indexes/builder.ts", "rows.addMarker(prefix, name)", "Effect.void"),
-    test: [TESTS, "of a busy process"]
+    test: ["test/projection/cluster.long.test.ts", "of a busy process"]
   },
   {
     id: "projection-trusts-failed-function",
@@ -64,6 +64,6 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     what: "a writer doesn't check whether a deploy has exchanged its table",
     rule,
     edits: edit("src/storage/projections/tableAccess.ts", "yield* checkSample(this.#writing)", ""),
-    test: [TESTS, "from a wrong table"]
+    test: ["test/projection/cluster.long.test.ts", "from a wrong table"]
   }
 ]

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const TESTS = "test/engine/storage/data/reads.test.ts"
-const LARGE = "test/engine/storage/data/largeValues.test.ts"
+const LARGE = "test/engine/storage/data/largeValues.long.test.ts"
 const rule = "collections"
 
 export const readMutants: ReadonlyArray<Mutant> = [

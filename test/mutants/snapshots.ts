@@ -108,7 +108,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "the source of a move drops the state before the target serves",
     rule: "R6",
     edits: edit("src/handoff/source.ts", "withState ? packImage(", "false ? packImage("),
-    test: ["test/engine/handoff/lossAtEachStep.test.ts", "is lost at any step of a move"]
+    test: ["test/engine/handoff/lossAtEachStep.long.test.ts", "is lost at any step of a move"]
   },
   {
     id: "debts-not-settled",

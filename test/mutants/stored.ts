@@ -142,7 +142,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       'instance.registrations)) return "end"',
       'instance.registrations)) return "replace"'
     ),
-    test: ["test/protocol/rows.test.ts", "nothing is lost or revived"]
+    test: ["test/protocol/rows.long.test.ts", "nothing is lost or revived"]
   },
   {
     id: "repeated-register-unstored",

@@ -2,12 +2,12 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ownTurns = "test/engine/process/turns/selfTurns.test.ts"
-const cluster = "test/workflow/cluster.long.test.ts"
+const cluster = "test/workflow/cluster.test.ts"
 const compensations = "test/workflow/compensations.test.ts"
 const innocents = "test/workflow/innocents.test.ts"
 const reasons = "test/workflow/reasons.test.ts"
 const timeouts = "test/workflow/timeouts.test.ts"
-const engine = "test/workflow/engine.long.test.ts"
+const engine = "test/workflow/engine.test.ts"
 
 export const workflowMutants: ReadonlyArray<Mutant> = [
   {
@@ -166,7 +166,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a takeover after an outage of the store counts as a death",
     rule: "workflows",
     edits: edit("src/supervisor/probations.ts", "followsOutage(core, suspicion)", "false"),
-    test: [innocents, "database outages put no"]
+    test: ["test/workflow/innocents.long.test.ts", "database outages put no"]
   },
   {
     id: "no-early-retry",

@@ -3,12 +3,11 @@ import { Effect, Layer, Schema } from "effect"
 import { describe, expect, it } from "vitest"
 import { Index, Process, Sworm } from "@sworm/sworm"
 import * as Projection from "@sworm/sworm/projection"
-import { TestCluster } from "@sworm/sworm/testing"
 import { hashOfSchema } from "../../adapters/projection/identity.ts"
 import { TIMEOUT_MS } from "../engine/support.ts"
-import { billing, MemoryTable, namesOf, projectedProgram } from "./billing.ts"
+import { billing, MemoryTable, projectedProgram } from "./billing.ts"
+import { NAMES, withRows } from "./identityFixtures.ts"
 
-const NAMES = namesOf(5)
 const times = (factor: number, version?: number) =>
   projectedProgram((total) => ({ total: factor * total }), { version })
 const totalsOf = (total: number) => Object.fromEntries(NAMES.map((name) => [name, total]))
@@ -16,20 +15,6 @@ const whyNotCaughtUp = Effect.map(
   Effect.flip(Projection.caughtUp(billing.Billing, billing.Report, { timeout: "15 seconds" })),
   ({ message }) => message
 )
-
-type Cluster = TestCluster.Cluster<InstanceType<typeof billing.Billing>>
-
-/** Runs a test after the table has got one row for each of `NAMES`. */
-const withRows = (
-  backend: TestCluster.BackendName,
-  test: (cluster: Cluster, table: MemoryTable) => Generator<Effect.Effect<unknown, unknown>, void>
-): Promise<void> => {
-  const table = new MemoryTable()
-  return TestCluster.run(billing.writingTo(table), { backend, nodes: ["a", "b"] }, function* (cluster) {
-    yield* cluster.on("a", Effect.andThen(billing.add(...NAMES), billing.caughtUp))
-    yield* test(cluster, table)
-  })
-}
 
 describe.each(["gossip", "postgres"] as const)("a projection on %s", { timeout: TIMEOUT_MS }, (backend) => {
   it("rebuilds itself for a new version when all hosts have it, and again after the rollback", () =>
@@ -106,21 +91,6 @@ describe("a projection", { timeout: TIMEOUT_MS }, () => {
       yield* cluster.on("a", billing.rebuild({ deleteUnknown: true }))
       expect(wrong.totals).toEqual(totalsOf(10))
     }))
-
-  it.each([30, 300])(
-    "writes a backlog of %i rows in batches after an outage",
-    (count) =>
-      withRows("postgres", function* (cluster, table) {
-        table.before = () => Effect.fail("down")
-        yield* cluster.on("a", billing.add(...namesOf(count)))
-        yield* cluster.advance("2 minutes")
-        let writeCount = 0
-        table.before = () => Effect.sync(() => writeCount++)
-        yield* cluster.advance("1 minute")
-        yield* cluster.on("a", billing.caughtUp)
-        expect([table.rows.size, writeCount <= 2 * Math.log2(count)]).toEqual([count, true])
-      })
-  )
 
   it("rejects a version that is neither a number nor a short string", () => {
     for (const version of [{}, "x".repeat(101)]) {

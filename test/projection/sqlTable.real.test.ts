@@ -15,7 +15,10 @@ const same = assert.deepStrictEqual
 const postgres = Layer.unwrap(Effect.map(startServer(), ({ url }) => Postgres.layerSqlClient({ url })))
 
 describe("a table in PostgreSQL", () => {
-  sqlTableCases("PostgreSQL", (title, effect) => needing(withPostgres).live(title, () => Effect.provide(effect, postgres), timeout_ms))
+  sqlTableCases(
+    "PostgreSQL",
+    (title, effect) => needing(withPostgres).live(title, () => Effect.provide(effect, postgres), timeout_ms)
+  )
 })
 
 needing(withPostgres).live(

@@ -5,5 +5,8 @@ import { layerSqliteClient } from "../sql/clients.ts"
 import { sqlTableCases } from "./sqlTableCases.ts"
 
 describe("a table in SQLite", () => {
-  sqlTableCases("SQLite", (title, effect) => it.effect(title, () => Effect.provide(effect, layerSqliteClient(":memory:"))))
+  sqlTableCases(
+    "SQLite",
+    (title, effect) => it.effect(title, () => Effect.provide(effect, layerSqliteClient(":memory:")))
+  )
 })

@@ -69,18 +69,17 @@ export const conversations: ReadonlyArray<readonly [string, ReadonlyArray<Step>,
 
 /** Requests whose bodies would block the connection, and the status of each response. */
 export const blockingBodies: ReadonlyArray<readonly [string, string, number]> = [
-      ["is too large", post("/limited", "x".repeat(900_000)), 413],
-      ["nobody reads", post("/text", "x".repeat(900_000)), 200],
-      ["the client has not sent yet", head("POST /text", "content-length: 3", "expect: 100-continue"), 200]
-    ]
+  ["is too large", post("/limited", "x".repeat(900_000)), 413],
+  ["nobody reads", post("/text", "x".repeat(900_000)), 200],
+  ["the client has not sent yet", head("POST /text", "content-length: 3", "expect: 100-continue"), 200]
+]
 
 /** What a WebSocket receives after it has sent "hello", followed by its close code. */
 export const socketExchanges: ReadonlyArray<readonly [string, string]> = [
-    ["/socket/echo", "hello 1000"],
-    ["/api/socket/echo", "hello 1000"],
-    ["/socket/with", "hello 1000"],
-    ["/socket/all", "a <b> 4000"],
-    ["/socket/channel", "a b 4001"],
-    ["/socket/die", "1011"]
-  ]
-
+  ["/socket/echo", "hello 1000"],
+  ["/api/socket/echo", "hello 1000"],
+  ["/socket/with", "hello 1000"],
+  ["/socket/all", "a <b> 4000"],
+  ["/socket/channel", "a b 4001"],
+  ["/socket/die", "1011"]
+]

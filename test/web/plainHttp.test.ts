@@ -74,7 +74,10 @@ itVirtual("Only requests that no handler has seen are marked as not begun", () =
 itVirtual("An idempotency key that is reused with another payload gets status 409", () =>
   Effect.gen(function* () {
     const { ask } = yield* asking((yield* startFeeds).layer())
-    const responses = yield* Effect.forEach([1, 1, 2], (cents) => ask("POST /feeds/a/Pay", { body: { id: "x", cents } }))
+    const responses = yield* Effect.forEach(
+      [1, 1, 2],
+      (cents) => ask("POST /feeds/a/Pay", { body: { id: "x", cents } })
+    )
     assert.deepStrictEqual(responses.map(({ status }) => status), [204, 204, 409])
   }))
 

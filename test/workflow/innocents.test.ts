@@ -1,7 +1,7 @@
-// A healthy execution needs no operator after kills of its node, or outages of the store.
+// A healthy execution needs no operator after kills of its node.
 import { assert, it } from "@effect/vitest"
 import { KEY, untilResult } from "./support.ts"
-import { Load, MINUTE, open } from "./suspects.ts"
+import { Load, open } from "./suspects.ts"
 
 it("a healthy execution continues 5 seconds into a quarantine for five kills, and a failed one isn't rerun", async () => {
   const { cluster, logs, notes, start } = await open("strict")
@@ -19,19 +19,3 @@ it("a healthy execution continues 5 seconds into a quarantine for five kills, an
   await cluster.get("a", untilResult(Load, id, "Complete"))
   assert.deepStrictEqual([notes.count("one is done"), notes.count("fails")], [1, 1])
 })
-
-it.each([["refusing", 6000], ["silent", 6000], ["silent", 10_000]] as const)(
-  "database outages put no execution in quarantine: %s for %i ms",
-  async (away, ms) => {
-    const { cluster, notes, start } = await open("strict", "abc")
-    await start("x")
-    for (let outages = 0; outages < 8; outages++) {
-      await cluster.until("it runs", () => notes.count("x") > outages || notes.count("x is done") > 0)
-      assert.notMatch(cluster.warnings.join("\n"), /quarantine|is suspected/)
-      cluster.world.stores.change({ away })
-      await cluster.pass(ms)
-      cluster.world.stores.heal()
-    }
-    await cluster.until("it ends", () => notes.count("x is done") > 0, MINUTE)
-  }
-)

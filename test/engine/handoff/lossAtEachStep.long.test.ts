@@ -21,3 +21,13 @@ describe("[D6] if nodes are lost at any step of a move", { timeout: 4 * TIMEOUT_
     }
   )
 })
+
+describe("[D6] if the target node is lost at any step of a move", { timeout: 4 * TIMEOUT_MS }, () => {
+  it("a process that stores nothing ends up with one running instance", async () => {
+    for (const afterMs of STEPS_MS) {
+      const journeyed = await journey(Plain, ["target"], afterMs)
+      // a target that is lost when it serves took the state with it
+      check(journeyed, journeyed.movedMs === undefined && !journeyed.served)
+    }
+  })
+})

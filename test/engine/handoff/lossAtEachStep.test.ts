@@ -1,4 +1,4 @@
-// Moves whose caller gives up, or whose target is lost, at each step: one copy runs afterwards, and each call is executed
+// Moves whose caller gives up at each step: one copy runs afterwards, and each call is executed
 // at most once and in order.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schedule } from "effect"
@@ -43,15 +43,5 @@ describe("[D6] a move whose caller is interrupted", { timeout: TIMEOUT_MS }, () 
       assert.deepStrictEqual(await cluster.get("a", (journeys) => journeys.call(Plain, "one", "Get", undefined)), ops)
     }
     assert.strictEqual(moved.size, 2, "the steps cover all of it")
-  })
-})
-
-describe("[D6] if the target node is lost at any step of a move", { timeout: 4 * TIMEOUT_MS }, () => {
-  it("a process that stores nothing ends up with one running instance", async () => {
-    for (const afterMs of STEPS_MS) {
-      const journeyed = await journey(Plain, ["target"], afterMs)
-      // a target that is lost when it serves took the state with it
-      check(journeyed, journeyed.movedMs === undefined && !journeyed.served)
-    }
   })
 })

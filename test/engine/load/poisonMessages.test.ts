@@ -1,97 +1,16 @@
 /** Tests a stored message whose handler kills its node: the quarantine of its receiver, and the way out. */
-import { Effect, Layer, Queue, Ref, Schema, Stream } from "effect"
-import { Rpc } from "effect/rpc"
+import { Effect, Stream } from "effect"
 import { describe, expect, it } from "vitest"
-import { Process, Sends, Sworm } from "@sworm/sworm"
-import * as Inbox from "@sworm/sworm/inbox"
-import { TestCluster } from "@sworm/sworm/testing"
 import { returnSend } from "../../support/operator.ts"
-import { steer, TIMEOUT_MS } from "../support.ts"
+import { TIMEOUT_MS } from "../support.ts"
+import { Account, awaitQuarantine, Billing, Jobs, Office, RECEIVER, withPoison } from "./poisonMessagesFixtures.ts"
 
-const Log = Rpc.make("Log", { success: Schema.Array(Schema.String) })
-const Account = Process.make("Account", {
-  state: Schema.Array(Schema.String),
-  idleTimeout: "1 second",
-  protocol: [Rpc.make("Job", { payload: { id: Schema.String } }), Log]
-})
-const Office = Process.make("Office", {
-  state: Schema.Array(Schema.String),
-  protocol: [Rpc.make("Order", { payload: { ids: Schema.Array(Schema.String) } }), Log]
-})
-class Billing
-  extends Sworm.Service<Billing>()("Billing", { processes: [Account, Office], durable: true, placement: steer }) {}
-const Jobs = Inbox.of(Billing.receiver(Account))
-
-const RECEIVER = "acme@b"
 const IDS = ["before", "poison", "after"]
-
-/** Runs a test in which the handler of the job "poison" kills its node, and each killed node restarts. */
-const withPoison = (
-  backend: TestCluster.BackendName,
-  test: (
-    cluster: TestCluster.Cluster<Billing | Layer.Success<typeof Jobs.layer>>,
-    deaths: ReadonlyArray<string>
-  ) => Generator<Effect.Effect<unknown, unknown>, void, never>
-) => {
-  const dyingNodes = Effect.runSync(Queue.unbounded<string>())
-  const handlers = Layer.merge(
-    Billing.toLayer(Account, {
-      init: () => Effect.succeed([]),
-      handlers: {
-        Job: ({ id }, { node, state }) =>
-          id === "poison"
-            ? Effect.andThen(Queue.offer(dyingNodes, node), Effect.never)
-            : Ref.update(state, (ids) => [...ids, id]),
-        Log: (_, { state }) => Ref.get(state)
-      }
-    }),
-    Billing.toLayer(Sends.from(Office, [Account]), {
-      init: () => Effect.succeed([]),
-      handlers: {
-        Order: ({ ids }, self) =>
-          Effect.forEach(ids, (id) => self.send(Account, RECEIVER, "Job", { id }, { start: {} }), { discard: true }),
-        Log: (_, { state }) => Ref.get(state)
-      },
-      returned: ({ payload, reason }, { state }) =>
-        Ref.update(state, (lines) => [...lines, `${JSON.stringify(payload)} ${reason}`])
-    })
-  )
-  const Live = Layer.provide(Layer.merge(Billing.layer, Jobs.layer), handlers)
-  return TestCluster.run(Live, { backend, nodes: ["a", "b"], timeLimit: "3 minutes" }, function* (cluster) {
-    const deaths: Array<string> = []
-    yield* Effect.forkScoped(Effect.forever(Effect.gen(function* () {
-      const node = yield* Queue.take(dyingNodes)
-      deaths.push(node)
-      yield* cluster.kill(node)
-      yield* Effect.forkScoped(Effect.delay(Effect.exit(cluster.add(node)), "2 seconds"))
-    })))
-    yield* Effect.gen(() => test(cluster, deaths))
-  })
-}
-
-const pausesIn = (
-  warnings: ReadonlyArray<string>
-) => [...new Set(warnings.flatMap((line) => line.match(/sends to it wait for (\d+ minutes)/)?.[1] ?? []))]
-
-const awaitQuarantine = (cluster: Pick<TestCluster.Cluster<never>, "eventually" | "nodes" | "warnings">) =>
-  cluster.eventually(
-    Effect.sync(() => expect([pausesIn(cluster.warnings), cluster.nodes.length]).toEqual([["5 minutes"], 2]))
-  )
 
 describe.each(["gossip", "postgres"] as const)(
   "on %s, a message that kills its node",
   { timeout: TIMEOUT_MS },
   (backend) => {
-    it("costs one more node after each pause, and the pause doubles", () =>
-      withPoison(backend, function* (cluster, deaths) {
-        yield* cluster.on("a", Jobs.send(RECEIVER, "Job", { id: "poison" }, { id: "poison", start: {} }))
-        yield* awaitQuarantine(cluster)
-        const { length: deathsBefore } = deaths
-        expect(deathsBefore).toBeLessThanOrEqual(5)
-        yield* cluster.advance("6 minutes")
-        expect([deaths.length - deathsBefore, pausesIn(cluster.warnings)]).toEqual([1, ["5 minutes", "10 minutes"]])
-      }))
-
     it("is returned to its sender on request, and the sends around it arrive", () =>
       withPoison(backend, function* (cluster, deaths) {
         const billing = cluster.client(Billing)

@@ -1,21 +1,13 @@
 // PROTOCOL R10 and R12: when tombstones and marks of erased keys are dropped, and what is visible of a name meanwhile.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { Registry } from "@sworm/sworm"
 import { Replication } from "../../../adapters/gossip/replication/replication.ts"
 import { NameSlot } from "../../../src/node/directory/nameSlot.ts"
 import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { decodeSync, encodeSync } from "../../../adapters/gossip/frames.ts"
 import type { Peer, Transport } from "../../../src/Transport.ts"
-import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
-
-const clusterOf = (): EngineCluster<Things> =>
-  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { settings: { tombAge: "1 second" } })
-
-const tombsAt = (cluster: EngineCluster<Things>, id: string) =>
-  cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)?.tombs
+import { Thing, TIMEOUT_MS } from "../support.ts"
+import { clusterOf, tombsAt } from "./tombstoneRemovalFixtures.ts"
 
 describe("the deletion record (tombstone) of a name", () => {
   it("[R10] [H4] is kept, however old, until all nodes have it, also those that are declared dead", async () => {
@@ -46,17 +38,6 @@ describe("the deletion record (tombstone) of a name", () => {
     await cluster.get("a", (things) => things.unregister("one@a"))
     await cluster.until("nothing of it is left", () => ["a", "b"].every((id) => tombsAt(cluster, id) === 0))
     assert.isAbove(await register(), last)
-  }, TIMEOUT_MS)
-
-  it("[R10] is dropped even if thousands are due together, and dropping them takes several time slices", async () => {
-    const cluster = clusterOf()
-    await cluster.form("a", "b")
-    const names = Array.from({ length: 2000 }, (_, at) => `thing-${at}@a`)
-    await cluster.get("a", (things) => things.registerAll(Thing, names.map((name) => ({ name, args: { start: 0 } }))))
-    await cluster.get("a", (things) => things.unregisterAll(names))
-    assert.strictEqual(tombsAt(cluster, "a"), names.length)
-    await cluster.until("none is left", () => ["a", "b"].every((id) => tombsAt(cluster, id) === 0))
-    assert.deepStrictEqual(cluster.running(), [])
   }, TIMEOUT_MS)
 })
 

@@ -1,7 +1,6 @@
 // PROTOCOL R11: a node returns that was away for longer than any other remembers.
 import { it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
-import { churn, listen } from "../forgetful.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
@@ -32,35 +31,6 @@ it(
       cluster.running().length === 0 && cluster.world.ready.every(({ id }) => cluster.names(id).length === 0)
     await cluster.until("all are one, without it", () => cluster.isTogether() && isGone())
     await cluster.always("it stays ended", isGone, 10_000)
-  },
-  TIMEOUT_MS
-)
-
-it.each(
-  [
-    ["after forgetAfter", { forgetAfter: "30 seconds" }],
-    ["early", { maxTombs: 0, tombAge: "5 seconds" }]
-  ] as const
-)(
-  "[R11] a process that waits for its quorum survives if its node is evicted (%s) and returns immediately",
-  async (_, settings) => {
-    for (let seed = 1; seed <= 6; seed++) {
-      const things = thingsOf(new Stage(), { placement: Placement.quorum(2) })
-      const cluster = new EngineCluster<Things>(things, { seed, settings: { ...settings, onReturn: "stop" } })
-      await cluster.form("a", "b")
-      const names = ["one", "two", "three", "four", "five", "six"]
-      for (const name of names) await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))
-      await churn(cluster, "a", 10)
-      const evicted = listen(cluster, "a")
-      cluster.world.hold("b", true)
-      await cluster.until("b is dead", () => cluster.status("a", "b") === "dead")
-      await cluster.until("b is evicted", () => evicted.length > 0 || cluster.status("a", "b") === undefined)
-      cluster.world.hold("b", false)
-      await cluster.untilLasting(
-        "all run again",
-        () => cluster.isTogether() && cluster.running().length === names.length
-      )
-    }
   },
   TIMEOUT_MS
 )

@@ -19,7 +19,10 @@ const rejectionOf = (promise: Promise<unknown>): Effect.Effect<unknown> =>
 describe.for(protocols)("the client with promises over %s", (protocol) => {
   const start = Effect.gen(function* () {
     const sworm = yield* node
-    const routes = Web.layer(Rooms, RoomApi, { path: "/rooms", allow: ({ name }) => Effect.succeed(name !== "private") })
+    const routes = Web.layer(Rooms, RoomApi, {
+      path: "/rooms",
+      allow: ({ name }) => Effect.succeed(name !== "private")
+    })
     const wire = yield* Wire.make(yield* Effect.provideService(serverOf(routes), Rooms, sworm))
     const scope = yield* Scope.fork(yield* Effect.scope)
     const headers = { authorization: "ada", "x-address": "forged" }
@@ -54,40 +57,47 @@ describe.for(protocols)("the client with promises over %s", (protocol) => {
       assert.notInclude(wire.received.join(""), SECRET)
     }))
 
-  itVirtual("interrupts the handler of an aborted call, and sends no call that is already aborted", () =>
-    Effect.gen(function* () {
-      const { isBusy, kitchen, untilBusy } = yield* start
-      const controller = new AbortController()
-      const { signal } = controller
-      const rejection = rejectionOf(kitchen.Wait({ ms: 600_000 }, { signal }))
-      yield* untilBusy
-      controller.abort("enough")
-      same([yield* rejection, yield* isBusy], ["enough", false])
-      same(yield* rejectionOf(kitchen.Say({ text: "late" }, { signal })), "enough")
-      same(yield* valueOf(kitchen.Lines()), [])
-    }))
+  itVirtual(
+    "interrupts the handler of an aborted call, and sends no call that is already aborted",
+    () =>
+      Effect.gen(function* () {
+        const { isBusy, kitchen, untilBusy } = yield* start
+        const controller = new AbortController()
+        const { signal } = controller
+        const rejection = rejectionOf(kitchen.Wait({ ms: 600_000 }, { signal }))
+        yield* untilBusy
+        controller.abort("enough")
+        same([yield* rejection, yield* isBusy], ["enough", false])
+        same(yield* rejectionOf(kitchen.Say({ text: "late" }, { signal })), "enough")
+        same(yield* valueOf(kitchen.Lines()), [])
+      })
+  )
 
-  itVirtual("iterates over streams and views until the loop is left, aborted or rejected", () =>
-    Effect.gen(function* () {
-      const { kitchen, rooms, wire } = yield* start
-      const lines = kitchen.Listen({ from: 0 })[Symbol.asyncIterator]()
-      for (const text of ["one", "two"]) {
-        yield* valueOf(kitchen.Say({ text }))
-        same((yield* valueOf(lines.next())).value, text)
-      }
-      yield* valueOf(lines.return!())
-      const controller = new AbortController()
-      const follow = (name: string) => rooms.follow(Latest, name, { signal: controller.signal })[Symbol.asyncIterator]()
-      assert.instanceOf(yield* rejectionOf(follow("private").next()), Remote.NotAllowed)
-      const values = follow("kitchen")
-      same((yield* valueOf(values.next())).value, { count: 2, last: "two" })
-      controller.abort("enough")
-      same(yield* rejectionOf(values.next()), "enough")
-      yield* Effect.sleep("1 second")
-      yield* valueOf(kitchen.Say({ text: "unobserved" }))
-      yield* Effect.sleep("1 second")
-      assert.notInclude(wire.received.join(""), "unobserved")
-    }))
+  itVirtual(
+    "iterates over streams and views until the loop is left, aborted or rejected",
+    () =>
+      Effect.gen(function* () {
+        const { kitchen, rooms, wire } = yield* start
+        const lines = kitchen.Listen({ from: 0 })[Symbol.asyncIterator]()
+        for (const text of ["one", "two"]) {
+          yield* valueOf(kitchen.Say({ text }))
+          same((yield* valueOf(lines.next())).value, text)
+        }
+        yield* valueOf(lines.return!())
+        const controller = new AbortController()
+        const follow = (name: string) =>
+          rooms.follow(Latest, name, { signal: controller.signal })[Symbol.asyncIterator]()
+        assert.instanceOf(yield* rejectionOf(follow("private").next()), Remote.NotAllowed)
+        const values = follow("kitchen")
+        same((yield* valueOf(values.next())).value, { count: 2, last: "two" })
+        controller.abort("enough")
+        same(yield* rejectionOf(values.next()), "enough")
+        yield* Effect.sleep("1 second")
+        yield* valueOf(kitchen.Say({ text: "unobserved" }))
+        yield* Effect.sleep("1 second")
+        assert.notInclude(wire.received.join(""), "unobserved")
+      })
+  )
 
   itVirtual("ends its calls and stores when it is closed", () =>
     Effect.gen(function* () {
@@ -105,26 +115,29 @@ describe.for(protocols)("the client with promises over %s", (protocol) => {
       same(history, ["connecting", "live", "ended"])
     }))
 
-  itVirtual("shares a store, which keeps its value during an outage and until its last subscriber leaves", () =>
-    Effect.gen(function* () {
-      const { rooms, sworm, wire } = yield* start
-      const store = rooms.view(Latest, "kitchen")
-      assert.strictEqual(rooms.view(Latest, "kitchen"), store)
-      assert.notStrictEqual(rooms.view(Latest, "private"), store)
-      const unsubscribe = store.subscribe(() => {})
-      store.subscribe(() => {})()
-      yield* untilAll([store], "live")
-      const { server } = wire
-      wire.server = undefined
-      wire.cut()
-      yield* untilAll([store], "reconnecting Unreachable")
-      yield* sworm.client(Room, "kitchen").Say({ text: "one" })
-      same(store.getSnapshot().value?.count, 0)
-      wire.server = server
-      yield* until(() => store.getSnapshot().value?.count === 1)
-      unsubscribe()
-      yield* until(() => store.getSnapshot().value === undefined)
-    }))
+  itVirtual(
+    "shares a store, which keeps its value during an outage and until its last subscriber leaves",
+    () =>
+      Effect.gen(function* () {
+        const { rooms, sworm, wire } = yield* start
+        const store = rooms.view(Latest, "kitchen")
+        assert.strictEqual(rooms.view(Latest, "kitchen"), store)
+        assert.notStrictEqual(rooms.view(Latest, "private"), store)
+        const unsubscribe = store.subscribe(() => {})
+        store.subscribe(() => {})()
+        yield* untilAll([store], "live")
+        const { server } = wire
+        wire.server = undefined
+        wire.cut()
+        yield* untilAll([store], "reconnecting Unreachable")
+        yield* sworm.client(Room, "kitchen").Say({ text: "one" })
+        same(store.getSnapshot().value?.count, 0)
+        wire.server = server
+        yield* until(() => store.getSnapshot().value?.count === 1)
+        unsubscribe()
+        yield* until(() => store.getSnapshot().value === undefined)
+      })
+  )
 
   itVirtual("ends the store of a missing process, and subscribes again on `retry`", () =>
     Effect.gen(function* () {
@@ -137,16 +150,19 @@ describe.for(protocols)("the client with promises over %s", (protocol) => {
       yield* untilAll([store], "live")
     }))
 
-  itVirtual("resolves each call with `waitForViews` as soon as its store shows the change", () =>
-    Effect.gen(function* () {
-      const { kitchen, rooms } = yield* start
-      const store = rooms.view(Latest, "kitchen", { atMost: "1 minute" })
-      const history = historyOf(store)
-      yield* untilAll([store], "live")
-      const say = Effect.promise(async () =>
-        assert.isAtMost(await kitchen.Say({ text: "a" }, { waitForViews: true }), store.getSnapshot().value!.count)
-      )
-      yield* Effect.timeout(Effect.replicateEffect(say, 6, { concurrency: 3 }), "4 seconds")
-      same(history, ["connecting", "live"])
-    }))
+  itVirtual(
+    "resolves each call with `waitForViews` as soon as its store shows the change",
+    () =>
+      Effect.gen(function* () {
+        const { kitchen, rooms } = yield* start
+        const store = rooms.view(Latest, "kitchen", { atMost: "1 minute" })
+        const history = historyOf(store)
+        yield* untilAll([store], "live")
+        const say = Effect.promise(async () =>
+          assert.isAtMost(await kitchen.Say({ text: "a" }, { waitForViews: true }), store.getSnapshot().value!.count)
+        )
+        yield* Effect.timeout(Effect.replicateEffect(say, 6, { concurrency: 3 }), "4 seconds")
+        same(history, ["connecting", "live"])
+      })
+  )
 })

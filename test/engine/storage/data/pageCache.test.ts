@@ -1,13 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { PageCache } from "../../../../src/model/rows/pageCache.ts"
 import { MAX_REQUEST_BYTES } from "../../../../src/model/rows/pages.ts"
-import type { FoundItems } from "../../../../src/model/rows/transactions.ts"
-import { NO_HEAD, type RowHead } from "../../../../src/protocol/rules/rows.ts"
-
-const query = { from: "a", to: "bc", limit: 50 }
-const byKeys = { keys: ["a", "b"] }
-const headOf = (id: string): RowHead => ({ ...NO_HEAD, id })
-const pageOf = (id: string, bytes: number): FoundItems => ({ id, items: [["a", new Uint8Array(bytes)]] })
+import { byKeys, headOf, pageOf, query } from "./pageCacheFixtures.ts"
 
 it("a cached page of a collection is returned only for the same commit and the same query", () => {
   const [cache, head, page] = [new PageCache(), headOf("w.1"), pageOf("w.1", 1)]
@@ -35,17 +29,3 @@ it("a collection entry that didn't fit into the store's response is not cached a
   cache.put(head, byKeys, pageOf("w.1", MAX_REQUEST_BYTES))
   assert.isUndefined(cache.get(head, { keys: ["b"] }))
 })
-
-it.each([100, 1000])(
-  "the collection cache keeps the latest pages or entries of %i processes, within 4 MiB",
-  (length) => {
-    for (const asked of [query, byKeys]) {
-      const cache = new PageCache()
-      const heads = Array.from({ length }, (_, at) => headOf(`w${at}.1`))
-      for (const head of heads) cache.put(head, asked, pageOf(head.id, 128 * 1024))
-      const cached = heads.filter((head) => cache.get(head, asked) !== undefined)
-      assert.closeTo(cached.length, 23, 9)
-      assert.deepStrictEqual(cached, heads.slice(-cached.length))
-    }
-  }
-)

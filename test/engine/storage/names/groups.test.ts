@@ -1,13 +1,12 @@
 // Messages to groups whose members sleep.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Metric, Option, Stream } from "effect"
-import { type NameStore, SwormError } from "@sworm/sworm"
+import { SwormError } from "@sworm/sworm"
 import { dropped } from "../../../../src/messaging/calls/droppedCasts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
-import { droppedOn, leaveBehind, namesOf, SerialStore, warningsOf, withLine } from "./crowds.ts"
-import { clusterOn, Room, type RoomCluster, type RoomsClient, Sleeper, startLater, Stores } from "./rooms.ts"
-
-const news = (rooms: RoomsClient) => rooms.publish(Room, "all", "Say", { line: "news" })
+import { droppedOn, warningsOf } from "./crowds.ts"
+import { asleep, news } from "./groupsFixtures.ts"
+import { clusterOn, Room, type RoomCluster, type RoomsClient, Sleeper, Stores } from "./rooms.ts"
 
 /** Collects the `CastDropped` events of node "a" from now on. */
 const droppedCasts = (cluster: RoomCluster): ReadonlyArray<string> => {
@@ -24,34 +23,7 @@ const droppedCasts = (cluster: RoomCluster): ReadonlyArray<string> => {
   return seen
 }
 
-/** A new cluster, all of whose members of "all" sleep. */
-const asleep = async (count: number, namesOfStores?: (stores: Stores) => NameStore.NameStore) => {
-  const stores = new Stores()
-  const names = namesOf(count)
-  await leaveBehind(stores, names)
-  const serial = new SerialStore(stores)
-  const cluster = clusterOn(stores, {
-    seed: 2,
-    store: serial.store,
-    ...namesOfStores && { names: namesOfStores(stores) }
-  })
-  await startLater(cluster, 3_600_000, "a")
-  return { names, serial, stores, cluster }
-}
-
 describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, () => {
-  it("reaches all members, however long waking them takes", async () => {
-    const { names, serial, stores, cluster } = await asleep(400)
-    serial.readMs = 15
-    const published = cluster.begin("a", news)
-    await cluster.pass(500)
-    assert.isFalse(cluster.isRegistered("a", names.at(-1)!), "the last member is not woken yet")
-    assert.deepStrictEqual(await cluster.ended(published), Exit.succeed(names.length))
-    await cluster.pass(1000)
-    assert.strictEqual(withLine(stores, names, "news").length, names.length)
-    assert.strictEqual(warningsOf(cluster), "")
-  })
-
   it("starts the timeout of a multicall only once a member is awake", async () => {
     const { names, serial, cluster } = await asleep(30)
     serial.readMs = 50

@@ -1,45 +1,12 @@
 // [H23] Large states with snapshots after each call: only changes are sent, and all of the state survives the loss of its
 // node.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Latch, Layer, Ref, Schema } from "effect"
-import { Rpc } from "effect/rpc"
-import { Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
+import { Effect, Fiber, Latch } from "effect"
 import type { Requests } from "../../../../src/messaging/requests/requests.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { SnapshotSender } from "../../../../src/storage/snapshots/snapshotSender.ts"
-import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
-import { steer, TIMEOUT_MS } from "../../support.ts"
-
-const Book = Process.make("Book", {
-  state: Schema.Array(Schema.String),
-  protocol: [
-    Rpc.make("Fill", { payload: { lines: Schema.Int } }),
-    Rpc.make("Write", { payload: { at: Schema.Int, line: Schema.String } }),
-    Rpc.make("Sum", { success: Schema.String })
-  ],
-  snapshot: "eachCall"
-})
-class Books extends Sworm.Service<Books>()("Books", { processes: [Book], placement: steer }) {}
-const layer = Books.layer.pipe(Layer.provide(Books.toLayer(Book, {
-  init: () => Effect.succeed([]),
-  handlers: {
-    Fill: ({ lines }, { state }) => Ref.set(state, Array.from({ length: lines }, (_, at) => `line ${at} `.repeat(20))),
-    Write: ({ at, line }, { state }) => Ref.update(state, (lines) => lines.toSpliced(at, 1, line)),
-    Sum: (_, { state }) =>
-      Effect.map(Ref.get(state), (lines) => `${lines.length} ${lines.join("").length} ${lines.at(-1)}`)
-  }
-})))
-
-const NAME = "diary@a"
-
-const filled = async (lines: number, others: ReadonlyArray<string> = ["b"], options: EngineClusterOptions = {}) => {
-  const cluster = new EngineCluster({ service: Books, layer }, options)
-  await cluster.form("a", ...others)
-  await cluster.get("a", (books) => books.register(NAME, Book, {}))
-  await cluster.get("a", (books) => books.client(Book, NAME, { timeout: "30 seconds" }).Fill({ lines }))
-  return cluster
-}
-type Shop = Awaited<ReturnType<typeof filled>>
+import { TIMEOUT_MS } from "../../support.ts"
+import { Book, filled, NAME, type Shop, sum } from "./largeSnapshotsFixtures.ts"
 
 /** How many bytes all nodes send while it is written. */
 const writing = async (cluster: Shop, at: number, line: string): Promise<number> => {
@@ -50,7 +17,6 @@ const writing = async (cluster: Shop, at: number, line: string): Promise<number>
   isOn = false
   return bytes
 }
-const sum = (cluster: Shop, id: string) => cluster.get(id, (books) => books.client(Book, NAME).Sum())
 
 describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT_MS }, () => {
   it("causes little traffic for a small change anywhere in it, and is complete after a failover", async () => {
@@ -76,20 +42,6 @@ describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT
     cluster.world.crash("a")
     await cluster.until("c goes on", () => cluster.running().join() === `${NAME} on c`)
     assert.strictEqual(await sum(cluster, "c"), before)
-  })
-
-  it("is fetched by the process's next node, even one that is far from the replica", async () => {
-    const cluster = await filled(20_000, ["b", "c"], { weather: { delay: { minMs: 150, maxMs: 151 } } })
-    const before = await sum(cluster, "a")
-    const explained = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Books", NAME))
-    const [replica] = cluster.look("a", Effect.map(explained, ({ keptBy }) => keptBy), [])
-    // cordons the replica, which would otherwise continue from its own copy
-    await cluster.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon(replica)))
-    await cluster.pass(1000)
-    cluster.world.crash("a")
-    await cluster.until("the third goes on", () => cluster.running().length === 1)
-    assert.notInclude(cluster.running(), `${NAME} on ${replica}`)
-    assert.strictEqual(await sum(cluster, replica!), before)
   })
 })
 
