@@ -71,11 +71,18 @@ export const conformanceInVirtualTime = (
 const isHeavy = ({ group, name }: Case): boolean =>
   ["races", "storms", "crowds", "manyAtOnce"].includes(group) || name.includes("a chain of 2,000 processes")
 
+/** A sample for slow backends: the first two cases of each group, without the heavy ones. */
+export const mainCases: ReadonlyArray<Case> = Conformance.cases.filter((one) =>
+  !isHeavy(one) && Conformance.cases.filter(({ group }) => group === one.group).indexOf(one) < 2
+)
+
+export const otherCases: ReadonlyArray<Case> = Conformance.cases.filter((one) => !mainCases.includes(one))
+
 /** Runs the cases in real time. Most of them only wait, so several run at once. */
-export const conformanceInRealTime = (backend: string, harness: MakeHarness): void => {
+export const conformanceInRealTime = (backend: string, harness: MakeHarness, cases: ReadonlyArray<Case> = Conformance.cases): void => {
   const define = (one: Case): void => it.live(one.name, () => runCase(one, harness), caseTimeout_ms)
-  describe(backend, { concurrent: true }, () => byGroup(Conformance.cases.filter((one) => !isHeavy(one)), define))
-  describe(`${backend}, one case at a time`, () => byGroup(Conformance.cases.filter(isHeavy), define))
+  describe(backend, { concurrent: true }, () => byGroup(cases.filter((one) => !isHeavy(one)), define))
+  if (cases.some(isHeavy)) describe(`${backend}, one case at a time`, () => byGroup(cases.filter(isHeavy), define))
 }
 
 /** Nodes on a virtual network that is made for each case. */
