@@ -28,6 +28,14 @@ const TRANSFORMED_FILES = [
 ]
 
 /**
+ * Quick tests with real I/O get workers of their own. They read the program's metrics and warnings, which simulated
+ * nodes also write, and their real timers must not fire during a simulation.
+ */
+const IO_FILES = "test/**/*.io{,.portable}.test.ts"
+
+const NATIVE_IMPORTS = { viteModuleRunner: false, nodeLoader: false }
+
+/**
  * Runs the files in the order of their paths, so that a run can be repeated. By default, earlier runs decide the order.
  * The files of a project stay together, because a worker serves only one project.
  */
@@ -46,10 +54,11 @@ export default defineConfig({
         test: {
           name: "native",
           include: ["test/**/*.test.ts"],
-          exclude: TRANSFORMED_FILES,
-          experimental: { viteModuleRunner: false, nodeLoader: false }
+          exclude: [...TRANSFORMED_FILES, IO_FILES],
+          experimental: NATIVE_IMPORTS
         }
       },
+      { test: { name: "io", include: [IO_FILES], experimental: NATIVE_IMPORTS } },
       { test: { name: "transformed", include: TRANSFORMED_FILES } }
     ],
     // a claim that is written against the rules of `src/protocol/rules/claimTransitions.ts` ends the test

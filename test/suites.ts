@@ -11,9 +11,10 @@ export const suites = ["quick", "long", "real"] as const
 /**
  * A suite groups the tests that have the same need.
  *
- * - `quick` tests need nothing. They run in one program and in virtual time, and their files have no suffix.
- * - `long` tests run in the same way, but need several seconds or minutes of processor time.
- * - `real` tests need real sockets, processes or servers, and run in real time.
+ * - `quick` tests need no other program. They run in virtual time, unless their file has the suffix `io`. Such a file may
+ *   use loopback sockets, a temporary folder or SQLite.
+ * - `long` tests run in virtual time, and need several seconds or minutes of processor time.
+ * - `real` tests need other programs, such as servers or a browser, or wait for seconds of real time.
  */
 export type Suite = typeof suites[number]
 

@@ -87,7 +87,7 @@ export const ciList: ReadonlyArray<string> = [
   "test/cluster/cluster.",
   // SQL stores
   "test/setup/costs.",
-  "test/sql/sqlite.",
+  "test/sql/fullDisk.",
   // the manual's examples and the repository's rules
   "test/repository/architecture.",
   "test/repository/docs.",

@@ -1,7 +1,7 @@
 /** Waits for conditions. */
 import { Effect } from "effect"
 
-const POLL = "15 millis"
+const POLL_MS = 15
 
 /** Timeout of a test with OS processes. Each of its waits has a limit of its own, which ends it earlier. */
 export const timeout_ms = 300_000
@@ -17,13 +17,14 @@ export class NeverCame extends Error {
 export const waitUntil = <A, E = never, R = never>(
   what: string,
   look: Effect.Effect<A | undefined | false, E, R> | (() => A | undefined | false),
-  limit: `${number} seconds` = "90 seconds"
+  limit: `${number} seconds` = "90 seconds",
+  pollMs: number = POLL_MS
 ): Effect.Effect<A, E | NeverCame, R> => {
   const looking: Effect.Effect<A | undefined | false, E, R> = Effect.isEffect(look) ? look : Effect.sync(look)
   const loop: Effect.Effect<A, E, R> = Effect.flatMap(
     looking,
     (seen) =>
-      seen === undefined || seen === false ? Effect.andThen(Effect.sleep(POLL), loop) : Effect.succeed(seen as A)
+      seen === undefined || seen === false ? Effect.andThen(Effect.sleep(pollMs), loop) : Effect.succeed(seen as A)
   )
   return Effect.timeoutOrElse(loop, {
     duration: limit,

@@ -79,7 +79,11 @@ export const mainCases: ReadonlyArray<Case> = Conformance.cases.filter((one) =>
 export const otherCases: ReadonlyArray<Case> = Conformance.cases.filter((one) => !mainCases.includes(one))
 
 /** Runs the cases in real time. Most of them only wait, so several run at once. */
-export const conformanceInRealTime = (backend: string, harness: MakeHarness, cases: ReadonlyArray<Case> = Conformance.cases): void => {
+export const conformanceInRealTime = (
+  backend: string,
+  harness: MakeHarness,
+  cases: ReadonlyArray<Case> = Conformance.cases
+): void => {
   const define = (one: Case): void => it.live(one.name, () => runCase(one, harness), caseTimeout_ms)
   describe(backend, { concurrent: true }, () => byGroup(cases.filter((one) => !isHeavy(one)), define))
   if (cases.some(isHeavy)) describe(`${backend}, one case at a time`, () => byGroup(cases.filter(isHeavy), define))

@@ -35,4 +35,8 @@ const start: Conformance.Harness["start"] = ({ id, seeds, stores }) =>
     return { id, services, kill: Scope.close(sockets, Exit.void) }
   })
 
-export const websocketHarness: Effect.Effect<Conformance.Harness> = Effect.succeed({ start, takesStores: true, sleepingNames: true })
+export const websocketHarness: Effect.Effect<Conformance.Harness> = Effect.succeed({
+  start,
+  takesStores: true,
+  sleepingNames: true
+})

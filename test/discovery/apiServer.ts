@@ -5,7 +5,8 @@ import type { IncomingMessage, ServerResponse } from "node:http"
 import { createServer } from "node:https"
 import type { AddressInfo } from "node:net"
 import { join } from "node:path"
-import { certificates, folder } from "../support/certificates.ts"
+import { makeAuthority } from "../support/authority.ts"
+import { folder } from "../support/certificates.ts"
 
 type Thing = { readonly metadata: { readonly name: string } & Record<string, unknown> } & Record<string, unknown>
 
@@ -145,22 +146,16 @@ export interface Cluster {
   readonly ca: string
 }
 
-const pems = Effect.runSync(Effect.cached(Effect.scoped(Effect.map(certificates, ({ pem }) => ({
-  ca: pem("ca.pem"),
-  otherCa: pem("other.pem"),
-  cert: pem("server.pem"),
-  key: pem("server.key")
-})))))
-
 export const startCluster: Effect.Effect<Cluster, never, Scope.Scope> = Effect.gen(function* () {
-  const { ca, cert, key, otherCa } = yield* pems
+  const { ca, issue } = makeAuthority("ca")
+  const otherCa = makeAuthority("other").ca
   const credentials = yield* folder
   const write = (file: string, text: string): void => writeFileSync(join(credentials, file), text)
   const api = new ApiServer()
   write("token", api.token)
   write("ca.crt", ca)
   write("namespace", "shop")
-  const server = createServer({ cert, key }, api.answer)
+  const server = createServer(issue("server"), api.answer)
   yield* Effect.acquireRelease(
     Effect.callback<void>((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void))),
     () =>

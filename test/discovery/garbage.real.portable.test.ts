@@ -6,8 +6,6 @@ import { parseList } from "../../adapters/discovery/addressLists.ts"
 import { parseAddress } from "../../adapters/websocket/address.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { TransportError } from "../../src/SwormError.ts"
-import { withOpenssl } from "../support/certificates.ts"
-import { needing } from "../support/needs.ts"
 import { pod, startCluster } from "./apiServer.ts"
 import { startAgent } from "./consulAgent.ts"
 
@@ -48,7 +46,7 @@ const checkMany = (source: Source, answer: (text: string) => void, document: unk
   })
 
 describe("an invalid response", () => {
-  needing(withOpenssl).live("of Kubernetes, to a request or a watch, is reported", () =>
+  it.live("of Kubernetes, to a request or a watch, is reported", () =>
     Effect.gen(function* () {
       const { api, credentials, url } = yield* startCluster
       const source = kubernetes({ labelSelector: "a", credentials, url })

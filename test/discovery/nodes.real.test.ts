@@ -3,7 +3,7 @@ import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { folder, withOpenssl } from "../support/certificates.ts"
+import { folder } from "../support/certificates.ts"
 import {
   type NodeOptions,
   seeEachOther,
@@ -73,7 +73,7 @@ describe("nodes find each other", () => {
       yield* seeEachOther(nodes)
     }), timeout_ms)
 
-  needing(withOpenssl, onLinux).live(
+  needing(onLinux).live(
     "by Kubernetes, whose failure affects no member, and nodes that start meanwhile are found afterwards",
     () =>
       Effect.gen(function* () {

@@ -9,20 +9,20 @@ import { harnessOn } from "./nodes.ts"
 import { type Servers, startServers, withEtcd } from "./servers.ts"
 
 export const conformanceOnEtcd = (cases: ReadonlyArray<Conformance.ConformanceCase>): void =>
-needing(withEtcd).describe("the conformance suite on a real etcd server", () => {
-  const scope = Scope.makeUnsafe()
-  let servers: Servers
-  let cases = 0
-  beforeAll(async () => {
-    servers = await Effect.runPromise(Scope.provide(startServers(), scope))
-  })
-  afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
-  const harness = Effect.suspend(() =>
-    harnessOn(() => make({ endpoints: servers.endpoints }), {
-      prefix: `case ${++cases}/`,
-      leaseTtl: "10 seconds",
-      sleepingNames: true
+  needing(withEtcd).describe("the conformance suite on a real etcd server", () => {
+    const scope = Scope.makeUnsafe()
+    let servers: Servers
+    let started = 0
+    beforeAll(async () => {
+      servers = await Effect.runPromise(Scope.provide(startServers(), scope))
     })
-  )
-  conformanceInRealTime("etcd", harness, cases)
-})
+    afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
+    const harness = Effect.suspend(() =>
+      harnessOn(() => make({ endpoints: servers.endpoints }), {
+        prefix: `case ${++started}/`,
+        leaseTtl: "10 seconds",
+        sleepingNames: true
+      })
+    )
+    conformanceInRealTime("etcd", harness, cases)
+  })

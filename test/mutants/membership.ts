@@ -266,7 +266,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "existingConnection.peer.boot === boot",
       "existingConnection.peer.boot > boot"
     ),
-    test: ["test/websocket/dials.real.portable.test.ts", "have one connection each time, which isn't replaced"]
+    test: ["test/websocket/dials.io.portable.test.ts", "have one connection each time, which isn't replaced"]
   },
   {
     id: "dials-never-given-up",
@@ -277,7 +277,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "return Effect.sync(cancelDial)",
       "return Effect.sync(() => void cancelDial)"
     ),
-    test: ["test/websocket/dials.real.portable.test.ts", "is cancelled immediately if it is interrupted"]
+    test: ["test/websocket/dials.io.portable.test.ts", "is cancelled immediately if it is interrupted"]
   },
   {
     id: "contested-moves",

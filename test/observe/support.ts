@@ -67,11 +67,14 @@ export const start = Effect.fnUntraced(
     }: StartOptions = {}
   ) {
     let nodeAddress = ""
+    const formDelay = join.length === 0 ? 0 : undefined
     const services = yield* Layer.build(
       Layer.merge(Hosting, also).pipe(
         Layer.provideMerge(Observe.layer({ listen: "127.0.0.1:0", ...options })),
         Layer.provideMerge(
-          isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout: "200 millis", callTimeout })
+          isStrict === true
+            ? Strict
+            : Gossip.layer({ preset: "local", shutdownTimeout: "200 millis", callTimeout, formDelay })
         ),
         Layer.provide([NameStore.layerMemory, storesStates === true ? SnapshotStore.layerFencedMemory : Layer.empty]),
         Layer.provide(

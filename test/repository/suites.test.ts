@@ -17,6 +17,7 @@ describe("the suites", () => {
   it.each([
     ["long.test.ts", "quick", false],
     ["codec.portable.test.ts", "quick", true],
+    ["dns.io.portable.test.ts", "quick", true],
     ["model.long.test.ts", "long", false],
     ["tls.real.portable.test.ts", "real", true]
   ])("are derived from file names: %s is %s", (name, ...expected) => {
@@ -25,12 +26,14 @@ describe("the suites", () => {
   })
 
   it("have no file with an unknown suffix, which would count as quick", () => {
-    const wellNamed = /\/[\w-]+(\.(long|real))?(\.portable)?\.test\.ts$/
+    const wellNamed = /\/[\w-]+(\.(io|long|real))?(\.portable)?\.test\.ts$/
     expect(files.filter((file) => !wellNamed.test(file))).toEqual([])
   })
 
-  it("have tests in real time only in the real suite", () => {
-    const others = files.filter((file) => suiteOf(file) !== "real" && file !== "test/repository/suites.test.ts")
+  it("have tests in real time only in the real suite and in files with the suffix `io`", () => {
+    const others = files.filter((file) =>
+      suiteOf(file) !== "real" && !file.includes(".io.") && file !== "test/repository/suites.test.ts"
+    )
     expect(others.filter((file) => /\bit\.live[(.]|\)\.live\(|excludeTestServices: true/.test(textOf(file)))).toEqual(
       []
     )

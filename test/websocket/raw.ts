@@ -9,6 +9,9 @@ import type { AddressInfo } from "node:net"
 import { type Hello, isProof, makeHello, prove, readHello } from "../../adapters/websocket/handshake.ts"
 import { NeverCame, waitUntil } from "../cluster/wait.ts"
 
+/** A response on loopback takes less than a millisecond, and a test waits for many of them. */
+const POLL_MS = 1
+
 export const Opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const
 
 const GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
@@ -114,12 +117,12 @@ export class RawPeer {
         ? Effect.succeed(message)
         : Effect.fail(new NeverCame(`${what} never came: closed with ${this.closed.code} "${this.closed.reason}"`))
     })
-    return waitUntil(`${what} comes`, look)
+    return waitUntil(`${what} comes`, look, undefined, POLL_MS)
   }
 
   /** Waits until the other side has ended the connection. */
   get ended(): Effect.Effect<Closed, NeverCame> {
-    return waitUntil("the connection is ended", () => this.closed)
+    return waitUntil("the connection is ended", () => this.closed, undefined, POLL_MS)
   }
 }
 

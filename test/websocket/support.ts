@@ -67,7 +67,9 @@ export const build = <A, E>(
 ) =>
   Layer.build(
     app.pipe(
-      Layer.provideMerge(Gossip.layer({ shutdownTimeout: "200 millis" })),
+      Layer.provideMerge(
+        Gossip.layer({ shutdownTimeout: "200 millis", formDelay: seeds.length === 0 ? 0 : undefined })
+      ),
       Layer.provide([
         Layer.succeed(TransportModule.Transport)(node.transport),
         Discovery.layer(Discovery.seeds(seeds)),

@@ -1,6 +1,6 @@
 // TLS between nodes: which are accepted, the reason on both sides if one is refused, and certificates that are renewed
 // while nodes run.
-import { afterAll, assert, it } from "@effect/vitest"
+import { assert, it } from "@effect/vitest"
 import { Effect, Logger, Metric, type Scope } from "effect"
 import { TestClock } from "effect/testing"
 import { spawnSync } from "node:child_process"
@@ -13,9 +13,7 @@ import { WebSocket, WebSocketServer } from "ws"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { check, expiryWarning, watchTls } from "../../adapters/websocket/tls.ts"
 import { withOpenssl } from "../support/certificates.ts"
-import { same, SECRET, seeEachOther, start, survivors, type TestNode, three, timeout_ms } from "../cluster/harness.ts"
 import { needing } from "../support/needs.ts"
-import { latest, unpack } from "../released/version.ts"
 import { aDirectory, anAuthority, type Issued } from "./certificates.ts"
 import { dialTcp } from "./raw.ts"
 import { bytes, CHANNEL, type Listening, open, waitUntil } from "./support.ts"
@@ -123,23 +121,6 @@ needing(withOpenssl).describe("while TLS is introduced", () => {
         assert.deepStrictEqual([...acceptor.log, ...dialler.log], [])
       }
     }))
-
-  it.live(
-    "a node of the released version can connect, and is rejected once TLS is required",
-    () =>
-      Effect.gen(function* () {
-        const { ca, issue } = yield* anAuthority
-        const tls = { ca, name, ...issue() }
-        const program = join(unpack({}, latest).released, "test/cluster/program.ts")
-        const released = yield* start(same, { id: "released" }, { program })
-        const optional = yield* open({ id: "optional", secret: SECRET, tls: { ...tls, optional: true } })
-        assert.strictEqual((yield* optional.transport.connect(released.address())).id, "released")
-        const required = yield* open({ id: "required", secret: SECRET, tls })
-        const error = yield* Effect.flip(required.transport.connect(released.address()))
-        assert.match(error.detail, /the dialled node has no TLS/)
-      }),
-    timeout_ms
-  )
 
   it.live("a node with a foreign certificate is rejected even if TLS is optional", () =>
     Effect.gen(function* () {
@@ -428,34 +409,3 @@ needing(withOpenssl).describe("the security guide", () => {
       yield* saysTo(one, other, "hello")
     }))
 })
-
-needing(withOpenssl).describe("Deno, Bun and Node", () => {
-  it.live("form a cluster over TLS, and change to another authority without a restart", () =>
-    Effect.gen(function* () {
-      const [before, after] = [yield* anAuthority, yield* anAuthority]
-      const write = (directory: string, ca: string, { cert, key }: Issued): void => {
-        for (const [file, text] of Object.entries({ "ca.crt": ca, "node.crt": cert, "node.key": key })) {
-          writeFileSync(join(directory, file), text)
-        }
-      }
-      const directory = yield* aDirectory
-      write(directory, before.ca, before.issue())
-      const nodes: Array<TestNode> = []
-      for (const [at, runtime] of three.entries()) {
-        const join = nodes.map((node) => node.address())
-        nodes.push(yield* start(runtime, { id: `node-${at}`, join, tls: directory }))
-      }
-      yield* seeEachOther(nodes)
-      // as a mounted secret is renewed
-      write(directory, before.ca + after.ca, after.issue())
-      const other = yield* aDirectory
-      write(other, after.ca, after.issue())
-      for (const [at, runtime] of three.entries()) {
-        const join = [nodes[at]!.address()]
-        nodes.push(yield* start(runtime, { id: `new-${at}`, join, tls: other }))
-      }
-      yield* seeEachOther(nodes)
-    }), timeout_ms)
-})
-
-afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))

@@ -1,4 +1,4 @@
-// Corrections of names in each condition. `test/observe/states.real.test.ts` has the commands.
+// Corrections of names in each condition. `test/observe/states.io.test.ts` has the commands.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref, Schema } from "effect"
 import { Membership, type Process, Supervisor } from "@sworm/sworm"
