@@ -219,7 +219,7 @@ describe("[P70] Kubernetes as a source of addresses", () => {
       onTestFinished(() => void vi.unstubAllEnvs())
       assert.match(yield* failureOf(kubernetes({ labelSelector: "a" })), /KUBERNETES_SERVICE_HOST is not set/)
       assert.match(
-        yield* failureOf(kubernetes({ ...cluster, credentials: "/nowhere", labelSelector: "a" })),
+        yield* failureOf(kubernetes({ url: cluster.url, credentials: "/nowhere", labelSelector: "a" })),
         /no ".nowhere.ca.crt" to read \(ENOENT\): run in a pod/
       )
     }))

@@ -61,11 +61,12 @@ describe("the sworm command", () => {
       assert.include((yield* run("move", "device-1", other)).out, `runs on "${other}" now`)
       const found = JSON.parse((yield* run("doctor", "--json")).out) as ReadonlyArray<Finding>
       assert.deepStrictEqual(
-        found.filter(({ isWell, of }) => !isWell && of !== "log"),
+        found.filter(({ isWell, of, text }) => !isWell && of !== "log" && !text.endsWith("ms to answer")),
         [],
-        "other tests of this program may have had it warn of something"
+        "other tests of this program may have caused warnings, and the machine may be busy"
       )
-      assert.match((yield* run("drain", "b")).out, /\[#{30}\] \d+ moved, 0 left\n$/)
+      const drain = yield* run("drain", "b")
+      assert.match(drain.out, /\[#{30}\] \d+ moved, 0 left\n$/, drain.out + drain.err)
       const drained = yield* sworm(b.address, ["status"])
       assert.deepStrictEqual([drained.code, drained.out.includes("drained")], [1, true])
       assert.strictEqual((yield* run("uncordon", "b")).code, 0)

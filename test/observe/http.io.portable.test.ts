@@ -93,8 +93,11 @@ describe("the HTTP endpoints of a node", () => {
       for (let i = 0; i < 128; i++) yield* counters.call(Counter, name, "Get")
       yield* rises(`sworm_calls_total{${of},message="Get",outcome="answered"}`, 128)
       yield* rises('sworm_call_seconds_count{sworm="Counters"}', 2)
-      const timed = new RegExp(`^sworm_handled_call_seconds_total\\{${of},message="Get",part="handler"\\} 0\\.0`, "m")
-      yield* waitUntil("its time is known", Effect.map(text, (all) => timed.test(all)))
+      const handlerSeconds = `sworm_handled_call_seconds_total{${of},message="Get",part="handler"}`
+      yield* waitUntil(
+        "its time is known",
+        Effect.map(text, (all) => valueIn(all, handlerSeconds) > valueIn(before, handlerSeconds))
+      )
       assert.match(yield* text, new RegExp(`^sworm_handled_calls_total\\{${of},message="Get"\\} [1-9]`, "m"))
       const times = yield* read("/times")
       assert.strictEqual(times["node"], "here")

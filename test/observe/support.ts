@@ -67,14 +67,14 @@ export const start = Effect.fnUntraced(
     }: StartOptions = {}
   ) {
     let nodeAddress = ""
+    // The timeout also limits drains and handoffs, so it is short only on the first node, which leaves last.
+    const shutdownTimeout = join.length === 0 ? "200 millis" : "30 seconds"
     const formDelay = join.length === 0 ? 0 : undefined
     const services = yield* Layer.build(
       Layer.merge(Hosting, also).pipe(
         Layer.provideMerge(Observe.layer({ listen: "127.0.0.1:0", ...options })),
         Layer.provideMerge(
-          isStrict === true
-            ? Strict
-            : Gossip.layer({ preset: "local", shutdownTimeout: "200 millis", callTimeout, formDelay })
+          isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout, callTimeout, formDelay })
         ),
         Layer.provide([NameStore.layerMemory, storesStates === true ? SnapshotStore.layerFencedMemory : Layer.empty]),
         Layer.provide(
