@@ -71,22 +71,27 @@ export const conformanceInVirtualTime = (
 const isHeavy = ({ group, name }: Case): boolean =>
   ["races", "storms", "crowds", "manyAtOnce"].includes(group) || name.includes("a chain of 2,000 processes")
 
-/** A sample for slow backends: the first two cases of each group, without the heavy ones. */
+/** A sample for slow backends: the first case of each group, without the heavy ones. */
 export const mainCases: ReadonlyArray<Case> = Conformance.cases.filter((one) =>
-  !isHeavy(one) && Conformance.cases.filter(({ group }) => group === one.group).indexOf(one) < 2
+  !isHeavy(one) && Conformance.cases.find(({ group }) => group === one.group) === one
 )
 
 export const otherCases: ReadonlyArray<Case> = Conformance.cases.filter((one) => !mainCases.includes(one))
 
-/** Runs the cases in real time. Most of them only wait, so several run at once. */
+/**
+ * Runs cases in real time. Most of them only wait, so several run at once. The main cases run alone, like the heavy ones,
+ * because CI must pass on a busy machine, where cases in one event loop make each other miss their deadlines.
+ */
 export const conformanceInRealTime = (
   backend: string,
   harness: MakeHarness,
   cases: ReadonlyArray<Case> = Conformance.cases
 ): void => {
   const define = (one: Case): void => it.live(one.name, () => runCase(one, harness), caseTimeout_ms)
-  describe(backend, { concurrent: true }, () => byGroup(cases.filter((one) => !isHeavy(one)), define))
-  if (cases.some(isHeavy)) describe(`${backend}, one case at a time`, () => byGroup(cases.filter(isHeavy), define))
+  const alone = cases.filter((one) => isHeavy(one) || mainCases.includes(one))
+  const together = cases.filter((one) => !alone.includes(one))
+  if (together.length > 0) describe(backend, { concurrent: true }, () => byGroup(together, define))
+  describe(`${backend}, one case at a time`, () => byGroup(alone, define))
 }
 
 /** Nodes on a virtual network that is made for each case. */

@@ -1,29 +1,13 @@
-// Discovery by multicast: on the loopback interface with a port for each test, and between network namespaces.
-import { afterAll, assert, describe, it } from "@effect/vitest"
+// Discovery by multicast, on the loopback interface with a port for each test.
+import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger, Metric, Scope } from "effect"
-import { createSocket, type Socket } from "node:dgram"
-import type { AddressInfo } from "node:net"
 import { Discovery } from "@sworm/sworm"
 import * as Discover from "@sworm/sworm/discovery"
 import { signing } from "../../adapters/websocket/signing.ts"
-import { seeEachOther, start, survivors, three, timeout_ms, waitUntil } from "../cluster/harness.ts"
-import { makeSwitch } from "../cluster/namespaces.ts"
-import { needing, onNode } from "../support/needs.ts"
+import { waitUntil } from "../cluster/harness.ts"
+import { freePort, socketAt } from "./udpSockets.ts"
 
 const GROUP = "239.255.41.1"
-
-const socketAt = (port: number, reuseAddr: boolean): Effect.Effect<Socket, never, Scope.Scope> =>
-  Effect.acquireRelease(
-    Effect.callback<Socket>((resume) => {
-      const socket = createSocket({ type: "udp4", reuseAddr })
-      socket.bind(port, reuseAddr ? undefined : "127.0.0.1", () => resume(Effect.succeed(socket)))
-    }),
-    (socket) => Effect.callback<void>((resume) => void socket.close(() => resume(Effect.void)))
-  )
-
-const freePort: Effect.Effect<number> = Effect.scoped(
-  Effect.map(socketAt(0, false), (socket) => (socket.address() as AddressInfo).port)
-)
 
 interface Seeker {
   readonly sees: Effect.Effect<string>
@@ -60,8 +44,6 @@ const dropped = Metric.counter("sworm_multicast_dropped", {
 
 const droppedFor = (kind: string): Effect.Effect<number> =>
   Effect.map(Metric.value(Metric.withAttributes(dropped, { kind })), ({ count }) => Number(count))
-
-afterAll(() => assert.deepStrictEqual(survivors(), []))
 
 describe("discovery in the local network", () => {
   for (const broadcast of [false, true]) {
@@ -157,55 +139,4 @@ describe("discovery in the local network", () => {
       yield* seeker(5, { port: taken })
       yield* untilSeen(late, "127.0.0.1:5")
     }))
-})
-
-describe("nodes without any configured address", () => {
-  it.live("form a cluster on all three runtimes", () =>
-    Effect.gen(function* () {
-      const multicast = yield* freePort
-      const nodes = yield* Effect.forEach(
-        three,
-        (runtime) => start(runtime, { id: `found-${runtime.name}`, multicast }),
-        { concurrency: "unbounded" }
-      )
-      yield* seeEachOther(nodes)
-      for (const node of nodes) assert.deepStrictEqual(node.warnings(), [])
-    }), timeout_ms)
-
-  const hosts = Effect.gen(function* () {
-    const wires = yield* makeSwitch(3)
-    const nodes = yield* Effect.forEach(wires.hosts, (host, index) => {
-      const runtime = three[index]!
-      // machines whose names no other can look up
-      const via = [...host.via, "unshare", "--uts", "sh", "-c", `hostname machine-${index} && exec "$@"`, "sh"]
-      return start(runtime, { id: `host-${runtime.name}`, listen: "0.0.0.0:4100", multicast: 4100 }, { via })
-    }, { concurrency: "unbounded" })
-    yield* seeEachOther(nodes)
-    const ids = nodes.map(({ id }) => id)
-    for (const node of nodes) {
-      yield* waitUntil(
-        `${node.id} is connected to all others`,
-        Effect.map(
-          node.ask("peers", {}),
-          (peers) => [...peers, node.id].sort().join() === ids.toSorted().join()
-        )
-      )
-      // a slow peer is also dialled by its host name, which does not resolve here
-      assert.deepStrictEqual(node.warnings().filter((line) => !line.includes("the name does not resolve")), [])
-    }
-  })
-
-  needing(onNode).it(
-    "form a cluster on several machines",
-    async (context) => {
-      const refused = await Effect.runPromise(
-        Effect.scoped(hosts).pipe(
-          Effect.as(undefined),
-          Effect.catchTag("NotPermitted", ({ message }) => Effect.succeed(message))
-        )
-      )
-      if (refused !== undefined) context.skip(`network namespaces can't be made here: ${refused}`)
-    },
-    timeout_ms
-  )
 })
