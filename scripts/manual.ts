@@ -13,9 +13,9 @@ export const mainPath: ReadonlyArray<string> = [...start, ...core]
 export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
   "Start": start,
   "Core": core,
-  "Backends": ["backends", "gossip", "splits", "postgres", "custom-backend"],
-  "Durable data": ["state", "migrations", "collections", "projections", "sends", "inboxes", "workflows", "recipes"],
-  "Web": ["browsers", "logins", "http", "frameworks", "proxies", "rooms", "room-recipes", "yjs"],
+  "Backends": ["backends", "gossip", "postgres", "custom-backend"],
+  "Durable data": ["state", "migrations", "collections", "projections", "sends", "workflows", "recipes"],
+  "Web": ["browsers", "logins", "frameworks", "rooms", "yjs"],
   "Operate": ["deploy", "upgrading", "security", "operate", "backups", "troubleshooting"],
   "Reference": [
     "guarantees",

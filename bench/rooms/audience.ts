@@ -6,7 +6,7 @@ import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { startServer, withPostgres } from "../../test/postgres/servers.ts"
-import { importRecipes } from "../../test/room/recipes.ts"
+import { Quiz, QuizLayer, Quizzes } from "../../examples/room-recipes/quiz.ts"
 import { Callees } from "../callees.ts"
 import { concurrently, type Figures, measure, median, type Options, rounded } from "../measure.ts"
 import { folderOnDisk } from "../stored/disk.ts"
@@ -19,7 +19,6 @@ const CONCURRENT_JOINS = 100
 
 /** Serves the quiz, and lets clients create it and reveal its answers. Returns the port. */
 export const serveQuiz = async (database: string): Promise<number> => {
-  const { Quiz, QuizLayer, Quizzes } = await importRecipes("audience")
   const QuizApi = Remote.expose(Quiz, ["Answer", "Reveal"], { room: true, create: true })
   const routes = Web.layer(Quizzes, QuizApi, { path: "/topics", allow: () => Effect.succeed(true) })
   const node = Layer.provide(Quizzes.layer, [QuizLayer, Setup.layer({ database, listen: "127.0.0.1:0" })])

@@ -1,5 +1,5 @@
 // The writes and items that a message costs, from `send` until its inbox is deleted. They include the receiver's.
-// docs/inboxes.md states the figures of this file.
+// docs/sends.md states the figures of this file.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TIMEOUT_MS } from "../engine/support.ts"

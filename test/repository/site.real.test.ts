@@ -87,7 +87,7 @@ needing(onNode).describe("the site", () => {
       assert.isTrue(existsSync(join(SITE, `${page}.html`)), page)
     }
     const isForWorkers = (page: string): boolean => built(page).includes(">Working on Sworm<")
-    const internals = ["internals/testing", "internals/adapter"]
+    const internals = ["internals/testing", "internals/mechanisms"]
     assert.deepStrictEqual([...internals, "start", "backends"].filter(isForWorkers), internals)
   })
 
@@ -120,14 +120,14 @@ needing(onNode).describe("the site", () => {
       const [from, to] of [
         ["/consistency", "/guarantees"],
         ["/recipes/", "/recipes"],
-        ["/postgres#leases", "/backends#a-nodes-lease"],
+        ["/postgres#leases", "/postgres#a-nodes-lease"],
         // an anchor that the new page has, too
         ["/protocol#r6-move", "/internals/protocol#r6-move"],
         // a page that has lost this section, and kept that one
         ["/concepts#what-can-be-sent", "/processes#serialization-what-can-be-sent"],
         ["/concepts#the-lifecycle-of-a-process", "/concepts#the-lifecycle-of-a-process"],
         ["/operate#the-command", "/command"],
-        ["/concepts#glossary", "/glossary"],
+        ["/glossary", "/concepts#glossary"],
         ["/recipes#cron-jobs", "/timers#cron-jobs"]
       ]
     ) {
@@ -220,9 +220,11 @@ needing(onNode).describe("the site", () => {
   needing(withChromium).it("shows the type of a name in an example when the pointer is over it", async () => {
     const page = await open("/", {})
     await page.until(isAlive)
-    await page.evaluate(`[...document.querySelectorAll(".twoslash-hover")].find((one) => one.innerText === "Desk")
+    await page.evaluate(`[...document.querySelectorAll(".twoslash-hover")].find((one) => one.innerText === "Counter")
       .firstElementChild.dispatchEvent(new MouseEvent("mouseenter"))`)
-    await page.until(`/const Desk: .*Rpc<"Greet"/s.test(document.querySelector(".v-popper__popper--shown")?.innerText)`)
+    await page.until(
+      `/const Counter: .*Rpc<"Add"/s.test(document.querySelector(".v-popper__popper--shown")?.innerText)`
+    )
   }, LOOK_MS)
 
   needing(withChromium).it("fits a wide screen and a phone, light and dark, without an error", async () => {
@@ -292,10 +294,10 @@ needing(onNode).describe("the site", () => {
   }
 
   const names = [
-    ["register", "/names#register-a-name", "SwormClient#register"],
+    ["register", "/registry#register-a-name", "SwormClient#register"],
     ["Process.make", "processmake", "Process#make"],
     ["cast", "/calls#cast-send-without-waiting", "SwormClient#cast"],
-    ["Supervisor", "/supervision#supervision", "Supervisor#supervisor"]
+    ["Supervisor", "/supervisor#supervisor", "Supervisor#supervisor"]
   ] as const
   for (const [name, guide, reference] of names) {
     needing(withChromium).it(`finds the guide or the reference first for "${name}"`, async () => {
@@ -306,24 +308,27 @@ needing(onNode).describe("the site", () => {
   }
 
   const terms = [
-    ["Swarm", "/swarm"],
-    ["register_name", "/swarm"],
+    ["Swarm", "/coming-from"],
+    ["register_name", "/coming-from"],
     ["webhook", "/recipes"],
     ["enqueue", "/workflows"],
     ["GDPR", "/state"],
     ["How do I delete a process?", "/state"],
+    ["custom backend", "/custom-backend"],
+    ["how do I keep state when a node leaves", "/handoff"],
+    ["watch nodes join", "/membership"],
     ["lifecycle", "/concepts"],
-    ["backpressure", "/load"],
-    ["pubsub", "/names"],
+    ["backpressure", "/operate"],
+    ["pubsub", "/registry"],
     ["migration", "/migrations"],
-    ["graceful shutdown", "/shutdown"],
+    ["graceful shutdown", "/upgrading"],
     ["authentication", "/security"],
     ["outbox", "/sends"],
-    ["dead letter", "/inboxes"],
+    ["dead letter", "/sends"],
     ["persistence", "/state"],
     ["deactivate", "/state"],
-    ["sharding", "/placement"],
-    ["rebalance", "/placement"]
+    ["sharding", "/handoff"],
+    ["rebalance", "/handoff"]
   ] as const
   for (const [term, path] of terms) {
     needing(withChromium).it(`finds ${path} first for "${term}"`, async () => {
@@ -334,15 +339,15 @@ needing(onNode).describe("the site", () => {
 
   const searches = [
     ["send without waiting", "/calls#cast"],
-    ["what a crash loses", "/splits#data-loss"],
+    ["what a crash loses", "/cluster-reference#data-loss"],
     ["which backend", "/backends#which-backend"],
-    ["production", "/production"],
-    ["client only", "/recipes#a-client-only-node"],
+    ["production", "/deploy#production"],
+    ["client only", "/processes#a-client-only-node"],
     ["args in handler", "/processes"],
     ["docker", "/deploy#docker-compose"],
-    ["counter", "/splits#a-counter"],
+    ["counter", "/gossip#a-counter"],
     ["request reply", "/calls#call-a-process"],
-    ["send a message to all processes", "/names#broadcast"],
+    ["send a message to all processes", "/registry#broadcast"],
     ["cron", "/timers#cron-jobs"],
     ["web server", "/frameworks#call-processes-from-a-web-server"]
   ] as const

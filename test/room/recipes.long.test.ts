@@ -1,4 +1,4 @@
-// Runs the listings of docs/room-recipes.md.
+// Runs the rooms of examples/room-recipes.
 import { assert } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope, Stream } from "effect"
 import { Memory, NameStore, SnapshotStore, SwormError } from "@sworm/sworm"
@@ -10,9 +10,12 @@ import { transactionsOf } from "../../src/model/rows/transactions.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { serverOf, until, Wire } from "../web/virtual/wire.ts"
 import { allowAll } from "./chat.ts"
-import { importRecipes } from "./recipes.ts"
+import * as assistant from "../../examples/room-recipes/assistant.ts"
+import * as assistantServer from "../../examples/room-recipes/assistantServer.ts"
+import * as quiz from "../../examples/room-recipes/quiz.ts"
 
-const recipes = await importRecipes("room-recipes")
+/** The exports of all recipes, without types, so that one harness can serve each room by its name. */
+const recipes = Object.assign({}, ...Array.of<object>(assistant, assistantServer, quiz))
 
 type Calls = Record<"Ask" | "Stop" | "Answer" | "Reveal", (payload?: object) => Effect.Effect<void, unknown>>
 type Joined = Room.JoinedRoom<unknown, unknown, never, never, Calls, unknown>

@@ -1,4 +1,4 @@
-// The configurations of docs/proxies.md: what passes through them, and a rolling restart behind them.
+// The configurations of docs/deploy.md: what passes through them, and a rolling restart behind them.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect, Fiber, Option, Stream } from "effect"
 import { WebSocket } from "ws"

@@ -1,4 +1,4 @@
-// What each fault loses of a state: "Data loss" in docs/splits.md.
+// What each fault loses of a state: "Data loss" in docs/gossip.md.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
