@@ -101,6 +101,7 @@ const pathOf = (name: string): string => /^(src\/|server\.js$)/.test(name) ? `ki
 const kitFiles: Readonly<Record<string, string>> = {
   "src/lib/api.ts": manualFiles["api.ts"]!,
   "src/lib/chats.ts": manualFiles["chats.ts"]!,
+  "src/lib/tabs.ts": otherFiles["tabs.ts"]!,
   "src/app.html":
     '<!doctype html><head><link rel="icon" href="data:,">%sveltekit.head%</head><div>%sveltekit.body%</div>',
   "kit/package.json": JSON.stringify({ type: "module", dependencies: { "@sworm/sworm": "*", effect: "*" } }),
