@@ -6,7 +6,8 @@ import { Effect, Layer } from "effect"
 import process from "node:process"
 import { parseArgs } from "node:util"
 import { Membership } from "@sworm/sworm"
-import { hosting, nodeLayer, start } from "./counters.ts"
+import { hosting, nodeLayer } from "./counters.ts"
+import { start } from "./program.ts"
 
 const { values: flags } = parseArgs({
   options: {

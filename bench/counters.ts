@@ -1,9 +1,10 @@
 /** The sworm that is measured: counters, and how a program gets at them. */
-import { Context, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
+import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Discovery, Memory, Process, Sworm } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
+import { start } from "./program.ts"
 
 export const Counter = Process.make("Counter", {
   args: { start: Schema.Int },
@@ -42,23 +43,6 @@ export const nodeLayer = (id: string, seeds: ReadonlyArray<string>, tls?: WebSoc
     listen: "127.0.0.1:0",
     discovery: Discovery.seeds(seeds)
   })))
-
-/** A program on a node, for code that is not in Effect: runs its effects, and ends it. */
-export interface Program<Services> {
-  readonly context: Context.Context<Services>
-  readonly run: <A, E>(effect: Effect.Effect<A, E, Services>) => Promise<A>
-  readonly end: () => Promise<void>
-}
-
-export const start = async <Services, E>(layer: Layer.Layer<Services, E>): Promise<Program<Services>> => {
-  const scope = Scope.makeUnsafe()
-  const context = await Effect.runPromise(Layer.buildWithScope(Layer.fresh(layer), scope))
-  return {
-    context,
-    run: Effect.runPromiseWith(context),
-    end: () => Effect.runPromise(Scope.close(scope, Exit.void))
-  }
-}
 
 /** Starts a cluster of one node with the counters, and returns a function that runs effects there. */
 export const startAlone = async () => {

@@ -1,13 +1,13 @@
 /** Figures of the etcd backend, on a real etcd of one member that this starts; without one they are left out. */
 import { Clock, Context, Effect, Layer, Ref, Schedule, Schema, type Scope } from "effect"
 import { Rpc } from "effect/rpc"
-import process from "node:process"
 import { Process, Sworm } from "@sworm/sworm"
 import type * as Etcd from "@sworm/sworm/etcd"
 import type { Conformance } from "@sworm/sworm/testing"
 import { make } from "../adapters/etcd/client.ts"
 import { harnessOn } from "../test/etcd/nodes.ts"
 import { startServers, withEtcd } from "../test/etcd/servers.ts"
+import { notify } from "./logs.ts"
 import { eachWanted, type Figure, type Figures, lineOf, type Options, print, roundsOf } from "./measure.ts"
 
 const CONCURRENT = 64
@@ -146,7 +146,7 @@ const figures = ["etcd.register", "etcd.whereisCached", "etcd.failover"] as cons
 
 export const etcdFigures: Figures = async (wanted, options) => {
   if (!figures.some(wanted)) return
-  if (!withEtcd.isMet) return void process.stderr.write(`The figures of etcd are left out: ${withEtcd.otherwise}\n`)
+  if (!withEtcd.isMet) return notify(`The figures of etcd are left out: ${withEtcd.otherwise}`)
   const program: Effect.Effect<void, unknown, Scope.Scope> = Effect.gen(function* () {
     const servers = yield* startServers()
     const clientOf = () => make({ endpoints: servers.endpoints })

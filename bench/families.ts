@@ -3,8 +3,8 @@
  * high load affects no other.
  */
 import { existsSync } from "node:fs"
-import process from "node:process"
 import { fileURLToPath } from "node:url"
+import { notify } from "./logs.ts"
 import type { Figures } from "./measure.ts"
 import type { Kind } from "./stored/databases.ts"
 
@@ -35,8 +35,8 @@ const cluster = (module: string, name: string, ids: ReadonlyArray<string>, limit
 const loadOn = (kind: Kind, load: () => Promise<(kind: Kind) => Figures>) => async (): Promise<Figures> => {
   const { withPostgres } = await import("../test/postgres/servers.ts")
   if (kind === "sqlite" || withPostgres.isMet) return (await load())(kind)
-  const reason = `The figures of PostgreSQL are left out: ${withPostgres.otherwise}\n`
-  return () => Promise.resolve(void process.stderr.write(reason))
+  const reason = `The figures of PostgreSQL are left out: ${withPostgres.otherwise}`
+  return () => Promise.resolve(notify(reason))
 }
 
 const storedCalls = (kind: Kind): Family => ({
@@ -68,6 +68,16 @@ const behindHttp = ["", ".100", ".hot", ".append", ".latest", ".latest.100"].map
 const distant = ["distant.first", "distant.wake"]
 
 export const families: ReadonlyArray<Family> = [
+  {
+    name: "core",
+    ids: ["start", "call", "failover", "handoff", "failover.majority", "failover.postgres"].map((id) => `core.${id}`),
+    limitSeconds: 600,
+    isLong: true,
+    load: loadOn("postgres", async () => {
+      const { coreFigures } = await import("./core/figures.ts")
+      return () => coreFigures
+    })
+  },
   {
     name: "deployed",
     ids: ["deployed"],

@@ -7,8 +7,8 @@ import * as Web from "@sworm/sworm/web"
 import { currentRuntimeName } from "../scripts/runtimes.ts"
 import { usedBytes } from "../test/support/heap.ts"
 import { Callees } from "./callees.ts"
-import { start } from "./counters.ts"
 import { eachWanted, type Figures, measure, type Options } from "./measure.ts"
+import { start } from "./program.ts"
 import { serve } from "./web.ts"
 
 /** The followers that each round adds. */

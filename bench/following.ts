@@ -2,8 +2,9 @@
 import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm, View } from "@sworm/sworm"
-import { nodeLayer, start } from "./counters.ts"
+import { nodeLayer } from "./counters.ts"
 import { cpuSeconds, eachWanted, type Figures, measure, type Options } from "./measure.ts"
+import { start } from "./program.ts"
 
 const FOLLOWERS = 1000
 const CHANGES_PER_SECOND = 10

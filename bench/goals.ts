@@ -56,6 +56,22 @@ const ENGINE = "effect's `ClusterWorkflowEngine`"
 const OBJECTS = "Durable Objects on `workerd`"
 const UNSHARED = "the same without `groupCommit`"
 
+const TUNED = "effect/cluster, tuned"
+
+const core: Workloads = {
+  "core.start": rate("3 OS nodes: new processes, each with its first call, 100 callers", TUNED, 10),
+  "core.call": rate("calls to the processes of the other two nodes, 100 callers", TUNED, 10),
+  "core.failover": {
+    what: "one node is killed: until its third of 1,000 processes responds from the others",
+    unit: "ms",
+    yardstick: TUNED,
+    goal: atMost(0.1)
+  },
+  "core.handoff": { what: "the same if the node leaves", unit: "ms", yardstick: TUNED, goal: atMost(0.1) },
+  "core.failover.majority": { what: "the failover with `keepMajority`", unit: "s" },
+  "core.failover.postgres": { what: "the failover on PostgreSQL, if the node freezes", unit: "s" }
+}
+
 const deployed: Workloads = {
   "deployed": rate("3 OS nodes, PostgreSQL 2 ms away: 100 callers of one name with `groupCommit`", UNSHARED),
   "deployed.p99": { what: "the p99 of these calls", unit: "ms", yardstick: UNSHARED },
@@ -440,6 +456,7 @@ const costs: Workloads = {
 }
 
 export const workloads: Workloads = {
+  ...core,
   ...deployed,
   ...storedOn("sqlite"),
   ...storedOn("postgres"),

@@ -1,6 +1,7 @@
 /** Runs the rounds of a figure and of its yardsticks, and prints the results. */
 import process from "node:process"
 import { currentRuntimeName, type RuntimeName } from "../scripts/runtimes.ts"
+import { reportFailure } from "./logs.ts"
 
 /** Units of figures. With `ops/s` more is better, with all others less. */
 export type Unit = "ops/s" | "us" | "ms" | "s" | "bytes" | "GB" | "bytes/s" | "ms/s" | "%" | "names"
@@ -59,8 +60,11 @@ export interface Figure {
   readonly seen?: () => Params
 }
 
-/** The least that a published ratio is measured in. Shorter rounds differ by half or more. */
-export const PUBLISHED = { rounds: 5, roundMs: 2000 } as const
+/**
+ * The least that a published ratio is measured in. Shorter rounds differ by half or more. A round that removes a node has no
+ * fixed length and needs a new node, so `removals` is the number of such rounds.
+ */
+export const PUBLISHED = { rounds: 5, roundMs: 2000, removals: 3 } as const
 
 export const roundsOf = ({ quick, rounds }: Options): number => rounds ?? (quick ? 3 : 7)
 
@@ -145,7 +149,7 @@ const withCpu = async (round: () => Promise<number>): Promise<readonly [value: n
 
 const complain = (what: string, error: unknown): void => {
   process.exitCode = 1
-  process.stderr.write(`${what} failed on ${currentRuntimeName}: ${error instanceof Error ? error.stack : error}\n`)
+  reportFailure(`${what} failed on ${currentRuntimeName}: ${error instanceof Error ? error.stack : error}`)
 }
 
 /**

@@ -1,11 +1,11 @@
 /** Figures of the PostgreSQL backend, on a real server that this starts; without one they are left out. */
 import { Effect, type Scope } from "effect"
-import process from "node:process"
 import { connectToServer } from "../adapters/postgres/connections.ts"
 import { openStore } from "../adapters/postgres/openStore.ts"
 import { harnessOn } from "../test/postgres/nodes.ts"
 import { type Server, startServer, withPostgres } from "../test/postgres/servers.ts"
 import { Counter, type Hosting, hosting, namesOf, printed, timed } from "./etcd.ts"
+import { notify } from "./logs.ts"
 import { type Figures, type Options, roundsOf } from "./measure.ts"
 
 const ID = "postgres.register"
@@ -46,7 +46,7 @@ const register = Effect.fnUntraced(function* (nodes: ReadonlyArray<Hosting>, ser
 export const postgresFigures: Figures = async (wanted, options) => {
   if (!wanted(ID)) return
   if (!withPostgres.isMet) {
-    return void process.stderr.write(`The figures of PostgreSQL are left out: ${withPostgres.otherwise}\n`)
+    return notify(`The figures of PostgreSQL are left out: ${withPostgres.otherwise}`)
   }
   const program: Effect.Effect<void, unknown, Scope.Scope> = Effect.gen(function* () {
     const server = yield* startServer()

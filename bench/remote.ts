@@ -1,13 +1,13 @@
 /** Calls between two operating-system processes on loopback. */
 import { Context, Effect, Layer } from "effect"
-import process from "node:process"
 import { Membership } from "@sworm/sworm"
 import type { Tls } from "@sworm/sworm/websocket"
 import { currentRuntimeName } from "../scripts/runtimes.ts"
 import { hasOpenssl } from "../test/support/certificates.ts"
 import { anAuthority } from "../test/websocket/certificates.ts"
 import { Callees } from "./callees.ts"
-import { concurrently, Counter, Counters, nodeLayer, start } from "./counters.ts"
+import { concurrently, Counter, Counters, nodeLayer } from "./counters.ts"
+import { notify } from "./logs.ts"
 import {
   eachWanted,
   type Figure,
@@ -20,6 +20,7 @@ import {
   seconds,
   type Yardstick
 } from "./measure.ts"
+import { start } from "./program.ts"
 import { connectMoleculer, freePort } from "./yardsticks/moleculer.ts"
 import { isInstalled } from "./yardsticks/packages.ts"
 import { connectEcho } from "./yardsticks/rawWs.ts"
@@ -68,7 +69,7 @@ const connectPeers = async (callees: Callees): Promise<ReadonlyArray<readonly [n
       const caller = await connect()
       if (caller !== undefined) found.push([name, caller])
     } catch (error) {
-      process.stderr.write(`${name} does not come up on ${currentRuntimeName}, it is left out: ${error}\n`)
+      notify(`${name} does not come up on ${currentRuntimeName}, it is left out: ${error}`)
     }
   }
   await attempt("effect-cluster", async () => connectEntities(Number(await callees.start("entities"))))

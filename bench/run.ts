@@ -9,6 +9,7 @@ import { parseArgs } from "node:util"
 import { findRuntimes, type Runtime, runtimeNames } from "../scripts/runtimes.ts"
 import { compare, readRun, worseText } from "./compare.ts"
 import { families, type Family, headlines } from "./families.ts"
+import { HeldLogs } from "./logs.ts"
 import { type Line, PUBLISHED, readLine } from "./measure.ts"
 import { writeQuotes } from "./quote.ts"
 import { figuresOf } from "./quoted.ts"
@@ -75,9 +76,9 @@ const script = fileURLToPath(new URL("figures.ts", import.meta.url))
 const lines: Array<Line> = []
 let failed = false
 
-const take = (text: string): void => {
+const take = (text: string, logs: HeldLogs): void => {
   const read = readLine(text)
-  if (read === undefined) return warn(text)
+  if (read === undefined) return logs.take(text)
   const line = flags.quick ? { ...read, params: { ...read.params, quick: 1 } } : read
   lines.push(line)
   say(flags.json ? JSON.stringify(line) : row(line))
@@ -87,7 +88,7 @@ const take = (text: string): void => {
 const QUICK_LIMIT_MS = 180_000
 
 /** The program that measures a family on a runtime. */
-const programOf = (family: Family, runtime: Runtime): Program => ({
+const programOf = (family: Family, runtime: Runtime, logs: HeldLogs = new HeldLogs(warn)): Program => ({
   command: runtime.command,
   args: runtime.argsFor(script, [
     ...["--family", family.name, "--in-turns"],
@@ -96,9 +97,10 @@ const programOf = (family: Family, runtime: Runtime): Program => ({
     ...roundArgs
   ]),
   limitMs: family.limitSeconds * 1000,
-  onLine: take,
+  onLine: (text) => take(text, logs),
   onFailure: (reason) => {
     failed = true
+    logs.release()
     warn(`${family.name} on ${runtime.name}: ${reason}`)
   }
 })
@@ -113,7 +115,8 @@ const compareWith = (before: ReadonlyArray<Line>): void => {
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(130))
 
-const missing = peers.filter((name) => !isInstalled(name))
+// The only peer of the core figures is effect/cluster, which is part of Effect.
+const missing = only?.every((id) => id.startsWith("core.")) ? [] : peers.filter((name) => !isInstalled(name))
 if (missing.length > 0) {
   warn(`Yardsticks are left out, since these are not installed: ${missing.join(", ")}. Run: ${HOW_TO_INSTALL}`)
 }

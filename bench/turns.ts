@@ -29,11 +29,12 @@ export interface Program {
   readonly args: ReadonlyArray<string>
   /** The limit of all its turns together. Waiting for other programs doesn't count. */
   readonly limitMs: number
+  /** Receives each line of stdout and stderr. */
   readonly onLine: (text: string) => void
   readonly onFailure: (reason: string) => void
 }
 
-type Child = ChildProcessByStdio<Writable, Readable, null>
+type Child = ChildProcessByStdio<Writable, Readable, Readable>
 
 const end = (child: Child): void => {
   child.kill("SIGTERM")
@@ -53,7 +54,7 @@ const exitOf = (child: Child, outputRead: Promise<unknown>): Promise<string | un
 /** Runs a program, and yields after each turn. Its start is part of its first turn, so that no setup disturbs a round. */
 async function* turnsOf(program: Program, deadline: number): AsyncGenerator<void> {
   // the program's own children end when their stdin closes, so killing the program ends them as well
-  const child = spawn(program.command, program.args, { stdio: ["pipe", "pipe", "inherit"] })
+  const child = spawn(program.command, program.args, { stdio: ["pipe", "pipe", "pipe"] })
   // a write fails if the program has died while it waited, which its exit reports
   child.stdin.on("error", () => {})
   const endChild = (): void => end(child)
@@ -61,7 +62,11 @@ async function* turnsOf(program: Program, deadline: number): AsyncGenerator<void
   let onEndOfTurn = (): void => {}
   const output = createInterface({ input: child.stdout })
     .on("line", (text) => text === END_OF_TURN ? onEndOfTurn() : program.onLine(text))
-  const exit = exitOf(child, new Promise((resolve) => output.once("close", resolve)))
+  const errors = createInterface({ input: child.stderr }).on("line", program.onLine)
+  // a server that outlives the program would keep the inherited stderr open
+  child.once("exit", () => setTimeout(() => errors.close(), CLEAN_UP_MS).unref())
+  const closings = [output, errors].map((lines) => new Promise((resolve) => lines.once("close", resolve)))
+  const exit = exitOf(child, Promise.all(closings))
 
   for (let usedMs = 0;;) {
     const since = performance.now()

@@ -139,9 +139,14 @@ export class Child<C extends Commands<C>> {
     process.kill(this.#process.pid!, "SIGTERM")
   }
 
-  /** Stops it by SIGSTOP, and lets it continue later. */
-  async stall(millis: number): Promise<void> {
+  /** SIGSTOP: the node falls silent with its connections open, like a machine that is lost. */
+  freeze(): void {
     process.kill(this.#process.pid!, "SIGSTOP")
+  }
+
+  /** Freezes the node, and lets it continue later. */
+  async stall(millis: number): Promise<void> {
+    this.freeze()
     await pause(millis)
     process.kill(this.#process.pid!, "SIGCONT")
   }

@@ -8,8 +8,9 @@ import { Membership, Process, Sworm, SwormError } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import * as Workflows from "@sworm/sworm/workflow"
 import { obey } from "../cluster/nodes.ts"
-import { namesOf, start } from "../counters.ts"
+import { namesOf } from "../counters.ts"
 import { seconds } from "../measure.ts"
+import { start } from "../program.ts"
 import { type Commands, HANDLER_MS, type NodeOptions, STATE_BYTES, TIMEOUT_MS } from "./commands.ts"
 
 const emptyReport = () => ({ leasesLost: 0, starts: 0, heapMB: 0 })

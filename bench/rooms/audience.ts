@@ -1,6 +1,5 @@
 /** Measures how long 2,000 clients wait if they all answer at once, in the manual's quiz on PostgreSQL. */
 import { Effect, Layer } from "effect"
-import process from "node:process"
 import * as Remote from "@sworm/sworm/remote"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
@@ -8,6 +7,7 @@ import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { startServer, withPostgres } from "../../test/postgres/servers.ts"
 import { Quiz, QuizLayer, Quizzes } from "../../examples/room-recipes/quiz.ts"
 import { Callees } from "../callees.ts"
+import { notify } from "../logs.ts"
 import { concurrently, type Figures, measure, median, type Options, rounded } from "../measure.ts"
 import { folderOnDisk } from "../stored/disk.ts"
 import { serve } from "../web.ts"
@@ -58,7 +58,7 @@ const measureAnswers = async (port: number, options: Options): Promise<void> => 
 
 export const audienceFigures: Figures = async (wanted, options) => {
   if (currentRuntimeName !== "node" || !wanted(ID)) return
-  if (!withPostgres.isMet) return void process.stderr.write(`${ID} is left out: ${withPostgres.otherwise}\n`)
+  if (!withPostgres.isMet) return notify(`${ID} is left out: ${withPostgres.otherwise}`)
   await Effect.runPromise(Effect.scoped(Effect.gen(function* () {
     const { url } = yield* startServer({ under: folderOnDisk() })
     const callees = new Callees()

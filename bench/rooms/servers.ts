@@ -14,7 +14,7 @@ import * as Room from "@sworm/sworm/room"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
 import { usedBytes } from "../../test/support/heap.ts"
-import { start } from "../counters.ts"
+import { start } from "../program.ts"
 import { serve } from "../web.ts"
 import { load } from "../yardsticks/packages.ts"
 

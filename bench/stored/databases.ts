@@ -6,7 +6,7 @@ import { openSync, readSync } from "node:fs"
 import { join } from "node:path"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { startServer } from "../../test/postgres/servers.ts"
-import { start } from "../counters.ts"
+import { start } from "../program.ts"
 import { load } from "../yardsticks/packages.ts"
 import { endAtExit, folderOnDisk } from "./disk.ts"
 

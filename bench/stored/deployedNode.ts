@@ -3,7 +3,7 @@ import { Context, type Effect } from "effect"
 import process from "node:process"
 import { Membership, Supervisor, SwormError } from "@sworm/sworm"
 import { obey, pause, tell } from "../cluster/nodes.ts"
-import { start } from "../counters.ts"
+import { start } from "../program.ts"
 import { CALLERS, expectAnswer, NAMES, takingTurns, timedRound } from "./load.ts"
 import { Counter, HotCounter, Stored, storedLayer } from "./program.ts"
 

@@ -3,7 +3,7 @@ import { Context, Effect, Layer, Logger, Ref, References, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Process, Sends, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
-import { type Program, start } from "../counters.ts"
+import { type Program, start } from "../program.ts"
 import type { Place } from "./databases.ts"
 import { ENTRY_BYTES, type Increment, LATEST } from "./load.ts"
 

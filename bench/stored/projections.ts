@@ -5,7 +5,6 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Projection from "@sworm/sworm/projection"
 import { usedBytes } from "../../test/support/heap.ts"
-import { start } from "../counters.ts"
 import {
   eachWanted,
   type Figures,
@@ -17,6 +16,7 @@ import {
   roundMsOf,
   seconds
 } from "../measure.ts"
+import { start } from "../program.ts"
 import { type Database, openDatabases } from "./databases.ts"
 import { afterWarmUp, CALLERS, expectAnswer, Load, NAMES, rate } from "./load.ts"
 import { nodeAt } from "./program.ts"

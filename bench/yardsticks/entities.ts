@@ -2,8 +2,10 @@
 import { Effect, Layer, Schema } from "effect"
 import { Entity, MessageStorage, RunnerHealth, Runners, RunnerStorage, Sharding, ShardingConfig } from "effect/cluster"
 import { Rpc } from "effect/rpc"
-import { concurrently, start } from "../counters.ts"
+import { concurrently } from "../counters.ts"
 import { seconds } from "../measure.ts"
+import { start } from "../program.ts"
+import { leanConfig } from "./leanConfig.ts"
 
 export const CounterEntity = Entity.make("Counter", [
   Rpc.make("Increment", { payload: { by: Schema.Int }, success: Schema.Int })
@@ -13,13 +15,6 @@ export const CounterEntityLayer = CounterEntity.toLayer(Effect.sync(() => {
   let count = 0
   return { Increment: ({ payload }) => Effect.sync(() => count += payload.by) }
 }))
-
-/** As lean as it gets: no copy of each message through the codec, nothing stored, and room for all entities. */
-export const leanConfig: Parameters<typeof ShardingConfig.layer>[0] = {
-  simulateRemoteSerialization: false,
-  maxResidentEntities: 1_000_000,
-  entityMaxIdleTime: "1 hour"
-}
 
 export const runner = Sharding.layer.pipe(
   Layer.provideMerge(Runners.layerNoop),

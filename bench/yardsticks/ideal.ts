@@ -8,7 +8,7 @@ import { pack } from "msgpackr"
 import { setImmediate } from "node:timers"
 import * as Postgres from "@sworm/sworm/postgres"
 import { openSqlite } from "../../adapters/sql/sqlite.ts"
-import { start } from "../counters.ts"
+import { start } from "../program.ts"
 import type { Database } from "../stored/databases.ts"
 import { type Increment, Load } from "../stored/load.ts"
 

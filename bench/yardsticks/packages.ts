@@ -1,8 +1,8 @@
 /** The packages in bench/peers: installed apart, and left out where they are not. */
 import { existsSync } from "node:fs"
 import { createRequire } from "node:module"
-import process from "node:process"
 import { fileURLToPath } from "node:url"
+import { notify } from "../logs.ts"
 
 const manifest = fileURLToPath(new URL("../peers/package.json", import.meta.url))
 
@@ -30,7 +30,7 @@ export const load = <A>(name: string): A | undefined => {
   try {
     return createRequire(manifest)(name) as A
   } catch (error) {
-    process.stderr.write(`${name} does not load, its yardsticks are left out: ${error}\n`)
+    notify(`${name} does not load, its yardsticks are left out: ${error}`)
     return undefined
   }
 }

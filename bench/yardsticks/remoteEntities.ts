@@ -15,9 +15,11 @@ import { RpcSerialization, RpcServer } from "effect/rpc"
 import { Socket, SocketServer } from "effect/socket"
 import { once } from "node:events"
 import { WebSocket, WebSocketServer } from "ws"
-import { concurrently, start } from "../counters.ts"
+import { concurrently } from "../counters.ts"
 import { seconds } from "../measure.ts"
-import { CounterEntity, CounterEntityLayer, leanConfig } from "./entities.ts"
+import { start } from "../program.ts"
+import { CounterEntity, CounterEntityLayer } from "./entities.ts"
+import { leanConfig } from "./leanConfig.ts"
 
 const HOST = "127.0.0.1"
 

@@ -3,7 +3,7 @@ import { Context, Effect, Layer, References, Schema, Scope } from "effect"
 import { FetchHttpClient, type HttpRouter } from "effect/http"
 import { Rpc, RpcClient, RpcGroup, RpcSerialization, RpcServer } from "effect/rpc"
 import { Socket } from "effect/socket"
-import { start } from "../counters.ts"
+import { start } from "../program.ts"
 import type { Increment } from "../stored/load.ts"
 
 export type Protocol = "websocket" | "http"

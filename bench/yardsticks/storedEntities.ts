@@ -4,10 +4,11 @@ import { ClusterSchema, Entity, SingleRunner } from "effect/cluster"
 import { Digest } from "effect/crypto"
 import { Rpc } from "effect/rpc"
 import { SqlClient } from "effect/sql"
-import { start } from "../counters.ts"
+import { start } from "../program.ts"
 import { type Database, FLUSHED_SQLITE } from "../stored/databases.ts"
 import { Load } from "../stored/load.ts"
-import { leanConfig, runner } from "./entities.ts"
+import { runner } from "./entities.ts"
+import { leanConfig } from "./leanConfig.ts"
 import { createTable } from "./upserts.ts"
 
 const Counter = Entity.make("Counter", [Rpc.make("Increment", { success: Schema.Int })])

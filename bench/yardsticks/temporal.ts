@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { freePort } from "../../test/cluster/proxy.ts"
 import { until } from "../cluster/nodes.ts"
+import { notify } from "../logs.ts"
 import { endAtExit, folderOnDisk } from "../stored/disk.ts"
 import { CALLERS } from "../stored/load.ts"
 import { load } from "./packages.ts"
@@ -81,7 +82,7 @@ const startServer = async (): Promise<string> => {
 /** Returns `undefined` if Temporal is not installed, or can't run here. */
 export const startTemporal = async (): Promise<Temporal | undefined> => {
   if (currentRuntimeName !== "node" || !succeeds("--version")) {
-    process.stderr.write("Temporal's yardsticks are left out: they need Node, and `temporal` in the PATH\n")
+    notify("Temporal's yardsticks are left out: they need Node, and `temporal` in the PATH")
     return undefined
   }
   const [workers, clients] = [

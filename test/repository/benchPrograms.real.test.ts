@@ -21,6 +21,7 @@ describe("benchmark programs that take turns", { timeout: 60_000 }, () => {
      const nextTurn = followTurns()
      for (const step of process.argv.slice(2)) {
        if (step === "fail") process.exit(3)
+       if (step === "throw") throw new Error("out of " + "order")
        if (step === "hang") await new Promise(() => {})
        console.log(step)
        await nextTurn()
@@ -49,6 +50,12 @@ describe("benchmark programs that take turns", { timeout: 60_000 }, () => {
     const missing = { ...programOf(log, []), command: join(folder, "missing") }
     await runInTurns([programOf(log, ["a1", "fail"]), missing, programOf(log, ["b1", "b2", "b3"])])
     expect(log).toEqual(["a1", expect.stringContaining("ENOENT"), "b1", "ended with code 3", "b2", "b3"])
+  })
+
+  it("pass on their stderr before their failure is reported", async () => {
+    const log: Array<string> = []
+    await runInTurns([programOf(log, ["throw"])])
+    expect(log.join("\n")).toMatch(/out of order.*ended with code 1$/s)
   })
 
   it("are ended at their time limit, which counts only their own turns", async () => {

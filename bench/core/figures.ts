@@ -1,0 +1,73 @@
+/** `core.*`: starts, calls, failover and handoff on three nodes, beside three runners of effect/cluster. */
+import { eachWanted, type Figures, lineOf, measure, median, print, PUBLISHED, roundMsOf, roundsOf } from "../measure.ts"
+import { openDatabases } from "../stored/databases.ts"
+import { afterWarmUp, CALLERS, NAMES } from "../stored/load.ts"
+import type { Recovery } from "./caller.ts"
+import { Cluster, NODES, type Removal } from "./cluster.ts"
+
+const YARDSTICK = "effect-cluster"
+
+const column = (rounds: ReadonlyArray<Recovery>, key: keyof Recovery): Array<number> => rounds.map((one) => one[key])
+
+export const coreFigures: Figures = async (wanted, options) => {
+  const { url, version } = (await openDatabases("postgres"))()
+  const onPostgres = ["--database", url!]
+  const names = options.quick ? 100 : NAMES
+  const common = { nodes: NODES, callers: CALLERS, names, database: version }
+  await using sworm = new Cluster("swormNode.ts", names)
+  await using entities = new Cluster("entityNode.ts", names, onPostgres)
+
+  const fillBoth = async (): Promise<void> => {
+    await options.nextTurn?.()
+    await Promise.all([sworm.fill(), entities.fill()])
+  }
+
+  const compareRates = async (id: string, command: "starts" | "calls"): Promise<void> => {
+    await fillBoth()
+    const roundOf = ({ caller }: Cluster) => afterWarmUp(options, (ms) => caller.ask(command, ms))
+    const params = { ...common, roundMs: roundMsOf(options) }
+    const yardsticks = [{ name: YARDSTICK, round: roundOf(entities) }]
+    await measure({ id, unit: "ops/s", params, round: roundOf(sworm), yardsticks }, options)
+  }
+
+  const compareRemovals = async (id: string, removal: Removal): Promise<void> => {
+    const [ours, theirs] = [new Array<Recovery>(), new Array<Recovery>()]
+    while (ours.length < Math.min(roundsOf(options), options.quick ? 1 : PUBLISHED.removals)) {
+      await fillBoth()
+      const recovery = await sworm.remove(removal)
+      if (removal === "terminate" && recovery.lostStates > 0) {
+        throw new Error(`The handoff has lost ${recovery.lostStates} of ${recovery.moved} states`)
+      }
+      ours.push(recovery)
+      theirs.push(await entities.remove(removal))
+    }
+    const params = {
+      ...common,
+      removal,
+      moved: median(column(ours, "moved")),
+      yardstickMoved: median(column(theirs, "moved")),
+      yardstickLostStates: median(column(theirs, "lostStates"))
+    }
+    print(lineOf({ id, unit: "ms", params }, column(ours, "ms"), { name: YARDSTICK, values: column(theirs, "ms") }))
+  }
+
+  /** Measures a failover that mostly waits for a timer, and therefore has a single round. */
+  const failOverOnce = async (id: string, removal: Removal, args: ReadonlyArray<string>): Promise<void> => {
+    await options.nextTurn?.()
+    await using cluster = new Cluster("swormNode.ts", names, args)
+    await cluster.fill()
+    const { moved, ms } = await cluster.remove(removal)
+    print(lineOf({ id, unit: "s", params: { ...common, removal, moved } }, [ms / 1000]))
+  }
+
+  // The calls warm up the nodes for the removals. The starts come last, since their processes would move, too.
+  await eachWanted(wanted, {
+    "core.failover.majority": () => failOverOnce("core.failover.majority", "kill", ["--majority"]),
+    // On one machine, a killed node is provably dead. Only a frozen node makes the others wait for its lease.
+    "core.failover.postgres": () => failOverOnce("core.failover.postgres", "freeze", onPostgres),
+    "core.call": () => compareRates("core.call", "calls"),
+    "core.handoff": () => compareRemovals("core.handoff", "terminate"),
+    "core.failover": () => compareRemovals("core.failover", "kill"),
+    "core.start": () => compareRates("core.start", "starts")
+  })
+}
