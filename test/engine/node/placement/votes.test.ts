@@ -6,35 +6,11 @@ import { TestCluster } from "@sworm/sworm/testing"
 import { Counter, countersOf } from "../../../support/counters.ts"
 import { forget, internals } from "../../../support/operator.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
+import { add, Counters, linesOfLoss, Live } from "./votesFixtures.ts"
 
-const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority(steer) })
-
-type Cluster = TestCluster.Cluster<InstanceType<typeof Counters>>
-
-const add = (cluster: Cluster, node: string, name: string) =>
-  cluster.client(Counters, node).ensure(Counter, name, {}).Add()
 const members = Membership.Membership.use(({ members }) => members)
-const linesOfLoss = (cluster: Cluster) => cluster.warnings.filter((line) => line.includes("has lost its majority"))
 
 describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
-  it.each([0, 2000])(
-    "keeps serving through a crash loop with new ids and pauses of %i ms",
-    (pauseMs) =>
-      TestCluster.run(Live, {}, function* (cluster) {
-        for (let crashes = 1; crashes <= 6; crashes++) {
-          yield* cluster.add("x", { id: `x-${crashes}` })
-          // A replaced member delays no start, so this name needs no wait.
-          yield* Effect.timeout(add(cluster, "a", `new-${crashes}@b`), "2 seconds")
-          yield* cluster.kill("x")
-          yield* cluster.advance(pauseMs)
-          expect(yield* add(cluster, "a", "old@b")).toBe(crashes)
-        }
-        yield* cluster.advance("20 seconds")
-        expect(yield* add(cluster, "a", "old@b")).toBe(7)
-        expect(linesOfLoss(cluster)).toEqual([])
-      })
-  )
-
   it("names the unreachable members once, and runs again when an operator has evicted them", () =>
     TestCluster.run(Live, {}, function* (cluster) {
       yield* add(cluster, "c", "one@c")
