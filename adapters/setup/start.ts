@@ -8,7 +8,7 @@ import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { errorForMistakes } from "../../src/util/setupMistakes.ts"
-import { NodeDrains, runDrainStep, type ServerDrain } from "../../src/util/serverDrains.ts"
+import { NodeDrains } from "../../src/util/serverDrains.ts"
 import {
   type AbortOptions,
   type CallPromise,
@@ -17,6 +17,7 @@ import {
   type RunAsPromise
 } from "../remote/promiseRunner.ts"
 import { layer, layerWithoutDatabase, type SetupError, type SetupServices } from "./layers.ts"
+import { makeNodeShutdown } from "./nodeShutdown.ts"
 import type { ClusterStartOptions, SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promiseTypes.ts"
 import { awaitShutdown, closeOnSignals } from "./signals.ts"
@@ -43,8 +44,6 @@ export interface SetupNode<in Provided, in Store = SnapshotStore> {
    */
   readonly close: () => Promise<void>
 }
-
-const FINISH_CALLS_MS = 5000
 
 /**
  * Starts a node with your program's layer, for code that uses promises. The promise rejects if the setup or your layer
@@ -82,37 +81,27 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
   const { signals = false, ...setupOptions } = { ...options }
   const scope = Scope.makeUnsafe()
   const app = Layer.provideMerge(program, layerOf(setupOptions))
-  const drains = new Set<ServerDrain>()
-  const buildApp = Effect.provideService(Layer.build(app), NodeDrains, drains)
-  const buildNode = Effect.all([buildApp, FiberSet.make(), FiberSet.make()])
+  const shutdown = Effect.runSync(makeNodeShutdown(scope))
+  const { callFibers, streamPullFibers } = shutdown
+  const buildNode = Effect.tap(
+    Effect.provideService(Layer.build(app), NodeDrains, shutdown.forLayers),
+    shutdown.onStarted
+  )
   const startupFiber = Effect.runFork(
     Effect.onError(Scope.provide(buildNode, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
   )
 
   // A node may host processes before all layers are built, so a signal must close it during the start, too.
   let closePromise: Promise<void> | undefined
-  const closedFiberSets = new Set<FiberSet.FiberSet>()
   const shutDown = Effect.gen(function* () {
     startupFiber.interruptUnsafe()
     const exit = yield* Fiber.await(startupFiber)
-    if (Exit.isFailure(exit)) return
-    const [, callFibers, streamPullFibers] = exit.value
-    yield* runDrainStep(drains, "giveNotice")
-    // A route that forwards an endless stream would make its server wait for the whole `leaveTimeout`.
-    yield* Effect.forkChild(Effect.gen(function* () {
-      yield* Effect.sleep(FINISH_CALLS_MS)
-      closedFiberSets.add(streamPullFibers)
-      yield* FiberSet.clear(streamPullFibers)
-    }))
-    yield* runDrainStep(drains, "finishRequests")
-    closedFiberSets.add(callFibers).add(streamPullFibers)
-    yield* Effect.timeoutOption(FiberSet.awaitEmpty(callFibers), FINISH_CALLS_MS)
-    yield* Scope.close(scope, Exit.void)
+    if (Exit.isSuccess(exit)) yield* shutdown.run
   })
   const close = (): Promise<void> => closePromise ??= Effect.runPromise(shutDown).finally(stopListening)
   const stopListening = signals ? closeOnSignals(close) : undefined
 
-  const [services, callFibers, streamPullFibers] = await Effect.runPromise(Fiber.join(startupFiber)).catch(
+  const services = await Effect.runPromise(Fiber.join(startupFiber)).catch(
     async (error: unknown) => {
       if (closePromise === undefined) {
         stopListening?.()
@@ -124,11 +113,13 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
       throw new Unavailable({ operation: "start the node", detail: "a signal has closed it" })
     }
   )
-  const fork = Effect.runForkWith(services.pipe(Context.add(Scope.Scope, scope), Context.add(NodeDrains, drains)))
+  const forkIn = (resources: Scope.Scope) =>
+    Effect.runForkWith(services.pipe(Context.add(Scope.Scope, resources), Context.add(NodeDrains, shutdown.forCalls)))
+  const [fork, forkWhileClosing] = [forkIn(scope), forkIn(shutdown.callScope)]
 
   const makePromiseRunner = (fibers: FiberSet.FiberSet): RunAsPromise =>
     makeRunAsPromise({
-      isOpen: () => !closedFiberSets.has(fibers),
+      isOpen: () => shutdown.accepts(fibers),
       closed: (name, mayHaveRun) =>
         new CallError({
           name,
@@ -140,8 +131,8 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
         }),
       run: (effect, signal) =>
         new Promise((resolve) => {
-          if (closedFiberSets.has(fibers)) return resolve(Exit.interrupt())
-          const fiber = fork(effect, { signal })
+          if (!shutdown.accepts(fibers)) return resolve(Exit.interrupt())
+          const fiber = (closePromise === undefined ? fork : forkWhileClosing)(effect, { signal })
           FiberSet.addUnsafe(fibers, fiber)
           fiber.addObserver(resolve)
         })

@@ -10,15 +10,26 @@ export interface ServerDrain {
   readonly finishRequests: Effect.Effect<void>
 }
 
-/** The open web servers of the node that `Setup.start` has started, or `undefined` outside of such a node. */
-export const NodeDrains: Context.Reference<Set<ServerDrain> | undefined> = Context.Reference<
-  Set<ServerDrain> | undefined
+/** What web servers and sworms know of the node that has built them. */
+export interface DrainingNode {
+  readonly servers: Set<ServerDrain>
+  /** If the whole node is closing, drains all of its servers, and waits for its calls. */
+  readonly drainIfClosing: Effect.Effect<void>
+}
+
+/** The node that `Setup.start` has started, or `undefined` outside of such a node. */
+export const NodeDrains: Context.Reference<DrainingNode | undefined> = /* @__PURE__ */ Context.Reference<
+  DrainingNode | undefined
 >("sworm/web/Drains", { defaultValue: () => undefined })
 
-/** Drains a server once: when its node begins to close, or when the scope closes. */
+/** Makes a closing node drain its servers before it releases the resources that the scope has acquired so far. */
+export const outlastDrain = (): Effect.Effect<void, never, Scope.Scope> =>
+  NodeDrains.use((node) => node === undefined ? Effect.void : Effect.addFinalizer(() => node.drainIfClosing))
+
+/** Drains a server once: together with the other servers of a closing node, or when the scope closes. */
 export const drainOnClose = (steps: ServerDrain): Effect.Effect<void, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const [drains, context] = [yield* NodeDrains, yield* Effect.context<never>()]
+    const [drains, context] = [(yield* NodeDrains)?.servers, yield* Effect.context<never>()]
     const once = (step: Effect.Effect<void>) => Effect.cached(Effect.provideContext(withShutdownClock(step), context))
     const drain = { giveNotice: yield* once(steps.giveNotice), finishRequests: yield* once(steps.finishRequests) }
     yield* Effect.acquireRelease(
@@ -29,6 +40,7 @@ export const drainOnClose = (steps: ServerDrain): Effect.Effect<void, never, Sco
           Effect.sync(() => drains?.delete(drain))
         )
     )
+    yield* outlastDrain()
   })
 
 /**

@@ -1,0 +1,75 @@
+/**
+ * Closes a node of `Setup.start`. Finalizers run in their usual order, so that a program can deregister its web server
+ * before that server drains. The first web server or sworm to close drains all servers, and calls work until then.
+ */
+import { Effect, Exit, Fiber, FiberSet, Scope } from "effect"
+import { type DrainingNode, runDrainStep, type ServerDrain } from "../../src/util/serverDrains.ts"
+
+const FINISH_CALLS_MS = 5000
+
+const awaitCalls = (calls: Iterable<Fiber.Fiber<unknown, unknown>>): Effect.Effect<unknown> =>
+  Effect.timeoutOption(Fiber.awaitAll([...calls]), FINISH_CALLS_MS)
+
+export interface NodeShutdown {
+  readonly callFibers: FiberSet.FiberSet
+  readonly streamPullFibers: FiberSet.FiberSet
+  readonly accepts: (fibers: FiberSet.FiberSet) => boolean
+  /** The scope for calls that begin during the shutdown, because the node's scope would release their resources at once. */
+  readonly callScope: Scope.Scope
+  /** The program's layers close only after the remaining calls have been interrupted. */
+  readonly forLayers: DrainingNode
+  /** A call may itself close a server or a sworm, whose finalizer therefore can't wait for the end of all calls. */
+  readonly forCalls: DrainingNode
+  /** Must run when the program's layers have been built. */
+  readonly onStarted: Effect.Effect<void>
+  readonly run: Effect.Effect<void>
+}
+
+export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShutdown> =>
+  Effect.gen(function* () {
+    const callScope = Scope.makeUnsafe()
+    const [callFibers, streamPullFibers] = yield* Scope.provide(
+      Effect.all([FiberSet.make(), FiberSet.make()]),
+      callScope
+    )
+    const [servers, closedFiberSets] = [new Set<ServerDrain>(), new Set<FiberSet.FiberSet>()]
+    /** The calls that have already had their time to finish. It is `undefined` until the finalizers begin. */
+    let awaitedCalls: ReadonlySet<unknown> | undefined
+
+    const rejectCalls = (): void => void closedFiberSets.add(callFibers).add(streamPullFibers)
+    const endStreams = Effect.suspend(() => {
+      closedFiberSets.add(streamPullFibers)
+      return FiberSet.clear(streamPullFibers)
+    })
+    const drain = yield* Effect.cached(Effect.gen(function* () {
+      yield* runDrainStep(servers, "giveNotice")
+      // A route that forwards an endless stream would make its server wait for the whole `leaveTimeout`.
+      yield* Effect.forkIn(Effect.delay(endStreams, FINISH_CALLS_MS), callScope)
+      yield* runDrainStep(servers, "finishRequests")
+      rejectCalls()
+      yield* awaitCalls([...callFibers].filter((call) => !awaitedCalls?.has(call)))
+    }))
+    const endCalls = yield* Effect.cached(Effect.andThen(drain, Scope.close(callScope, Exit.void)))
+
+    // A step gets a fiber of its own, so that it doesn't inherit the clock or the uninterruptibility of a finalizer.
+    const ifClosing = (step: Effect.Effect<void>): Effect.Effect<void> =>
+      Effect.suspend(() => awaitedCalls === undefined ? Effect.void : Fiber.join(Effect.runFork(step)))
+
+    return {
+      callFibers,
+      streamPullFibers,
+      accepts: (fibers) => !closedFiberSets.has(fibers),
+      callScope,
+      forLayers: { servers, drainIfClosing: ifClosing(endCalls) },
+      forCalls: { servers, drainIfClosing: ifClosing(drain) },
+      // If the layers contain no server, none of them has to close before the drain.
+      onStarted: Effect.suspend(() => servers.size > 0 ? Effect.void : Scope.addFinalizer(scope, ifClosing(endCalls))),
+      run: Effect.gen(function* () {
+        if (servers.size === 0) rejectCalls()
+        const runningCalls = new Set(callFibers)
+        yield* awaitCalls(runningCalls)
+        awaitedCalls = runningCalls
+        yield* Effect.ensuring(Scope.close(scope, Exit.void), ifClosing(endCalls))
+      })
+    }
+  })
