@@ -36,3 +36,10 @@ it("an observer can retract its confirmation", () => {
   suspicions.retract("x", "b")
   expect(["a", "b"].map((self) => suspicions.hasOtherObserver("x", self))).toEqual([false, true])
 })
+
+it("a confirmation keeps the time that was added for a stall of this node", () => {
+  const suspicions = suspect()
+  suspicions.delay(4000)
+  for (const observer of "ab") suspicions.confirm("x", observer, 3, 4200)
+  expectDeadline(suspicions, 7100)
+})

@@ -5,7 +5,8 @@
 import type { SwimConfig } from "./messages.ts"
 
 export interface MemberSuspicion {
-  readonly since: number
+  /** When the suspicion began, plus the time for which this node has been stalled since. */
+  since: number
   deadline: number
   readonly observers: Set<string>
 }
@@ -35,7 +36,10 @@ export class Suspicions {
 
   /** Extends the deadlines of all suspicions. */
   delay(byMs: number): void {
-    for (const suspicion of this.#suspicions.values()) suspicion.deadline += byMs
+    for (const suspicion of this.#suspicions.values()) {
+      suspicion.since += byMs
+      suspicion.deadline += byMs
+    }
   }
 
   observers(id: string): ReadonlySet<string> {
