@@ -22,7 +22,7 @@ export interface SimulationStage {
 
 export type Stage = TestStage | SimulationStage
 
-/** CI runs the test files whose paths begin with one of these prefixes. All of `.ci/run` must fit into 20 minutes. */
+/** CI runs the test files whose paths begin with one of these prefixes. All of `.ci/run` must fit into 30 minutes. */
 export const ciList: ReadonlyArray<string> = [
   // the engine
   "test/engine/process/",
@@ -87,6 +87,52 @@ export const ciList: ReadonlyArray<string> = [
   // a cluster on PostgreSQL in which a node is killed, and a cluster of the three runtimes
   "test/setup/processes.",
   "test/cluster/cluster.",
+  // the adapters on real sockets and servers
+  "test/conformance/websocketMain.real.",
+  "test/discovery/dnsTimeouts.real.",
+  "test/discovery/multicast.real.portable.",
+  "test/etcd/mainConformance.real.",
+  "test/etcd/server.real.",
+  "test/etcd/tls.real.",
+  "test/observe/cliProgram.real.",
+  "test/observe/sameId.real.",
+  "test/observe/script.real.",
+  "test/postgres/fenced.real.",
+  "test/postgres/hosts.real.",
+  "test/postgres/isolation.real.",
+  "test/postgres/lostWrites.real.",
+  "test/postgres/mainConformance.real.",
+  "test/postgres/privileges.real.",
+  "test/postgres/tls.real.",
+  "test/postgres/values.real.",
+  "test/projection/sqlTable.real.",
+  "test/projection/wrongTables.real.",
+  "test/setup/drains.real.",
+  "test/setup/layerOnPostgres.real.",
+  "test/setup/mistakes.real.",
+  "test/setup/withoutDatabaseOnEtcd.real.",
+  "test/sql/clients.real.",
+  "test/sql/commits.real.",
+  "test/sql/locks.real.",
+  "test/sql/plans.real.",
+  "test/sql/postgresSessions.real.",
+  "test/sql/singleStatements.real.",
+  "test/web/calls.real.",
+  "test/web/hosts/deploys.real.",
+  "test/web/keys.real.",
+  "test/web/methods.real.",
+  "test/web/middleware.real.",
+  "test/web/openapi.real.",
+  "test/web/promiseClient.real.",
+  "test/web/readiness.real.",
+  "test/web/server.real.",
+  "test/websocket/announcing.real.",
+  "test/websocket/asleep.real.",
+  "test/websocket/crowds.real.",
+  "test/websocket/greetings.real.",
+  "test/websocket/silence.real.",
+  "test/websocket/tls.real.portable.",
+  "test/websocket/visitors.real.",
   // SQL stores
   "test/setup/costs.",
   "test/sql/fullDisk.",

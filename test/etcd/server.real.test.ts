@@ -51,7 +51,8 @@ needing(withEtcd).describe("an etcd server with authentication", () => {
 
   it.live("enforces each user's permissions, and the client replaces a token that the server has forgotten", () =>
     Effect.gen(function* () {
-      const servers = yield* startServers()
+      // At the default cost, a busy machine needs longer for a password than a request may take.
+      const servers = yield* startServers({ flags: ["--bcrypt-cost", "4"] })
       yield* enable(servers.endpoints[0] ?? "")
       const root = yield* open(servers, { auth: { user: "root", password: "toor" } })
       const guest = yield* open(servers, { auth: { user: "guest", password: "secret" } })
