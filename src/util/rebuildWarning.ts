@@ -16,7 +16,7 @@ export const makeRebuildWarning = (layer: string): Effect.Effect<void> => {
       ? warn(
         `${layer} has been built ${builds} times in this program. Each build is a separate node, which knows nothing of what ` +
           "the others registered. If this happens for each request, build it once: const runtime = ManagedRuntime.make(App), " +
-          "then runtime.runPromise(…). In tests, use Memory.layerTest"
+          "then runtime.runPromise(…). In tests, use TestCluster.run"
       )
       : Effect.void
   )

@@ -44,6 +44,6 @@ it.effect("a layer that is built for each request is reported once", () => {
     assert.deepStrictEqual(lines, [])
     for (let request = 0; request < 5; request++) yield* built
     assert.lengthOf(lines, 1)
-    assert.match(lines[0]!, /^Memory\.layer has been built 3 times.*ManagedRuntime/)
+    assert.match(lines[0]!, /^Memory\.layer has been built 3 times.*ManagedRuntime.*TestCluster/)
   }).pipe(Effect.provide(log))
 })
