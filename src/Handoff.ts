@@ -92,8 +92,9 @@ export interface DrainOptions {
   /** The node to drain. Default: this node. */
   readonly node?: string | undefined
   /**
-   * How long the drain can take, up to 24 hours. Processes that have not moved by then stay on the node. Default: that
-   * node's `shutdownTimeout`.
+   * How long the drain can take, up to 24 hours.
+   *
+   * Processes that have not moved by then stay on the node. Default: that node's `shutdownTimeout`.
    */
   readonly deadline?: Duration.Input | undefined
 }

@@ -62,8 +62,9 @@ export interface StartRequest {
 /** The options of `reset`. */
 export interface ResetOptions {
   /**
-   * Discards the state and starts the process from its args. Use this if the state makes the process crash on every
-   * start. Sworm emits `StateDropped`. Default `false`.
+   * Discards the state and starts the process from its args.
+   *
+   * Use this if the state makes the process crash on every start. Sworm emits `StateDropped`. Default `false`.
    */
   readonly dropState?: boolean | undefined
 }
@@ -228,10 +229,16 @@ export interface Plan {
 export interface LinkOptions {
   /**
    * Which processes restart when one crashes or loses its node: all of them (`"one_for_all"`), or those listed after it
-   * (`"rest_for_one"`). If a process fails permanently, so do the processes that would have restarted with it.
+   * (`"rest_for_one"`).
+   *
+   * If a process fails permanently, so do the processes that would have restarted with it.
    */
   readonly strategy: Link["strategy"]
-  /** The processes to link, in dependency order. They can run on different nodes. A process can be in only one link. */
+  /**
+   * The processes to link, in dependency order.
+   *
+   * They can run on different nodes. A process can be in only one link.
+   */
   readonly names: ReadonlyArray<string>
 }
 

@@ -21,9 +21,11 @@ export interface GossipOptions extends EngineOptions {
    */
   readonly redialInterval?: Duration.Input | undefined
   /**
-   * How many nodes, including this one, must be present to form a new cluster. On every node, set this to the number of
-   * nodes that start together, so that they form one cluster instead of several. With `"existing"`, this node never
-   * forms a cluster. A node that finds an existing cluster joins it immediately. Default 1.
+   * How many nodes, including this one, must be present to form a new cluster.
+   *
+   * On every node, set this to the number of nodes that start together, so that they form one cluster instead of
+   * several. With `"existing"`, this node never forms a cluster. A node that finds an existing cluster joins it
+   * immediately. Default 1.
    */
   readonly expect?: number | "existing" | undefined
   /** If a node finds no cluster, how long it waits for other nodes before it forms a new cluster. Default 200 ms. */

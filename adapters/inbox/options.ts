@@ -17,8 +17,9 @@ export interface InboxOptions {
   /** How long the id of a handled or cancelled message is remembered, so that a duplicate is ignored. Default 1 day. */
   readonly rememberIds?: Duration.Input | undefined
   /**
-   * The maximum number of undelivered messages for one receiver, including dead letters. Further messages fail with
-   * `InboxFull`. Default 100,000.
+   * The maximum number of undelivered messages for one receiver, including dead letters.
+   *
+   * Further messages fail with `InboxFull`. Default 100,000.
    */
   readonly capacity?: number | undefined
 }
@@ -33,8 +34,9 @@ export interface InboxSendOptions<Args> {
    */
   readonly at?: DateTime.DateTime.Input | undefined
   /**
-   * Registers the receiver with these args if it does not exist when the message is delivered. Without this option,
-   * such a message becomes a dead letter. Default: none.
+   * Registers the receiver with these args if it does not exist when the message is delivered.
+   *
+   * Without this option, such a message becomes a dead letter. Default: none.
    */
   readonly start?: Args | undefined
 }

@@ -19,9 +19,10 @@ export interface ServeOptions {
    */
   readonly listen?: string | undefined
   /**
-   * A token that clients must send as `authorization: Bearer …`. Local clients need it too, because proxied requests
-   * also appear to be local. Without a token, the server accepts only direct requests from this machine. `/live`,
-   * `/started` and `/ready` never require the token. Default: none.
+   * A token that clients must send as `authorization: Bearer …`.
+   *
+   * Local clients need it too, because proxied requests also appear to be local. Without a token, the server accepts
+   * only direct requests from this machine. `/live`, `/started` and `/ready` never require the token. Default: none.
    */
   readonly token?: string | Redacted.Redacted | undefined
   /**

@@ -51,8 +51,9 @@ export type ProjectedSworm<Service, Types extends Process.Any, Key, Metadata> =
 /** The options of `Projection.of`. */
 export interface ProjectionOptions {
   /**
-   * Change this whenever you change the function, so that the projection rebuilds itself after the deploy. A change of
-   * the row's fields or of the SQL table needs no new version. Default: none.
+   * Change this whenever you change the function, so that the projection rebuilds itself after the deploy.
+   *
+   * A change of the row's fields or of the SQL table needs no new version. Default: none.
    */
   readonly version?: number | string | undefined
 }

@@ -12,7 +12,11 @@ import { inInterruptibleTransaction } from "./transaction.ts"
 
 /** The options of `Projection.sqlTable`. */
 export interface SqlTableOptions {
-  /** The name of your table, which may begin with a schema and a dot. The table must hold only this projection. */
+  /**
+   * The name of your table, which may begin with a schema and a dot.
+   *
+   * The table must hold only this projection.
+   */
   readonly table: string
   /** The column for the name of the process. It must be the primary key, or unique. Default `"name"`. */
   readonly nameColumn?: string | undefined

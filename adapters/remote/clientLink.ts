@@ -28,8 +28,10 @@ export interface ConnectOptions {
   readonly protocol?: "websocket" | "http" | undefined
   /**
    * Headers to send with each message, such as `{ authorization: "Bearer …" }`. The message's middleware and the
-   * server's `allow` receive them. An effect may take any time. If it takes longer than `connectTimeout`, the client also
-   * runs it again, and uses the first result.
+   * server's `allow` receive them.
+   *
+   * An effect may take any time. If it takes longer than `connectTimeout`, the client also runs it again, and uses the
+   * first result.
    */
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
   /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */

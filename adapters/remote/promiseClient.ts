@@ -29,8 +29,9 @@ type HeaderRecord = Readonly<Record<string, string | undefined>>
 export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
   /**
    * Headers to send with each message, for the message's middleware and the server's `allow`. If you pass a function,
-   * it is called for each message. If that function throws, calls fail with `Unreachable` and views retry. If it takes
-   * longer than `connectTimeout`, the client also calls it again, and uses the first result.
+   * it is called for each message. If that function throws, calls fail with `Unreachable` and views retry.
+   *
+   * If it takes longer than `connectTimeout`, the client also calls it again, and uses the first result.
    */
   readonly headers?: HeaderRecord | (() => HeaderRecord | Promise<HeaderRecord>) | undefined
 }

@@ -4,8 +4,9 @@ import { Cause, Effect, Exit, Pull, Scope, Stream } from "effect"
 /** Options of one call or stream. */
 export interface AbortOptions {
   /**
-   * Aborts the call or stream, and interrupts its handler. The promise rejects with the signal's reason, but the call
-   * may already have been executed.
+   * Aborts the call or stream, and interrupts its handler.
+   *
+   * The promise rejects with the signal's reason, but the call may already have been executed.
    */
   readonly signal?: AbortSignal | undefined
 }

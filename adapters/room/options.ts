@@ -33,14 +33,17 @@ export interface RoomSchemas<
   /** The versions of the schema `connection`, with their migrations. Default: none. */
   readonly versions?: Versions.VersionList<NoInfer<Data>["Type"]> | undefined
   /**
-   * A struct for what clients see of each other, such as a cursor. Presence is not stored. The fields that `connection`
-   * declares always come from the server, and each client sets the others. Default: no presence.
+   * A struct for what clients see of each other, such as a cursor.
+   *
+   * Presence is not stored. The fields that `connection` declares always come from the server, and each client sets the
+   * others. Default: no presence.
    */
   readonly presence?: Presence | undefined
   /**
-   * Returns a stable id of the calling user, from the services that the middleware of `join` provides. Only that user
-   * can resume or use the connection. Required if `join` has middleware. Without an owner, a connection's secret is its
-   * only credential.
+   * Returns a stable id of the calling user, from the services that the middleware of `join` provides.
+   *
+   * Only that user can resume or use the connection. Required if `join` has middleware. Without an owner, a
+   * connection's secret is its only credential.
    */
   readonly owner?: Effect.Effect<string, never, R> | undefined
   /**

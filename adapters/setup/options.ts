@@ -18,14 +18,16 @@ export interface SetupOptions extends
   > {
   /**
    * Where state is stored: a SQLite file (`app.db`, `file:./app.db`, `sqlite:app.db`), a URL such as
-   * `postgres://user:password@host/database`, or `":memory:"` for tests. Any other value is an error, including
-   * `undefined`.
+   * `postgres://user:password@host/database`, or `":memory:"` for tests.
+   *
+   * Any other value is an error, including `undefined`.
    */
   readonly database: string | Redacted.Redacted | undefined
   /**
-   * The nodes that form a gossip cluster, as a list of addresses or a source from `@sworm/sworm/discovery`. With a
-   * SQLite file, all nodes must run on this machine. A cluster on PostgreSQL needs no peers. Default: with a file, the
-   * nodes of `sworm run`; otherwise none.
+   * The nodes that form a gossip cluster, as a list of addresses or a source from `@sworm/sworm/discovery`.
+   *
+   * With a SQLite file, all nodes must run on this machine. A cluster on PostgreSQL needs no peers. Default: with a
+   * file, the nodes of `sworm run`; otherwise none.
    */
   readonly peers?:
     | ReadonlyArray<string>
@@ -34,8 +36,9 @@ export interface SetupOptions extends
     | Effect.Effect<Source | Discovery, never, Scope.Scope | Self>
     | undefined
   /**
-   * Selects etcd as the backend. Pass its endpoints, or the options of `Etcd.layerEtcdClient`. State is still stored in
-   * `database`. Default: none.
+   * Selects etcd as the backend. Pass its endpoints, or the options of `Etcd.layerEtcdClient`.
+   *
+   * State is still stored in `database`. Default: none.
    */
   readonly etcd?: ReadonlyArray<string> | EtcdOptions | undefined
   /**
@@ -50,8 +53,9 @@ export interface SetupOptions extends
   /** Encrypts the connections between nodes, as for `WebSocketTransport.layer`. */
   readonly tls?: WebSocketOptions["tls"]
   /**
-   * Serves the dashboard, metrics and health checks. Pass `true`, an address, or the options of `Observe.layer`. The
-   * corresponding environment variable is `SWORM_OBSERVE`. Default `false`.
+   * Serves the dashboard, metrics and health checks. Pass `true`, an address, or the options of `Observe.layer`.
+   *
+   * The corresponding environment variable is `SWORM_OBSERVE`. Default `false`.
    */
   readonly observe?: boolean | string | ServeOptions | undefined
   /** The id of this node. Default: a random one. */
@@ -61,8 +65,10 @@ export interface SetupOptions extends
   /** The timeout of calls that don't set their own `timeout`. Default 20 seconds, which outlasts a failover. */
   readonly callTimeout?: Duration.Input | undefined
   /**
-   * The duration of a node's lease on PostgreSQL or etcd. If you increase it, the defaults of `callTimeout` and
-   * `silenceTimeout` increase by the same amount. Default 10 seconds.
+   * The duration of a node's lease on PostgreSQL or etcd.
+   *
+   * If you increase it, the defaults of `callTimeout` and `silenceTimeout` increase by the same amount. Default 10
+   * seconds.
    */
   readonly leaseTtl?: Duration.Input | undefined
   /** How long a connection between nodes can be silent before the node reconnects. Default 12 seconds. */

@@ -7,8 +7,9 @@ import { InvalidInput } from "../../src/SwormError.ts"
 /** How many calls each client may make. Each server counts the calls at each of its paths separately. */
 export interface RateLimitOptions {
   /**
-   * The maximum number of calls per second. A client that has been idle may make that many calls in one burst. Views,
-   * streams, and joining or leaving a room don't count.
+   * The maximum number of calls per second. A client that has been idle may make that many calls in one burst.
+   *
+   * Views, streams, and joining or leaving a room don't count.
    */
   readonly perSecond: number
   /** The maximum number of presence updates per second, which are counted separately from calls. Default 100. */

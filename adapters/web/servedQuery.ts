@@ -23,7 +23,11 @@ export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEver
   readonly timeout?: Duration.Input | undefined
   /** The maximum number of names for which this server repeats the query. Clients for further names wait. Default 1,000. */
   readonly maxOpen?: number | undefined
-  /** The maximum size of a result as JSON, in bytes. A larger result ends the stores that follow it. Default 262,144. */
+  /**
+   * The maximum size of a result as JSON, in bytes.
+   *
+   * A larger result ends the stores that follow it. Default 262,144.
+   */
   readonly maxBytes?: number | undefined
 }
 

@@ -33,7 +33,9 @@ import { CurrentShutdown } from "./serverShutdown.ts"
 export interface ServedOptions {
   /**
    * Authorizes each call before it reaches the process. The call's `headers` are those of the HTTP request, plus the
-   * message's `authorization`. If this function takes more than 30 seconds, the call is rejected.
+   * message's `authorization`.
+   *
+   * If this function takes more than 30 seconds, the call is rejected.
    */
   readonly allow: Allow
   /**

@@ -28,8 +28,9 @@ export interface ServerOptions {
   /** The address to listen on, `host:port`; port 0 picks a free one. Default `127.0.0.1:8080`. */
   readonly listen?: string | undefined
   /**
-   * The path of the readiness check for load balancers. The check fails until the node has joined its cluster, and during
-   * shutdown. Default `/ready`.
+   * The path of the readiness check for load balancers.
+   *
+   * The check fails until the node has joined its cluster, and during shutdown. Default `/ready`.
    */
   readonly readyPath?: `/${string}` | undefined
   /**

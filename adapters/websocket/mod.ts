@@ -46,8 +46,9 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
    */
   readonly advertise?: string | undefined
   /**
-   * The cluster's secret, which must be the same on all nodes. Required unless the node listens on loopback. To rotate
-   * the secret without downtime, pass `[new, old]`.
+   * The cluster's secret, which must be the same on all nodes. Required unless the node listens on loopback.
+   *
+   * To rotate the secret without downtime, pass `[new, old]`.
    *
    * Two nodes connect if they share at least one secret. A trailing newline is ignored.
    */
@@ -64,10 +65,11 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
    */
   readonly visitor?: boolean | undefined
   /**
-   * Encrypts connections between nodes, and admits only nodes with one of the cluster's certificates. Set it on all
-   * nodes or on none. Use `tlsFiles` to read the settings from files. If you pass an effect, it runs every 5 seconds,
-   * so a renewed certificate takes effect without a restart. Default: no TLS, so anybody who controls the network can
-   * read and change all traffic.
+   * Encrypts connections between nodes, and admits only nodes with one of the cluster's certificates.
+   *
+   * Set it on all nodes or on none. Use `tlsFiles` to read the settings from files. If you pass an effect, it runs
+   * every 5 seconds, so a renewed certificate takes effect without a restart. Default: no TLS, so anybody who controls
+   * the network can read and change all traffic.
    */
   readonly tls?: Tls | Effect.Effect<Tls, unknown> | undefined
   /**

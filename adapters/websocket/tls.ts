@@ -18,11 +18,16 @@ export interface Tls {
   readonly cert: string
   /** The private key of `cert`. */
   readonly key: string | Redacted.Redacted
-  /** The certificate of the CA that signs the cluster's certificates. Include both CAs while you replace one. */
+  /**
+   * The certificate of the CA that signs the cluster's certificates.
+   *
+   * Include both CAs while you replace one.
+   */
   readonly ca: string
   /**
-   * A DNS name that all of the cluster's certificates contain, such as `prod.sworm`. The name does not have to resolve,
-   * because it only proves that a node belongs to the cluster.
+   * A DNS name that all of the cluster's certificates contain, such as `prod.sworm`.
+   *
+   * The name does not have to resolve, because it only proves that a node belongs to the cluster.
    */
   readonly name: string
   /**

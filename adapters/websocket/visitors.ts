@@ -12,8 +12,10 @@ export interface VisitorOptions {
   /** The secret that these visitors share with all members. To rotate it, pass `[new, old]`. */
   readonly secret: Secret | ReadonlyArray<Secret>
   /**
-   * What these visitors can do: `"find"` allows lookups, and `"call"` also allows calls. Pass one permission for all
-   * sworms, or an object with one permission per sworm, which denies access to unlisted sworms. Default `"call"`.
+   * What these visitors can do: `"find"` allows lookups, and `"call"` also allows calls.
+   *
+   * Pass one permission for all sworms, or an object with one permission per sworm, which denies access to unlisted
+   * sworms. Default `"call"`.
    */
   readonly may?: Right | Readonly<Record<string, Right>> | undefined
 }

@@ -65,8 +65,9 @@ import { DEFAULT_FINISH_MS, DURABLE_QUEUE_PREFIX, runningJobsOfBackend } from ".
 /** The options of `Workflows.layer`. */
 export interface WorkflowOptions {
   /**
-   * How long a finished execution is kept: at least one minute, or forever with `Infinity`. After this time, `execute`
-   * with the same key starts a new execution. Default 7 days.
+   * How long a finished execution is kept: at least one minute, or forever with `Infinity`.
+   *
+   * After this time, `execute` with the same key starts a new execution. Default 7 days.
    */
   readonly keepFor?: Duration.Input | undefined
   /**

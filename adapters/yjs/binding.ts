@@ -15,8 +15,10 @@ export interface BindOptions {
   /** The awareness whose states, such as cursors, the editors of the document share. Default: none. */
   readonly awareness?: Awareness | undefined
   /**
-   * The user whose edits the `Y.Doc` has, as the document's `owner` names that user. If the server sees another user, the
-   * binding ends with `UserChanged`, and uploads nothing. Default: the user who is logged in when the document first loads.
+   * The user whose edits the `Y.Doc` has, as the document's `owner` names that user.
+   *
+   * If the server sees another user, the binding ends with `UserChanged`, and uploads nothing. Default: the user who is
+   * logged in when the document first loads.
    */
   readonly user?: string | undefined
 }

@@ -19,8 +19,9 @@ export interface DocumentOptions<R, RInitial = never, RChange = never> {
    */
   readonly access?: ((name: string) => Effect.Effect<DocumentAccess, never, R>) | undefined
   /**
-   * The maximum size of a document as one Yjs update, up to 64 MiB. An edit that would exceed this size stays unsaved, with
-   * the error `DocumentTooLarge`. Default 16 MiB.
+   * The maximum size of a document as one Yjs update, up to 64 MiB.
+   *
+   * An edit that would exceed this size stays unsaved, with the error `DocumentTooLarge`. Default 16 MiB.
    */
   readonly maxDocumentBytes?: number | undefined
   /**

@@ -17,8 +17,7 @@ export const sections = (): ReadonlyArray<string> => [
   "such as `cluster`, `labels` and `expect`.",
 
   "## Process.make",
-  "`Process.make(name, options)` declares a [process type](./processes.md). Below, a [turn](./concepts.md) is one\n" +
-  "handler run together with the commit of its changes.",
+  "`Process.make(name, options)` declares a [process type](./processes.md).",
   ofProcessMake(),
   '`snapshot` is `"eachCall"`, or an object with these fields.',
   tableOf("src/Process.ts", ["SnapshotOptions"]),
@@ -163,17 +162,16 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/web/servedQuery.ts", ["QueryOptions"]),
   "`Web.layerServer` takes:",
   tableOf("adapters/web/server.ts", ["ServerOptions"]),
-  "`Web.handlers` takes:",
-  tableOf("adapters/web/handlers.ts", ["HandlersOptions"]),
+  "`Web.handlers` takes the same `maxMessageBytes` and `maxUnsentBytes`, and:",
+  tableOf("adapters/web/handlers.ts", ["HandlersOptions"], ["maxMessageBytes", "maxUnsentBytes"]),
   "`Remote.expose` takes:",
   tableOf("adapters/remote/exposed.ts", ["ExposeOptions"]),
   "`Remote.connect` and `Remote.client` take:",
   tableOf("adapters/remote/clientLink.ts", ["ConnectOptions"]),
-  "`Remote.client` has its own form of `headers`. Its calls take `waitForViews` and `signal`, and its views take `atMost`:",
+  "`Remote.client` has its own form of `headers`. Its calls take `waitForViews` and `signal`, and its views take [`atMost`](#calls):",
   joined(
     tableOf("adapters/remote/promiseClient.ts", ["PromiseClientOptions", "PromiseCallOptions"]),
-    tableOf("adapters/remote/promiseRunner.ts", ["AbortOptions"]),
-    tableOf("adapters/remote/clients.ts", ["PaceOptions"])
+    tableOf("adapters/remote/promiseRunner.ts", ["AbortOptions"])
   ),
 
   "## Rooms",

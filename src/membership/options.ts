@@ -5,14 +5,16 @@ import { always, atLeast, interval, type Rules, time, timer, unlessNaN } from ".
 /** Options that every backend has. */
 export interface EngineOptions {
   /**
-   * The timeout of this node's calls, unless a call sets its own `timeout`. `Setup` raises the default to 20 seconds.
-   * Default 5 seconds.
+   * The timeout of this node's calls, unless a call sets its own `timeout`.
+   * `Setup` raises the default to 20 seconds. Default 5 seconds.
    */
   readonly callTimeout?: Duration.Input | undefined
   /**
    * How long a leaving node can take to hand off its processes. Any remaining processes restart on other nodes from
-   * their snapshots or args. Wait 10 seconds longer than this timeout before you kill a node. Default: 20 seconds in
-   * total, or 10 without progress.
+   * their snapshots or args.
+   *
+   * Wait 10 seconds longer than this timeout before you kill a node. Default: 20 seconds in total, or 10 without
+   * progress.
    */
   readonly shutdownTimeout?: Duration.Input | undefined
   /** How long each step of a move can take before the move is rolled back. Default 10 seconds. */
@@ -31,7 +33,9 @@ export interface EngineOptions {
   readonly maxStateBytes?: number | undefined
   /**
    * How many rebalancing moves this node starts per second. A lower limit spreads the work over time, and processes
-   * keep running until they move. The limit does not apply to shutdown, `move` or `drain`. Default: no limit.
+   * keep running until they move.
+   *
+   * The limit does not apply to shutdown, `move` or `drain`. Default: no limit.
    */
   readonly movesPerSecond?: number | undefined
   /**
@@ -45,8 +49,9 @@ export interface EngineOptions {
    */
   readonly redistributeAfter?: Duration.Input | undefined
   /**
-   * Starts the node cordoned, so that it receives no processes until you call `Handoff.uncordon`. Use this if the node
-   * has to load data first. Default `false`.
+   * Starts the node cordoned, so that it receives no processes until you call `Handoff.uncordon`.
+   *
+   * Use this if the node has to load data first. Default `false`.
    */
   readonly cordoned?: boolean | undefined
   /** How often this node compares its copy of the registry with a peer's. Default 1 second. */
@@ -67,8 +72,9 @@ export interface EngineOptions {
   readonly maxTombs?: number | undefined
   /**
    * What happens to the processes of a node that returns after its eviction. `"register"` (default) registers them
-   * again, including those that were unregistered in the meantime. `"stop"` stops them. In both cases, a returning
-   * process whose name has been taken is stopped, and its state is lost.
+   * again, including those that were unregistered in the meantime. `"stop"` stops them.
+   *
+   * In both cases, a returning process whose name has been taken is stopped, and its state is lost.
    */
   readonly onReturn?: "register" | "stop" | undefined
   /**
@@ -87,16 +93,18 @@ export interface EngineOptions {
    */
   readonly stopWithin?: Duration.Input | undefined
   /**
-   * How many bytes of memory this node uses for other nodes' snapshots. Above this limit, the node rejects snapshots,
-   * and they are sent to other nodes instead. Default 256 MiB.
+   * How many bytes of memory this node uses for other nodes' snapshots.
+   *
+   * Above this limit, the node rejects snapshots, and they are sent to other nodes instead. Default 256 MiB.
    */
   readonly snapshotBytes?: number | undefined
   /**
    * The program's memory limit in bytes, measured as in `sworm top`. Above this limit, the node neither starts nor
-   * takes over processes, so `register` uses other nodes or fails with `TooManyProcesses`. The same happens at 85% of
-   * the heap limit of Node or Deno (`--max-old-space-size`). `Infinity` disables both checks. Set this option if the
-   * runtime has no limit of its own, as on Bun. Requires `Setup` or a socket transport. Default: 95% of the memory of
-   * the machine or container.
+   * takes over processes, so `register` uses other nodes or fails with `TooManyProcesses`.
+   *
+   * The same happens at 85% of the heap limit of Node or Deno (`--max-old-space-size`). `Infinity` disables both
+   * checks. Set this option if the runtime has no limit of its own, as on Bun. Requires `Setup` or a socket transport.
+   * Default: 95% of the memory of the machine or container.
    */
   readonly maxMemoryBytes?: number | undefined
   /**

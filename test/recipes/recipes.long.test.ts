@@ -116,3 +116,29 @@ describe("the recipe for uploads", async () => {
     expect(await run("a", Effect.forEach([0, 1], (index) => call("logo", "Read", { index })))).toEqual([bytes, null])
   })
 })
+
+describe("the recipe for rate limits", async () => {
+  const { Quota, QuotaLayer, Quotas } = await importListing("recipes", "const Quota =")
+
+  it("allows two requests in each window", async () => {
+    const { call, run } = await start(Layer.provide(Quotas.layer, QuotaLayer), [Quotas, Quota, "ada"])
+    const takeThree = Effect.forEach(numbers(3), () => call("ada", "Take"))
+    expect(await run("a", takeThree)).toEqual([true, true, false])
+    for (let step = 0; step < 6; step++) await run("a", Effect.sleep("10 seconds"))
+    expect(await run("a", takeThree)).toEqual([true, true, false])
+  })
+})
+
+describe("the recipe for entries that expire", async () => {
+  const { Inbox, Inboxes, InboxLayer } = await importListing("recipes", "const Inbox =")
+
+  it("removes an entry at its latest deadline", async () => {
+    const { call, run } = await start(Layer.provide(Inboxes.layer, InboxLayer), [Inboxes, Inbox, "ada"])
+    await run("a", call("ada", "Put", { id: "gift", text: "a sword", ttlMs: 1000 }))
+    await run("a", call("ada", "Put", { id: "gift", text: "a shield", ttlMs: 3_600_000 }))
+    await run("a", call("ada", "Put", { id: "offer", text: "half price", ttlMs: 2000 }))
+    expect(await run("a", Effect.delay(call("ada", "Stored"), "5 seconds"))).toBe(1)
+    expect(await run("a", Effect.forEach(["offer", "gift"], (id) => call("ada", "Get", { id }))))
+      .toEqual([null, "a shield"])
+  })
+})

@@ -11,31 +11,36 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
    */
   readonly prefix?: string | undefined
   /**
-   * The duration of this node's lease, in whole seconds and at least 2. A node that can't reach the store stops its
-   * processes after four fifths of this time, and other nodes take them over when the lease expires. A longer lease
-   * tolerates longer store outages, and a shorter lease makes failover faster. May differ between nodes. Default 5
-   * seconds.
+   * The duration of this node's lease, in whole seconds and at least 2.
+   *
+   * A node that can't reach the store stops its processes after four fifths of this time, and other nodes take them
+   * over when the lease expires. A longer lease tolerates longer store outages, and a shorter lease makes failover
+   * faster. May differ between nodes. Default 5 seconds.
    *
    * `register` fails with `Unavailable` on a node that has had no lease for this long.
    */
   readonly leaseTtl?: Duration.Input | undefined
   /**
    * Revokes the lease of a member that is only suspected to be dead: its connection has closed, its port refuses
-   * connections, and it has not contacted the store for half a second. If that member is actually alive behind a
-   * rejecting firewall, its reads, side effects and `run` can overlap with those of its successor until the lease would
-   * have expired. Durable writes remain fenced. Takes effect only while all members enable it. Default `false`.
+   * connections, and it has not contacted the store for half a second.
+   * If that member is actually alive behind a rejecting firewall, its reads, side effects and `run` can overlap with
+   * those of its successor until the lease would have expired. Durable writes remain fenced. Takes effect only while
+   * all members enable it. Default `false`.
    */
   readonly evictOnSuspicion?: boolean | undefined
   /**
-   * The maximum encoded size in bytes of a state that the store holds during a move. A larger state moves without that
-   * copy if the snapshot store has the state, or if its node shuts down. Otherwise the move fails with `HandoffError`, and
-   * the process keeps running where it is. Default 1 MiB.
+   * The maximum encoded size in bytes of a state that the store holds during a move.
+   *
+   * A larger state moves without that copy if the snapshot store has the state, or if its node shuts down. Otherwise
+   * the move fails with `HandoffError`, and the process keeps running where it is. Default 1 MiB.
    */
   readonly maxKeptBytes?: number | undefined
   /**
    * Lets idle processes with durable names sleep, as they do on gossip, which removes them from memory and from the
-   * backend's store. Nodes that host them need a `NameStore`. `registered` omits sleeping processes, but `list` and
-   * `stored` include them. Takes effect only while all members enable it. Default `false`.
+   * backend's store.
+   *
+   * Nodes that host them need a `NameStore`. `registered` omits sleeping processes, but `list` and `stored` include
+   * them. Takes effect only while all members enable it. Default `false`.
    */
   readonly sleepingNames?: boolean | undefined
 }
