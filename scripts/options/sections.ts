@@ -10,7 +10,8 @@ export const ofSwormService = (): string => tableOf("src/Sworm.ts", ["SwormOptio
 /** Headings, paragraphs and tables, in the order of the page. */
 export const sections = (): ReadonlyArray<string> => [
   "## Setup",
-  "[`Setup.layer` and `Setup.start`](./backends.md#set-up-a-node) take the following options. `signals` applies only to `Setup.start` and\n" +
+  "[`Setup.layer` and `Setup.start`](./backends.md#set-up-a-node) take the following options. " +
+  "`signals` applies only to `Setup.start` and\n" +
   "`Setup.startWithoutDatabase`.",
   tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
   "They also take [the options of their layers](./layers.md#compose-the-layers-yourself), " +
