@@ -2,7 +2,7 @@
  * Reads the suffixes in a test file's name, as in `hashes.long.portable.test.ts`. They decide which commands run the file:
  * see "Test suites" in docs/internals/development.md.
  */
-import { readdirSync } from "node:fs"
+import { readdirSync, readFileSync } from "node:fs"
 import { basename } from "node:path/posix"
 import { fileURLToPath } from "node:url"
 
@@ -25,6 +25,10 @@ export const suiteOf = (file: string): Suite => suites.find((suite) => suffixesO
 
 /** Whether the outcome depends on the runtime. Such a file runs on Deno and Bun as well as on Node. */
 export const dependsOnRuntime = (file: string): boolean => suffixesOf(file).includes("portable")
+
+/** CI runs every test file, unless its first line leaves the file to the nightly workflow. */
+export const isNightlyOnly = (file: string): boolean =>
+  readFileSync(new URL(`../${file}`, import.meta.url), "utf8").startsWith("// Nightly only.")
 
 /** Returns the paths of all test files. */
 export const testFiles = (): ReadonlyArray<string> =>

@@ -1,3 +1,4 @@
+// Nightly only.
 // Networks that lose frames in one or both directions, cut connections, or never answer, made by TCP proxies between the
 // nodes. After healing, each name has one copy, and nothing acknowledged is lost.
 import { afterAll, assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The demo as users start it: its output, its end, and that it leaves no processes behind. It starts processes on all
 // three runtimes, so one run suffices.
 import { afterAll, assert, describe } from "@effect/vitest"

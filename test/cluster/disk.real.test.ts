@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes whose log can't be written, because the disk is full or the pipe is closed, continue to serve.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope, Semaphore } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // All nodes of a cluster with durable names are killed at once, again and again.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, type Scope, Stream } from "effect"

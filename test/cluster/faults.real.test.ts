@@ -1,3 +1,4 @@
+// Nightly only.
 // A cluster of three operating-system processes, one of which is killed, stopped or frozen: another one in the run on
 // each runtime.
 import { afterAll, assert, describe, it } from "@effect/vitest"

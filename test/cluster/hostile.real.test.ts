@@ -1,3 +1,4 @@
+// Nightly only.
 // Hostile peers against a node on each of the three runtimes, whose WebSockets differ: the peer is disconnected, the node
 // logs the reason and continues. Details of each refusal are tested in test/websocket.
 import { afterAll, assert, layer } from "@effect/vitest"

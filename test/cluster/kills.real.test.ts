@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes that are killed, or frozen and declared dead, while all others are called and register new names.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Single connections between living nodes that become silent or are cut, in one or both directions, as by a firewall.
 // Calls between any two nodes succeed again soon, over a new connection or a relay.
 import { afterAll, assert, it } from "@effect/vitest"

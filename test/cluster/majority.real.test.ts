@@ -1,3 +1,4 @@
+// Nightly only.
 // The recommended cluster, with `Setup` and `keepMajority`, keeps its states through ordinary crashes and deploys.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Programs with a heap of 130 MiB, as in a small container: without a limit they would crash.
 import { assert, describe, it } from "@effect/vitest"
 import { join } from "node:path"

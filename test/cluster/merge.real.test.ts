@@ -1,3 +1,4 @@
+// Nightly only.
 // Clusters that were formed separately, with partly the same names, and that meet: each name has one copy, and nothing is
 // lost.
 import { afterAll, assert, describe, it } from "@effect/vitest"

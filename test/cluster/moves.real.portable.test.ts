@@ -1,3 +1,4 @@
+// Nightly only.
 // Processes move while every node calls them, and nodes join, leave, restart or die. Each call is answered once or fails
 // with a typed error, is executed at most once and in its caller's order, and nothing acknowledged is lost.
 import { afterAll, assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A node with ten times the calls that it can handle refuses the rest at once, and remains a member.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A rolling restart of all nodes, as in a deployment, under calls and registrations: each call is answered once or fails
 // with a typed error, all names run, and nothing acknowledged is lost.
 import { afterAll, assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A real network split: nodes in network namespaces, on a switch whose cable is pulled and plugged in again. Skipped with
 // the reason where namespaces can't be created.
 import { afterAll, assert, describe } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes with wrong settings, such as their port, their peers or their secret. Each logs the problem, and none disturbs a
 // cluster.
 import { afterAll, assert, describe, it } from "@effect/vitest"

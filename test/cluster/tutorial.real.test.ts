@@ -1,3 +1,4 @@
+// Nightly only.
 // The three nodes of docs/start.md, with its files and commands, and the output of their terminals.
 import { assert, it } from "@effect/vitest"
 import { type ChildProcess, spawn } from "node:child_process"

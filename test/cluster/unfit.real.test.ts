@@ -1,3 +1,4 @@
+// Nightly only.
 // Metadata that can't be encoded are refused with a typed error, and both nodes continue.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"

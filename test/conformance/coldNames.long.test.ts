@@ -1,3 +1,4 @@
+// Nightly only.
 // The conformance suite on gossip, with names in cold storage as on a node that has millions.
 import { Effect } from "effect"
 import type { Conformance } from "@sworm/sworm/testing"

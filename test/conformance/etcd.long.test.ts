@@ -1,3 +1,4 @@
+// Nightly only.
 // The conformance suite on etcd's in-memory stand-in, with a reliable network.
 import { Effect } from "effect"
 import * as Etcd from "@sworm/sworm/etcd"

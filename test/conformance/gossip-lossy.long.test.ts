@@ -1,3 +1,4 @@
+// Nightly only.
 // The conformance suite on gossip, over a network that delays each frame and loses one in fifty.
 import { conformanceInVirtualTime, memoryHarness } from "./suite.ts"
 

@@ -1,3 +1,4 @@
+// Nightly only.
 // A backend that docs/custom-backend.md alone was enough to write: a store in one SQLite file.
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Decoders of external data accept or refuse any input at once, without exceptions, and without changing it. `npm run
 // soak -- decoders` tries a million inputs for each.
 import { assert, describe, it } from "@effect/vitest"

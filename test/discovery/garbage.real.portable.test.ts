@@ -1,3 +1,4 @@
+// Nightly only.
 // Sources report invalid responses as errors.
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Stream } from "effect"

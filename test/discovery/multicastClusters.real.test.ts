@@ -1,3 +1,4 @@
+// Nightly only.
 // Programs that find each other by multicast: on loopback, and between network namespaces.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

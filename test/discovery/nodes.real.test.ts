@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes on each of the three runtimes that find each other by a source, also after that has failed for a while.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

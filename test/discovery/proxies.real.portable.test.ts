@@ -1,3 +1,4 @@
+// Nightly only.
 // HTTP_PROXY doesn't apply to this machine, since a proxy would connect to its own.
 import { assert, it } from "@effect/vitest"
 import { createServer, type IncomingMessage } from "node:http"

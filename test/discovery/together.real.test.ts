@@ -1,3 +1,4 @@
+// Nightly only.
 // Five nodes that start at once form one cluster, with any source.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A process with more aliases than fit into one etcd transaction.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A node, as an operating-system process, that is frozen for longer than its lease and then resumes: other nodes have its
 // names, and its writes are refused.
 import { afterAll, assert, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Servers that don't behave like etcd: too old, something else, silent or endless. Needs no etcd.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, type Scope, Stream } from "effect"

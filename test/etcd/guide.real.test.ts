@@ -1,3 +1,4 @@
+// Nightly only.
 // Three servers with TLS, and with the certificates and rights that the guide asks for. Then a node uses them.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer, type Scope } from "effect"

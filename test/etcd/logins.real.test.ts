@@ -1,3 +1,4 @@
+// Nightly only.
 // Logins to etcd: in memory, and on servers with both kinds of tokens.
 import { assert, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The examples of docs/layers.md and docs/testing.md that swap backends, with the page's commands and a real etcd.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Two nodes over WebSockets and a separate program, on a real etcd with the public layers: on each runtime.
 import { it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The histories of test/etcd/histories.long.test.ts on three real servers, which are killed and suspended, the leader
 // included.
 import { afterAll, assert, beforeAll, it } from "@effect/vitest"

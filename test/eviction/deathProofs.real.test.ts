@@ -1,3 +1,4 @@
+// Nightly only.
 // What the WebSocket transport proves about other programs, with OS processes of each runtime.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"

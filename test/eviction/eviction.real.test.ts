@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes in OS processes die on PostgreSQL and etcd. Their leases outlast the tests, so only an eviction frees their names.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The auction example, started by its command, with its page in Chromium. auctionSale.long.test.ts has the sale in virtual time.
 import { assert, it, onTestFinished } from "vitest"
 import { mkdtempSync, rmSync } from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The sale of the auction example in virtual time: the winner is charged once, and the seller is paid once.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Stream } from "effect"

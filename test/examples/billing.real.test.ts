@@ -1,3 +1,4 @@
+// Nightly only.
 // The billing example on PostgreSQL, with its hosts and its web tier as separate programs.
 import { it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Starts each example as its header says, on the runtime of this test.
 import { describe, it } from "@effect/vitest"
 import { join } from "node:path"

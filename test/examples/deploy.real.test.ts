@@ -1,3 +1,4 @@
+// Nightly only.
 // Bundles examples/deploy as docs/deploy.md says, and runs it with the variables, ports and probes of the Kubernetes
 // manifest. Each pod has a loopback address of its own, which also replaces the manifest's "all interfaces". The pods
 // take turns in using the commands of the three images.

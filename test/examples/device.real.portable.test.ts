@@ -1,3 +1,4 @@
+// Nightly only.
 // A device with one connection, which moves with its process.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

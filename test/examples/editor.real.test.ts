@@ -1,3 +1,4 @@
+// Nightly only.
 // Two pages in Chromium edit one document through failures, on PostgreSQL and all three runtimes.
 import { Effect } from "effect"
 import { type AddressInfo, connect, createServer, type Socket } from "node:net"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The fleet on PostgreSQL, with a node on each runtime. Devices report and a rollout runs while one node is killed and all are
 // replaced. SWORM_DEVICES sets another number of devices.
 import { Array, Effect, Stream } from "effect"

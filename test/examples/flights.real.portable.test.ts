@@ -1,3 +1,4 @@
+// Nightly only.
 // Repeated calls of the flights example count once. Calls are repeated only if their outcome is unknown, or the node was
 // overloaded.
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The example on PostgreSQL: the node that numbers invoices is killed, and another goes on without a gap.
 import { assert, it } from "@effect/vitest"
 import { execFile } from "node:child_process"

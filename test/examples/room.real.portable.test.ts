@@ -1,3 +1,4 @@
+// Nightly only.
 // The room example, started by its command, with visitors on several nodes, with and without a browser.
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { mkdtempSync, rmSync } from "node:fs"

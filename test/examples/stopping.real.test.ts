@@ -1,3 +1,4 @@
+// Nightly only.
 // The examples that start several nodes let them leave, even where a signal would kill the nodes, as on Windows.
 import { expect, it } from "vitest"
 import { freePort, Server } from "./server.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The example of one program with two backends: two nodes of it, on one etcd in memory, over WebSockets.
 import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Option, References } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The web server, started by its command: two of them, on one runtime.
 import { Effect, Layer } from "effect"
 import { HttpRouter } from "effect/http"

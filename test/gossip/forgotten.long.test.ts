@@ -1,3 +1,4 @@
+// Nightly only.
 // [H24] Sides of a partition that lasted longer than nodes are remembered find each other again (PROTOCOL R11).
 import { assert, describe, it } from "@effect/vitest"
 import { seededRandom } from "../../src/protocol/rules/random.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The writes and items that a message costs, from `send` until its inbox is deleted. They include the receiver's.
 // docs/sends.md states the figures of this file.
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // An inbox in a cluster with nodes of the latest release.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

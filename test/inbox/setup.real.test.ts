@@ -1,3 +1,4 @@
+// Nightly only.
 // An inbox on the nodes of `Setup.start`, through promises: on etcd, and after a backup was restored.
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Runs the fault storm of `storm.ts`.
 import { it } from "@effect/vitest"
 import { TIMEOUT_MS } from "../engine/support.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A program is bundled with a copy of Effect whose internals are altered. Each failed probe chooses its safe behaviour.
 import { execFileSync } from "node:child_process"
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The probes of `@effect/sql-pg`, with a real server and with connections that hide what Sworm reads from them.
 import { Effect } from "effect"
 import type { SqlConnection } from "effect/sql"

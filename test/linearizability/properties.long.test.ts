@@ -1,3 +1,4 @@
+// Nightly only.
 // The checker on random histories: compared with brute force, and on longer ones.
 import { assert, describe, it } from "@effect/vitest"
 import { int } from "../protocol/support.ts"

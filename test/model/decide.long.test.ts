@@ -1,3 +1,4 @@
+// Nightly only.
 // The product decides about a name as the model's rules do, in every state that random walks reach.
 import { assert, describe, it } from "@effect/vitest"
 import { type Claim as ProductClaim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"

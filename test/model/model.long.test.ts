@@ -1,3 +1,4 @@
+// Nightly only.
 // The rules of claims, takeover, moves, settling and registration hold in a small world of three nodes and one name; and
 // each of them is needed: without it something goes wrong. `[H…]` names the hole that a test closes. Node looks at most
 // histories; Deno and Bun at fewer, to see that the model itself runs alike there.

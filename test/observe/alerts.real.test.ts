@@ -1,3 +1,4 @@
+// Nightly only.
 // Promtool evaluates the shipped alerts: on the metric of each condition, and on the scrapes of a simulated cluster.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The command `sworm` when the reader of its output goes away, as in `sworm top | head`.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Each condition shows in the log, `status`, `doctor`, the dashboard and the metrics of every node, and then goes away.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Which files `sworm run --watch` takes for a program's own.
 import { assert, describe, it } from "@effect/vitest"
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // `sworm run` lets its nodes leave gracefully, even where a signal would kill them, as on Windows.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The page's dashboard on a node with ten thousand names.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

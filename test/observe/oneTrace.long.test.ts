@@ -1,3 +1,4 @@
+// Nightly only.
 // One request is one trace, success fails no span, and an idle node makes none.
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Layer, Option, Schema, Stream, Tracer } from "effect"

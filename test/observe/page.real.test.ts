@@ -1,3 +1,4 @@
+// Nightly only.
 // The page in a real browser: it shows changes, treats names as text, and asks before actions.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Metric, Schema, Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // `sworm run --watch` names every file that has changed, even if an editor saves that file in the middle of a poll.
 import { Effect } from "effect"
 import * as fs from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A real Prometheus reads a cluster, and evaluates the alerts and the dashboard of examples/observe.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect } from "effect"

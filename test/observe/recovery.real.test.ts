@@ -1,3 +1,4 @@
+// Nightly only.
 // An operator repairs a cluster of real processes with `sworm doctor`, `sworm forget` and `sworm return`.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // `sworm run`: a program as several nodes. One is killed, and all are restarted, without losing an acknowledged call.
 // When the command is killed, its nodes end, too.
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Pending and returned sends on the dashboard.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

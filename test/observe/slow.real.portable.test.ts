@@ -1,3 +1,4 @@
+// Nightly only.
 // What is slow on a node whose event loop is blocked, in real time.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // `sworm export` and `sworm state` in the pipes of a shell, and with values that no schema describes.
 import { expect, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Sleeping processes on the dashboard.
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Tests that a trace covers the caller, the nodes and the handler's work, when two programs send it to a collector.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, type Scope, Stream, Tracer } from "effect"

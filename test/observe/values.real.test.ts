@@ -1,3 +1,4 @@
+// Nightly only.
 // The page with `states: true`: values of workflows, their buttons, and the state and collections of a process.
 import { assert, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Redacted, Schema } from "effect"

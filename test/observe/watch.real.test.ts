@@ -1,3 +1,4 @@
+// Nightly only.
 // `sworm run --watch`: the files of a running program are edited. Its nodes then run the new code, and its processes
 // keep their states.
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // `sworm run --watch`: renewed nodes have the values of a changed `.env`, and the web port stays open meanwhile.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Executions of workflows on the dashboard.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Builds the package, and checks that runtimes load its chunks while bundlers get a file for each module.
 import { execFileSync } from "node:child_process"
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Installs Sworm as the manual of 0.5.0 says and as a package, and runs the package with the oldest supported runtimes and
 // the oldest supported effect. Needs npm's registry.
 import { assert, beforeAll, it } from "vitest"

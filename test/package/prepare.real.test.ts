@@ -1,3 +1,4 @@
+// Nightly only.
 // Checks in which folders scripts/prepare.mjs builds the package. The real package managers install a small repository
 // that has Sworm's scripts, and a build that takes no time. The test of Yarn needs npm's registry.
 import { assert, beforeAll, it } from "vitest"

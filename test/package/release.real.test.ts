@@ -1,3 +1,4 @@
+// Nightly only.
 // These tests check the plan of a release and the files for GitHub. They run no step of the plan.
 import { execFileSync } from "node:child_process"
 import { readFileSync } from "node:fs"

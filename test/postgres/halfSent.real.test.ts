@@ -1,3 +1,4 @@
+// Nightly only.
 // A proxy loses a node within a request, and keeps its connection to the server open. The node that meets its locks ends it.
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The random histories of the etcd backend on a PostgreSQL server, which is killed, suspended and locked, and ends all
 // sessions.
 import { afterAll, assert, beforeAll, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Servers, poolers and restarts end sessions that are idle. The next request works.
 import { assert } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes that lose their lease in PostgreSQL: the tests of the etcd backend, and a node that is frozen.
 import { afterAll, assert, beforeAll, it } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The server ends the transaction of a lost client, and a locked row holds up only its own name.
 import { assert } from "@effect/vitest"
 import { Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Sworm's own sessions plan a statement once, unless a pooler is in between, and no plan outlives the size of its table.
 import { assert } from "@effect/vitest"
 import { Array, Context, Effect, Layer } from "effect"

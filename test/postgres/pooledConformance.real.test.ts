@@ -1,3 +1,4 @@
+// Nightly only.
 // The conformance suite on a real PostgreSQL server behind pgbouncer in transaction mode, where nodes poll and prepare nothing.
 import { afterAll, beforeAll } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The pools of `layerSqlClient`: the stores have their own, and both follow the primary.
 import { assert } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A role without special rights tells a standby from a program that reads logical changes.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

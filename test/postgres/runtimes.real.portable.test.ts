@@ -1,3 +1,4 @@
+// Nightly only.
 // Two nodes over WebSockets and a separate program, on a PostgreSQL server with the public layers: on each runtime.
 import { it } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"

@@ -1,3 +1,4 @@
+// Nightly only.
 // What only a real server shows: locks, rights, standbys, poolers, and the times that it stores.
 import { assert } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"

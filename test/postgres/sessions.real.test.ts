@@ -1,3 +1,4 @@
+// Nightly only.
 // A node of `Setup` has a limited number of sessions, as the server counts them, and cancels no commit.
 import { assert, describe } from "@effect/vitest"
 import { Array, Context, Effect, Layer, Ref, Schema, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Connections and logins get no answer, as during a failover. No time limit ends them in these tests, so they have to be replaced.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Projections in a simulated cluster, with many rows or long outages.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

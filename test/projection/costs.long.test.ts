@@ -1,3 +1,4 @@
+// Nightly only.
 // What projections cost in requests to the snapshot store.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Projections with real stores and backends, a restored backup, and the command.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Writes every kind of field to every ordinary type of column, with this release and with the latest one.
 import { describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

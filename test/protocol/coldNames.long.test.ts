@@ -1,3 +1,4 @@
+// Nightly only.
 // Cold storage returns names unchanged, and a replica that uses it behaves like one without.
 import { assert, describe, it } from "@effect/vitest"
 import type { NameEntry } from "../../src/protocol/rules/claims.ts"

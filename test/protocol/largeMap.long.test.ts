@@ -1,3 +1,4 @@
+// Nightly only.
 import { assert, describe, it } from "@effect/vitest"
 import { LargeMap } from "../../src/protocol/table/largeMap.ts"
 

@@ -1,3 +1,4 @@
+// Nightly only.
 // Encoded entries: frames that are read or written without objects equal those with objects.
 import { assert, describe, it } from "@effect/vitest"
 import { packSync, unpackSync } from "../../adapters/gossip/replication/deltaFrames.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The answers that a process remembers, against a plain model of them; and their encoding, which changes little with each.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"

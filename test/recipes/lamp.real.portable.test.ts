@@ -1,3 +1,4 @@
+// Nightly only.
 // Runs the lamp of docs/processes.md against a device.
 import { Layer } from "effect"
 import { once } from "node:events"

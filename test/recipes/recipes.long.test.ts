@@ -1,3 +1,4 @@
+// Nightly only.
 // Runs the listings of docs/recipes.md under load and through failures.
 import { Effect, Layer, Schedule, Stream } from "effect"
 import { describe, expect, it } from "vitest"

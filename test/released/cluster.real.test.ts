@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes of the last release and of this one form a cluster, which is upgraded and downgraded node by node, under
 // calls.
 import { afterAll, assert, describe, it } from "@effect/vitest"

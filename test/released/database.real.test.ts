@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes of a released version and of this one share one database, with durable names and keyed answers.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

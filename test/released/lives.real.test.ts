@@ -1,3 +1,4 @@
+// Nightly only.
 // A cluster with `Setup` and `durable: true` is upgraded, node by node or after a full stop, while processes are created and deleted.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Effect, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes of releases before the last one are refused, whichever starts first. All run in this program, on WebSockets.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"

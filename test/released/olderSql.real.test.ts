@@ -1,3 +1,4 @@
+// Nightly only.
 // Further uses of the SQL stores of the releases before the latest. `latest/sql.real.test.ts` reads all their formats.
 import { afterAll, assert, describe } from "@effect/vitest"
 import { survivors } from "../cluster/harness.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes of `Setup` start on the database of a release. The marks of 0.1.3 name no backend, and its backend is in `public`.
 import { afterAll, expect } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A page with the promise client, its store and its hook is at most 6 KB larger than the same page with the client of 7371b6d.
 import { join } from "node:path"
 import { gzipSync } from "node:zlib"

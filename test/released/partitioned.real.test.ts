@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests a rolling upgrade with a partition in it, of processes without a store. These tests run in virtual time. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes of the last release and of this one share one prefix in etcd, and read each other's data.
 import { afterAll, assert, it } from "@effect/vitest"
 import { Effect, Option, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Programs for a released version compile and run with this one.
 import { existsSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"

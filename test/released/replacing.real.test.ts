@@ -1,3 +1,4 @@
+// Nightly only.
 // An adoption takes its name from a node of the last release.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

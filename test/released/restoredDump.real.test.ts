@@ -1,3 +1,4 @@
+// Nightly only.
 // A node starts on a restored dump of a database whose nodes still run, as in a drill or before an upgrade.
 import { afterAll, expect } from "@effect/vitest"
 import { Effect } from "effect"

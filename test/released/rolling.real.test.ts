@@ -1,3 +1,4 @@
+// Nightly only.
 // A cluster with keyed calls, sends and workflows is upgraded and downgraded node by node. Each version leaves once, and is
 // killed once, beside a node of the other.
 import { afterAll, assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The timelines of journals that other releases have written. 0.1.3 doesn't record where secrets are. These tests run in virtual time.
 import { assert, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"

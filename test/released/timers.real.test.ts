@@ -1,3 +1,4 @@
+// Nightly only.
 // Timers survive a change of the version. 0.1.3 stores them in claims, and later versions may store them only in rows.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"

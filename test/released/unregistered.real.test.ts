@@ -1,3 +1,4 @@
+// Nightly only.
 // A rolling upgrade on gossip, with a split in it, brings back no name that a caller has unregistered. These tests run in virtual time.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Executions that wait for more clocks, children and jobs than a state lists reach their end across versions. In virtual time.
 import { assert, describe, it } from "@effect/vitest"
 import { Notes, untilResult } from "../workflow/support.ts"

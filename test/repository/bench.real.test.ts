@@ -1,3 +1,4 @@
+// Nightly only.
 // The output of the benchmarks, their comparison with a stored run, and a goal for every figure.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"

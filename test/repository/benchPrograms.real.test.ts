@@ -1,3 +1,4 @@
+// Nightly only.
 // The helper programs of the benchmarks: runtimes that take turns, and the proxy that delays a database.
 import { once } from "node:events"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The manifests of docs/deploy.md match their schemas, and fit the programs in examples/deploy.
 import { Deployment } from "kubernetes-models/apps/v1"
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1"

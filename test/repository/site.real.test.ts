@@ -1,3 +1,4 @@
+// Nightly only.
 // The built site in a real Chromium: each page on a wide screen and on a phone, light and dark; its search, its
 // reference and its old addresses. The site is served under a sub-path. The build fails for broken links.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs"

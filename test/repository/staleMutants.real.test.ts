@@ -1,3 +1,4 @@
+// Nightly only.
 // A mutant with a stale identifier is reported as broken, and a mutant that only breaks a type is not.
 import { assert, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"

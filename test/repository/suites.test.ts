@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs"
 import { describe, expect, it } from "vitest"
 import { runtimeNames } from "../../scripts/runtimes.ts"
-import { allPlan, ciList, ciPlan, type Stage, withoutNode } from "../../scripts/test/plans.ts"
+import { allPlan, ciPlan, type Stage, withoutNode } from "../../scripts/test/plans.ts"
 import { selectTests } from "../../scripts/test/selection.ts"
-import { dependsOnRuntime, suiteOf, testFiles } from "../suites.ts"
+import { dependsOnRuntime, isNightlyOnly, suiteOf, testFiles } from "../suites.ts"
 
 const files = testFiles()
 const textOf = (file: string): string => readFileSync(new URL(`../../${file}`, import.meta.url), "utf8")
@@ -84,9 +84,15 @@ describe("the commands", () => {
     expect(runsOf(allPlan(files)).toSorted()).toEqual(wanted.toSorted())
   })
 
-  it("CI runs a file for each entry of its list", () => {
-    const runs = runsOf(ciPlan(files))
-    expect(ciList.filter((prefix) => !runs.some((run) => run.startsWith(`node ${prefix}`)))).toEqual([])
+  it("CI runs everything that `--suite all` runs, except for the files that are marked as nightly only", () => {
+    const runs = runsOf([...selectTests([], files).stages, ...ciPlan(files)])
+    const unmarked = files.filter((file) => !/^\/\/ nightly only/im.test(textOf(file)))
+    expect(runs.toSorted()).toEqual(runsOf(allPlan(unmarked)).toSorted())
+  })
+
+  it("CI runs the main conformance cases on WebSockets, etcd and PostgreSQL", () => {
+    const main = files.filter((file) => /\/(mainConformance|websocketMain)\./.test(file))
+    expect(main.map(isNightlyOnly)).toEqual([false, false, false])
   })
 
   it("run each file once on another runtime if the machine has no current Node", () => {

@@ -1,3 +1,4 @@
+// Nightly only.
 // What a new user sees in a clone: the output of the installation and of `npm test`, and the served site.
 import { spawnSync } from "node:child_process"
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Runs the rooms of examples/room-recipes.
 import { assert } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope, Stream } from "effect"

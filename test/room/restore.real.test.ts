@@ -1,3 +1,4 @@
+// Nightly only.
 // Pages stay open while an operator restores a backup.
 import { Effect, Layer } from "effect"
 import { HttpRouter } from "effect/http"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Many clients resume in one room.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The client with promises and its stores, over real sockets.
 import { Context, Effect, Exit, Layer, Scope } from "effect"
 import { HttpRouter, HttpServer } from "effect/http"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The status of a store whose web server runs, but can't reach the room.
 import { Effect } from "effect"
 import { assert, it, vi } from "vitest"

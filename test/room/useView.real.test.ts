@@ -1,3 +1,4 @@
+// Nightly only.
 // `useView` of a room in Chromium, with React and with Preact.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // "Add a database" of docs/gossip.md, on real sockets and PostgreSQL.
 import { expect } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope } from "effect"

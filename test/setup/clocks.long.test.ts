@@ -1,3 +1,4 @@
+// Nightly only.
 /** Users' tests, on the TestClock and in the simulation. */
 import { expect, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Layer, Metric, Schema } from "effect"

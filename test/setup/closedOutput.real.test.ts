@@ -1,3 +1,4 @@
+// Nightly only.
 // A node whose output loses its reader, as when Ctrl+C ends both programs of `node main.ts | tee log`.
 import { describe, expect } from "@effect/vitest"
 import { Effect } from "effect"

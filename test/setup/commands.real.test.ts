@@ -1,3 +1,4 @@
+// Nightly only.
 // The commands, with the settings that a program with `Setup` has.
 import { expect } from "@effect/vitest"
 import { Effect } from "effect"

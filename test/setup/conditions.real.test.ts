@@ -1,3 +1,4 @@
+// Nightly only.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Workflow } from "effect/workflow"

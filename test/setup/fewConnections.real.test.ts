@@ -1,3 +1,4 @@
+// Nightly only.
 // A role with a low limit of connections, as on a small plan of a hosted PostgreSQL.
 import { expect } from "@effect/vitest"
 import { Effect, Schedule } from "effect"

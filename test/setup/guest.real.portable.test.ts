@@ -1,3 +1,4 @@
+// Nightly only.
 // A node inside a program that has a server, listeners for signals and hot reloads of its own.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 import { readFileSync } from "node:fs"
 import { expect, it } from "vitest"
 import { knownOptions } from "../../scripts/options/known.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A state above `maxKeptBytes` moves on real servers with their default limits, and its remembered responses move with it.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // One database is one cluster, in one schema.
 import { expect } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The options that the setup passes on to its layers.
 import { expect, it } from "@effect/vitest"
 import { Context, Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A durable process with `run` starts by itself when its only node restarts on a SQLite file.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Two programs that run nodes on one SQLite file without forming a cluster.
 import { expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

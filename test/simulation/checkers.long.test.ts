@@ -1,3 +1,4 @@
+// Nightly only.
 /** Checkers that no current history fails can still fail. */
 import { assert, describe, it } from "@effect/vitest"
 import { SwormError } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A cluster ages for a month, and stops growing. A quarter of an hour of each day is simulated; the wall clocks skip the rest.
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Regression histories: faults that were found once don't occur any more. */
 import { assert, it } from "@effect/vitest"
 import { simulate } from "./simulate.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** The counts of what the checkers judge and excuse. */
 import { assert, describe, it } from "@effect/vitest"
 import { execFile } from "node:child_process"

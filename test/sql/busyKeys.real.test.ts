@@ -1,3 +1,4 @@
+// Nightly only.
 import { assert } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import * as Setup from "@sworm/sworm/setup"

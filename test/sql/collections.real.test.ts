@@ -1,3 +1,4 @@
+// Nightly only.
 // Collections, spilled answers and `States` on real databases.
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Layer, Option } from "effect"

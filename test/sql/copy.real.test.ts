@@ -1,3 +1,4 @@
+// Nightly only.
 // `sworm copy` from a SQLite file to a real PostgreSQL.
 import { afterAll, assert, beforeAll } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"

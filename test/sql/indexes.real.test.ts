@@ -1,3 +1,4 @@
+// Nightly only.
 // Indexes on real databases.
 import { assert, it } from "@effect/vitest"
 import { Array, Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Programs on all three runtimes write to one SQLite file, and are killed while they do.
 import { assert, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"

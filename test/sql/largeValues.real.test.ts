@@ -1,3 +1,4 @@
+// Nightly only.
 // Reads of many bytes from real databases.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

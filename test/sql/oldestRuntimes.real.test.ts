@@ -1,3 +1,4 @@
+// Nightly only.
 // The SQLite store on the oldest runtimes that the docs name.
 import { execFile } from "node:child_process"
 import { mkdtempSync, rmSync } from "node:fs"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The costs of statements in PostgreSQL, in pages that it visits: they depend neither on statistics nor on a long transaction.
 import { assert } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"

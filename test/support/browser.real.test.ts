@@ -1,3 +1,4 @@
+// Nightly only.
 // The browser that tests use distinguishes a bad page from a good one.
 import type { AddressInfo } from "node:net"
 import { createServer } from "node:http"

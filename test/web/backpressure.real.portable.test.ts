@@ -1,3 +1,4 @@
+// Nightly only.
 // A writer to a WebSocket doesn't wait for a small text, but it does wait for a client that is behind.
 import { assert, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Layer, Option } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The gauge of open web connections, which the dashboard shows for each node.
 import { it } from "@effect/vitest"
 import { Effect, Metric } from "effect"

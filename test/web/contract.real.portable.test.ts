@@ -1,3 +1,4 @@
+// Nightly only.
 // `Web.layerServer` keeps the contract of effect's `HttpServer`: each request gets what `@effect/platform-node` answers.
 import { NodeHttpServer } from "@effect/platform-node"
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // What clients see when connections, servers and proxies fail, and what a client can't do to the others.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Over HTTP, the client tells a frozen server from a slow one without heartbeats.
 import { afterEach, assert, it, vi } from "@effect/vitest"
 import { Effect, Fiber } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A live list in React and Chromium, from an index on PostgreSQL: through a change of user, a deploy and a restart of the database.
 import { assert } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Schedule, Schema, Scope, Stream } from "effect"

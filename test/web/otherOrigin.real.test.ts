@@ -1,3 +1,4 @@
+// Nightly only.
 // A page of another origin in Chromium: its cookies under `origins: ["*"]`, and when its `EventSource` gives up.
 import { assert } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"

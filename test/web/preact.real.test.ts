@@ -1,3 +1,4 @@
+// Nightly only.
 // `useView` for Preact in Chromium. The page of examples/room tests the one for React.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

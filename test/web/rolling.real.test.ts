@@ -1,3 +1,4 @@
+// Nightly only.
 // The configurations of docs/deploy.md: what passes through them, and a rolling restart behind them.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect, Fiber, Option, Stream } from "effect"

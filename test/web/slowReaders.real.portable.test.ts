@@ -1,3 +1,4 @@
+// Nightly only.
 // A client on a slow link keeps its WebSocket for as long as it reads.
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber } from "effect"

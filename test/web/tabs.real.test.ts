@@ -1,3 +1,4 @@
+// Nightly only.
 // The recipe of docs/logins.md in several tabs of Chromium. A cookie stays valid after a logout, as a signed one does.
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"

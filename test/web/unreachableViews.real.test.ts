@@ -1,3 +1,4 @@
+// Nightly only.
 // A store doesn't call its view live while the server can't reach the process.
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope } from "effect"

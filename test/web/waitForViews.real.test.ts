@@ -1,3 +1,4 @@
+// Nightly only.
 // With `waitForViews`, a reply comes after the client's stores show the call's change.
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect } from "effect"

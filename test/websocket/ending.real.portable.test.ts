@@ -1,3 +1,4 @@
+// Nightly only.
 // A closed transport leaves nothing behind that keeps its program running.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

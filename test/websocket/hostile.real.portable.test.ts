@@ -1,3 +1,4 @@
+// Nightly only.
 // A peer that knows the secret sends invalid data to a node with processes. The node and its other peers continue.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, type Scope } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // `publish` reaches a member, in order, although the publisher has no connection to that member's node.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Secrets between this version and released versions.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // TLS between programs: with the released version, and on all three runtimes.
 import { afterAll, assert, it } from "@effect/vitest"
 import { Effect } from "effect"

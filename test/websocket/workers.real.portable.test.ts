@@ -1,3 +1,4 @@
+// Nightly only.
 // A transport in the workers of `node:cluster`.
 import { assert, it } from "@effect/vitest"
 import { join } from "node:path"

@@ -1,3 +1,4 @@
+// Nightly only.
 // An execution with very many steps, in a simulated cluster.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

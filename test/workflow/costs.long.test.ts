@@ -1,3 +1,4 @@
+// Nightly only.
 // The writes of a workflow grow with the number of its steps, and not with the square of that.
 import { assert, it } from "@effect/vitest"
 import { Notes } from "./support.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Orders under faults in the simulation: a kill at each write, a store that is away, and random storms.
 import { assert, describe, it } from "@effect/vitest"
 import process from "node:process"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Orders on real processes: a kill after each write; and a cluster of the three runtimes with a split, a locked store and kills.
 import { assert, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"

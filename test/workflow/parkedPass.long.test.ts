@@ -1,3 +1,4 @@
+// Nightly only.
 // A large execution continues in memory when a result arrives, and otherwise behaves like any suspended execution.
 import { Effect, Fiber, Layer, Schema, Scope, Semaphore } from "effect"
 import { DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"

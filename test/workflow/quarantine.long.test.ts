@@ -1,3 +1,4 @@
+// Nightly only.
 // An execution that kills its nodes is tried again ever more rarely.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"

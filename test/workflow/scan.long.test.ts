@@ -1,3 +1,4 @@
+// Nightly only.
 // The summaries of executions that the dashboard and the metrics read.
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Scope, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Each shape of workflow has the same effects and the same outcome, wherever a fault makes it replay.
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Record } from "effect"

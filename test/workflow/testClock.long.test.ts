@@ -1,3 +1,4 @@
+// Nightly only.
 // A test under `TestClock` ends although work is under way when its layers close. Nobody adjusts the clock then.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"

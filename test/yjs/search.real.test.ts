@@ -1,3 +1,4 @@
+// Nightly only.
 // The manual's recipe for a search table, on PostgreSQL.
 import { assert } from "@effect/vitest"
 import { Effect, Layer } from "effect"

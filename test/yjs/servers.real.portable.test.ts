@@ -1,3 +1,4 @@
+// Nightly only.
 // Large edits through each kind of web server, with real sockets, SQLite and the default options.
 import { Effect, Layer } from "effect"
 import { HttpRouter, HttpServer } from "effect/http"

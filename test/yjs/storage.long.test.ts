@@ -1,3 +1,4 @@
+// Nightly only.
 // The storage of very large Yjs documents, and of edits during long faults.
 import { Effect, Fiber } from "effect"
 import { assert, it } from "vitest"

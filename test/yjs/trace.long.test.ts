@@ -1,3 +1,4 @@
+// Nightly only.
 // Replays a recorded editing session. `YJS_TRACE` is the path of a file from the folder `sequential_traces` of
 // https://github.com/josephg/editing-traces.
 import { readFileSync } from "node:fs"

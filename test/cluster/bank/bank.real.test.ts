@@ -1,3 +1,4 @@
+// Nightly only.
 // The bank of `npm run soak` for some seconds, with each of its faults once.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect } from "effect"

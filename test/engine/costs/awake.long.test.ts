@@ -1,3 +1,4 @@
+// Nightly only.
 // The objects that an awake durable process keeps. `bench/awake.ts` measures their size.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

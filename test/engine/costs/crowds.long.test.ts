@@ -1,3 +1,4 @@
+// Nightly only.
 // A send costs about the same among ten times as many senders, or receivers.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

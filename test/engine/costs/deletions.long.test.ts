@@ -1,3 +1,4 @@
+// Nightly only.
 // The end of a life is one write, also among ten times as many, and while a node is dead.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The round trips to the stores, one after the other, and the writes of stored operations on three nodes.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"

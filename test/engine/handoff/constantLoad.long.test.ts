@@ -1,3 +1,4 @@
+// Nightly only.
 // Callers on every node all the while: processes move at random, nodes join and leave, then all are restarted one after
 // the other. Each call is answered once or fails with a typed error, is executed at most once and in its caller's
 // order, and what the processes know in the end is what was done.

@@ -1,3 +1,4 @@
+// Nightly only.
 // Draining a node, which remains a member.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests a node that leaves while its preferred target has a fault that the cluster has not noticed yet. */
 import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Process, Sworm } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The duration of a leave: as long as processes move, within limits. States that exist nowhere else go first.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // States that are larger than a frame move and merge in chunks. Those above maxStateBytes stay, which is reported
 // (PROTOCOL R6, R7).
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A move tries to store a change that was made outside a turn, but doesn't depend on that write.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref } from "effect"

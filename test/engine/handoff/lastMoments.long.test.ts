@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests events that coincide with the end of a process on a leaving node, or with the end of a quorum. */
 import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests an offer that reaches a node whose sworm is closing. */
 import { expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A node is closed at each step of a redistribution, while its peer or its store has stopped answering. The last steps of a move
 // can't be interrupted, so their time limits must hold while the node closes.
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Many moves at once share frames, and don't wait for each other (PROTOCOL R6, H7).
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests faults at each moment of a move on a strict backend, whose target may serve before the store has its live claim. */
 import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"

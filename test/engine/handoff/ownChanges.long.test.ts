@@ -1,3 +1,4 @@
+// Nightly only.
 // A move waits for the running handler and the finalizers of `run`, so their changes of the name must not wait for the move.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Schema } from "effect"

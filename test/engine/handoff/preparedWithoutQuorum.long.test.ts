@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests a prepared copy that has outlasted its quorum, when a fault follows. */
 import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"

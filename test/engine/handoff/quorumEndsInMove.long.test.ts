@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests a quorum that ends while the `stop` hook of a move runs, so that the target has a copy which has never served. */
 import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"

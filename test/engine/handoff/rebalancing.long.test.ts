@@ -1,3 +1,4 @@
+// Nightly only.
 // Redistribution: when it starts, how fast it is, which processes it moves, and pauses.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

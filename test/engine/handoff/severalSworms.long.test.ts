@@ -1,3 +1,4 @@
+// Nightly only.
 // Sworms whose layers depend on each other close in turn, and share the node's `shutdownTimeout`.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"

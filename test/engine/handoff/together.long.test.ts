@@ -1,3 +1,4 @@
+// Nightly only.
 // A leaving node hands its processes over in groups. Whichever node is lost at whatever step, each process runs once,
 // with everything acknowledged if its type asks for that, and each call is executed at most once and in order.
 import { assert, describe, it } from "@effect/vitest"

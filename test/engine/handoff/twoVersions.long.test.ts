@@ -1,3 +1,4 @@
+// Nightly only.
 // [R6] Two versions of a program in one cluster: a state that one node can't read goes to one that can.
 import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Ref, Schema, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Bad deploys, their rollback, and nodes that never return.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // More work than a node or a process can do: the node stays a member, and does what it can.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A process whose work kills its node is found and paused, and others go on.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"

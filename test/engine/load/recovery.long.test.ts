@@ -1,3 +1,4 @@
+// Nightly only.
 // Each admission control stops rejecting calls once the cause of an overload is gone, also if latencies stay noisy.
 import { Effect } from "effect"
 import { describe, expect, it } from "vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // How soon the sides of a partition find each other after it has healed.
 import { assert, describe, it } from "@effect/vitest"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"

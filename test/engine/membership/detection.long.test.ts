@@ -1,3 +1,4 @@
+// Nightly only.
 // Failure detection and rejoining: whole nodes with default timings, in simulated time.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Joining: alone, in any number, late, and with wrong seeds; and what each node then knows of the others.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Stream } from "effect"

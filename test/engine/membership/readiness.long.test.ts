@@ -1,3 +1,4 @@
+// Nightly only.
 // Readiness: every living member knows the node and its sworms, so that the next leaving node can hand over to it.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes that join, make a request and leave at once, such as commands, jobs and tests.
 import { assert, describe, it } from "@effect/vitest"
 import { EngineCluster } from "../engineCluster.ts"

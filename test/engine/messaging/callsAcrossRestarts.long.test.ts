@@ -1,3 +1,4 @@
+// Nightly only.
 // A process without a snapshot for each call begins a new lineage when it restarts, or moves without its state. Its queued calls
 // continue, although their callers have addressed the earlier lineage.
 import { describe, expect, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // [H21] Calls that were forwarded with their process: each is executed once, or fails with an unknown outcome, whatever
 // happens to the new node.
 import { assert, it } from "@effect/vitest"

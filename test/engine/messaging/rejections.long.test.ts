@@ -1,3 +1,4 @@
+// Nightly only.
 // [H21] Calls that an overloaded node has refused are not executed, however often they were sent.
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Streams between nodes: every element once and in order on any network, and no more in flight than the reader can take.
 import { assert, describe, it } from "@effect/vitest"
 import { type Cause, Effect, Exit, Fiber, Queue, Schema, Semaphore, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // An acknowledged change is stored on a second node, however many changes there are.
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"

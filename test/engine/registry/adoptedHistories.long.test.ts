@@ -1,3 +1,4 @@
+// Nightly only.
 // Seeded histories of devices that connect, give up and reconnect, one socket at a time, while stores and links fail:
 // - No `adopt` is refused because of a closed socket of its own node, and no closed socket answers.
 // - Once all is quiet, each open socket answers on every node, with its metadata and group, and all other names are free.

@@ -1,3 +1,4 @@
+// Nightly only.
 // An adopted name answers while its scope is open, and no longer: through reconnects, slow stores, lost leases and splits.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"

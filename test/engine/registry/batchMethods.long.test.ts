@@ -1,3 +1,4 @@
+// Nightly only.
 // Names that arrive together are stored without an object for each. Look-ups, watches and takeovers see no difference.
 import { assert, describe } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Stored and sent data don't grow with a cluster's history, and nodes get only what they lack.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Registration requests that are late, or sent to a node that isn't the registrar any more.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A change of a process waits for its start, so `init`s that change each other are in a deadlock.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Tombstones are kept until all nodes have them, whatever their age, and are then dropped. [H4] [H25] [H27] [D14]
 import { assert, describe, it } from "@effect/vitest"
 import { Registry } from "@sworm/sworm"

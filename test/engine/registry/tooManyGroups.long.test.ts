@@ -1,3 +1,4 @@
+// Nightly only.
 // The size limit of a process's groups and names, which are always sent together.
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // PROTOCOL R11: which node is evicted when there are too many tombstones, and what happens when it returns.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

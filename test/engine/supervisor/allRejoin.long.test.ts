@@ -1,3 +1,4 @@
+// Nightly only.
 // PROTOCOL R11: three nodes that were each alone meet at once, and each yields to another.
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Many names that run twice after a split are merged in batches. Each keeps everything acknowledged on both sides, and
 // lost or busy nodes don't delay others.
 import { assert, describe, it } from "@effect/vitest"

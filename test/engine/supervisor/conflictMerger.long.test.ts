@@ -1,3 +1,4 @@
+// Nightly only.
 // Names on both sides of a split, or in two clusters that become one: which copies survive, with which data.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Thousands of names lose their node at once (PROTOCOL R4).
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests the crash of a temporary process on a node that can't reach its strict backend. */
 import { expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests the states that a node keeps when it loses its quorum or its lease. */
 import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 // PROTOCOL R11: random partitions that last until one side has evicted the other, with random operations on names
 // meanwhile.
 import { assert, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A process that has failed permanently stays deleted once it is unregistered, whichever node has the record of its failure.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"

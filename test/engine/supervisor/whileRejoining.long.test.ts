@@ -1,3 +1,4 @@
+// Nightly only.
 // PROTOCOL R11: processes while their evicted node rejoins.
 import { assert, describe, it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Seeds of the bank that have shown a fault. */
 import { assert, describe, it } from "@effect/vitest"
 import { simulate } from "./simulate.ts"

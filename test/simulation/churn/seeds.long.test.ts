@@ -1,3 +1,4 @@
+// Nightly only.
 import { it } from "@effect/vitest"
 import { Array as Arr } from "effect"
 import { simulateChurn } from "./simulate.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Early eviction lets a deadly process reach its next node sooner.
 import { assert, it } from "@effect/vitest"
 import { Cluster } from "./cluster.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 import { assert, it } from "@effect/vitest"
 import { planOf } from "./plan.ts"
 import { simulate } from "./simulate.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 /** Seeds of lives that have shown a fault. */
 import { assert, it } from "@effect/vitest"
 import { planOf } from "./plan.ts"

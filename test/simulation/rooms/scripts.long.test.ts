@@ -1,3 +1,4 @@
+// Nightly only.
 // Short scripts for situations that few seeds reach, and the determinism of pages in browsers.
 import { assert, it } from "@effect/vitest"
 import { type ClientKind, type Operation, planOf, SEATS } from "./plan.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Each kind of server disconnects the clients whose unsent data exceeds `maxUnsentBytes`.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

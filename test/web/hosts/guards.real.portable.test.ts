@@ -1,3 +1,4 @@
+// Nightly only.
 // `Web.handlers` has the guards of `Web.layerServer` in each kind of server.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer } from "effect"

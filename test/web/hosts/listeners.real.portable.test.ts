@@ -1,3 +1,4 @@
+// Nightly only.
 // `Web.handlers` shares a server with the user's own routes, middleware and sockets.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Stream } from "effect"

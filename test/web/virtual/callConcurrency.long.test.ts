@@ -1,3 +1,4 @@
+// Nightly only.
 // A page overloads its connection for a long time.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Random workflows do what the model says, and end in spite of kills and deploys.
 import { assert, it } from "@effect/vitest"
 import process from "node:process"

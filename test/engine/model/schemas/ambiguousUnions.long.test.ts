@@ -1,3 +1,4 @@
+// Nightly only.
 // Unions whose members can encode to the same data are reported with an example, and no others.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Logger, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Lists of a sworm whose new names go straight to cold storage, as on a node that has millions.
 import { assert, it } from "@effect/vitest"
 import { Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Full nodes: processes that belong there go to others with room.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"

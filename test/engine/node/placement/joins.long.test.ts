@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests that a node which joins neither ends the quorum of the nodes that run, nor gains one in a minority. */
 import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A node whose memory is nearly used up gets no more processes, and keeps its own.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A quorum counts against its configured number, not against the visible members.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Nodes with room for few processes, and names that many nodes request at once.
 import { assert, describe } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Which side of a split continues, and that both never run a name at once. [H20]
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // [H20] A restarted member doesn't confirm a silence that its earlier run could not have observed.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

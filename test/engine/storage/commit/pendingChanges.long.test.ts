@@ -1,3 +1,4 @@
+// Nightly only.
 // Renewals, metadata, groups and aliases hold whichever copy gets them, and while the store is away.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

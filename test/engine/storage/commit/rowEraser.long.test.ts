@@ -1,3 +1,4 @@
+// Nightly only.
 // An end erases all data of a name, and a kill between any two writes leaves it whole or absent.
 import { assert, expect, it } from "@effect/vitest"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"

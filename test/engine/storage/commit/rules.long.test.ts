@@ -1,3 +1,4 @@
+// Nightly only.
 // The seven rules of commits, in their order.
 import { assert, expect, it } from "@effect/vitest"
 import { eitherWay, NAME } from "./wallets.ts"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Stores that are changed by hand, wrapped or not shared, and the processes that still need replicas or memory.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

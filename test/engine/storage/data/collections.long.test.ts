@@ -1,3 +1,4 @@
+// Nightly only.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Ref, Schema } from "effect"
 import { Collection, Memory, NameStore, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 // "Only an explicit command deletes" (docs/guarantees.md): no option makes a durable process lose an acknowledged change.
 import { Effect, Layer, Schedule } from "effect"
 import { Rpc } from "effect/rpc"

@@ -1,3 +1,4 @@
+// Nightly only.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Process } from "@sworm/sworm"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Corrections of names in each condition. `test/observe/states.io.test.ts` has the commands.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // An index that is added to existing data is built beside turns, kills and deploys.
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Index queries of a node with `layerClient` while hosts and stores fail. `pages.test.ts` has the results of such queries.
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"

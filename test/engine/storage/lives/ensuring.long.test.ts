@@ -1,3 +1,4 @@
+// Nightly only.
 // What `whereisOrRegister` and `ensureAll` return exists: they wait for a process whose end has been answered.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A copy that is cut off neither ends what others have gone on with, nor brings back what they have ended.
 import { assert, describe, it } from "@effect/vitest"
 import { backends, LEASE_MS, NAME, openCarts } from "./carts.ts"

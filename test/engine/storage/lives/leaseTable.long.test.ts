@@ -1,3 +1,4 @@
+// Nightly only.
 // Leases × who renews them × faults × backends: a renewed name keeps its state, and ends once the renewals do.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

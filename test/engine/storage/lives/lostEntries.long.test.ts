@@ -1,3 +1,4 @@
+// Nightly only.
 // A state goes back with its entries, whichever writes a failover loses, and whatever finds that.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Ref, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // After a failover to a standby that lags, a process is what its store has.
 import { describe, it } from "@effect/vitest"
 import { assertForgotten, lostTurns } from "./lostTurns.ts"

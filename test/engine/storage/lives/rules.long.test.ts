@@ -1,3 +1,4 @@
+// Nightly only.
 // Further cases of the rules of lives (docs/internals/storage.md): outages of the store, kills and splits.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"

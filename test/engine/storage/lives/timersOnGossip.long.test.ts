@@ -1,3 +1,4 @@
+// Nightly only.
 import { describe } from "@effect/vitest"
 import { timerCases } from "./timerCases.ts"
 

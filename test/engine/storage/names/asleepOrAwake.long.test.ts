@@ -1,3 +1,4 @@
+// Nightly only.
 // Functions that take a name or an alias give the same result whether its process sleeps or not.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"

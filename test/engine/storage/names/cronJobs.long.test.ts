@@ -1,3 +1,4 @@
+// Nightly only.
 // The cron jobs that a node remembers, so that it can wake them after a deploy.
 import { assert, describe, it } from "@effect/vitest"
 import { Cron, Effect, Layer, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // On a strict backend, `ensure` on the home of a name acquires it during the look-up, and runs the first turn beside the claim.
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Layer, Ref, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Random histories of durable names over several clusters: what was acknowledged is there, and what has ended stays so.
 import process from "node:process"
 import { assert, describe, it } from "@effect/vitest"

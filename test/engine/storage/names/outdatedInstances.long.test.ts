@@ -1,3 +1,4 @@
+// Nightly only.
 // An outdated copy or write undoes nothing that is stored, and an end leaves no log.
 import { assert, it } from "@effect/vitest"
 import { startBank } from "./accounts.ts"

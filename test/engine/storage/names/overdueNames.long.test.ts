@@ -1,3 +1,4 @@
+// Nightly only.
 // One host wakes all due names of a sworm. The other hosts wake their own share if that host fails to do so.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Durable names: what a new cluster finds of the last one.
 import { assert, describe, it } from "@effect/vitest"
 import { Exit, Stream } from "effect"

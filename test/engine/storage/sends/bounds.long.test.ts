@@ -1,3 +1,4 @@
+// Nightly only.
 // The limits of stored sends, what happens beyond each, and what sends cost.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

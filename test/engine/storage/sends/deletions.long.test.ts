@@ -1,3 +1,4 @@
+// Nightly only.
 // A name ends only when its sends are settled, and nothing of them is lost without a report.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Sends under moves, splits, frozen nodes and a store that is away.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A transfer is whole or absent, whenever its nodes are killed. Nobody calls the sender until all is settled.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // The receiver of a send may be in another sworm, which other nodes host, and which may be away for long.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"

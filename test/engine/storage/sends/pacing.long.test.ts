@@ -1,3 +1,4 @@
+// Nightly only.
 // While the store is congested, sends wake or start only a few receivers at a time. Receivers that hang don't use up that room.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // A process that can't restart still does the work on its sends that needs no handler.
 import { assert, describe, it } from "@effect/vitest"
 import { Account, ADA, backends, BO, openBank, type Tellers } from "./tellers.ts"

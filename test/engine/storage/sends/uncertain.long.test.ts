@@ -1,3 +1,4 @@
+// Nightly only.
 // A send whose receiver is being started or ended is not lost, and doesn't come back without cause.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

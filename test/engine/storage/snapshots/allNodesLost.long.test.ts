@@ -1,3 +1,4 @@
+// Nightly only.
 // [H23] Clusters with a snapshot store: what is restored after the loss of all nodes, and failures of the store.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"

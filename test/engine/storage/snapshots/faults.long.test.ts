@@ -1,3 +1,4 @@
+// Nightly only.
 // [H23] Faults between a call and the storage of its state, and between a state and its replicas.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Stream } from "effect"

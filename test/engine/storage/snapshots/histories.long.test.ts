@@ -1,3 +1,4 @@
+// Nightly only.
 // [H23] Random histories with crashes, suspensions, leaves, joins, splits and moves. The continuing state has everything
 // acknowledged, as long as fewer nodes are lost at once than have it.
 import { assert, describe, it } from "@effect/vitest"

@@ -1,3 +1,4 @@
+// Nightly only.
 // With a snapshot store, an `"eachCall"` process without `resolveConflict` loses no acknowledged change to an outdated copy,
 // however that gets a higher epoch.
 import process from "node:process"

@@ -1,3 +1,4 @@
+// Nightly only.
 // [H23] After a split, a side may begin to take over a name before it learns that its node lives. Replicas promise to
 // accept no lower epoch, so the living copy raises its epoch above that, or is being moved.
 import { assert, describe, it } from "@effect/vitest"

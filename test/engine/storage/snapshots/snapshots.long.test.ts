@@ -1,3 +1,4 @@
+// Nightly only.
 // [H23] States on other nodes: acknowledged changes survive the loss of the node that acknowledged them.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Ref, Schema, Stream } from "effect"

@@ -1,3 +1,4 @@
+// Nightly only.
 // `resolveConflict` never merges a state with its own ancestor, however often the process moves while its writes fail.
 import process from "node:process"
 import { assert, describe, it } from "@effect/vitest"

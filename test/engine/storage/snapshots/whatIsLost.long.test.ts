@@ -1,3 +1,4 @@
+// Nightly only.
 // What each fault loses of a state: "Data loss" in docs/gossip.md.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
