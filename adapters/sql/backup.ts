@@ -26,6 +26,10 @@ export interface BackupOptions {
 export interface BackupContent {
   /** The number of registered names, excluding those of deleted processes. */
   readonly names: number
+  /**
+   * The number of stored states, and of the parts of their stored responses to idempotent calls. The number includes the
+   * empty state that a deleted process leaves until Sworm's periodic cleanup removes it.
+   */
   readonly snapshots: number
 }
 

@@ -36,7 +36,10 @@ export interface CopyOptions {
 export interface CopyResult {
   readonly names: number
   readonly endedNames: number
-  /** The number of stored states, and of the parts of their stored responses to idempotent calls. */
+  /**
+   * The number of stored states, and of the parts of their stored responses to idempotent calls. The number includes the
+   * empty state that a deleted process leaves until Sworm's periodic cleanup removes it.
+   */
   readonly snapshots: number
   /** Whether the database already had the complete copy before this call. */
   readonly wasComplete: boolean
