@@ -1,0 +1,32 @@
+import { expect, it } from "@effect/vitest"
+import { Effect, Exit } from "effect"
+import { TestClock } from "effect/testing"
+import { sendCommits } from "../../../src/handoff/targetRequests.ts"
+import type { Core } from "../../../src/node/core.ts"
+import { sectionId } from "../../../src/protocol/rules/ids.ts"
+import { stub, timeParts } from "../../support/stubs.ts"
+
+it.effect.each([
+  { title: "is retried until the move's deadline", isGone: false, isAccepted: true, sent: [0, 0, 200, 400] },
+  { title: "isn't retried if its target is gone", isGone: true, isAccepted: true, sent: [0] },
+  { title: "isn't sent if the database rejects the release", isGone: false, isAccepted: false, sent: [] }
+])("a commit $title", ({ isAccepted, isGone, sent }) =>
+  Effect.gen(function* () {
+    const { nowMs } = yield* timeParts
+    const attempts: Array<number> = []
+    const core = stub<Core>({
+      accepted: () => Effect.succeed(isAccepted),
+      parts: {
+        nowMs,
+        authority: {},
+        members: { isGone: () => isGone },
+        options: { handoffTimeoutMs: 400 },
+        requests: { ask: () => Effect.failSync(() => attempts.push(nowMs())) }
+      }
+    })
+    const commit = yield* Effect.forkChild(
+      sendCommits(core, "b", sectionId("b", 1), [stub({ process: {}, parts: [{ messages: [] }] })])
+    )
+    yield* TestClock.adjust(2000)
+    expect([attempts, commit.pollUnsafe()]).toEqual([sent, Exit.void])
+  }))

@@ -1,0 +1,39 @@
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { findNames } from "../../../src/services/inspection/findNames.ts"
+import type { Directory } from "../../../src/node/directory/directory.ts"
+import { sectionId } from "../../../src/protocol/rules/ids.ts"
+import { stub } from "../../support/stubs.ts"
+
+const slots = ["a-cart", "cart-2", "Cart-1", "cart", "cart-dead", "x.y"].map((name) => ({
+  sworm: "s",
+  name,
+  top: { section: sectionId(name, 1), claim: {} }
+}))
+const directory = stub<Directory>({
+  sworms: () => ["s"],
+  slots: () => slots,
+  resolve: (_: string, text: string) => slots.find(({ name }) => name === text),
+  isGone: (section: string) => section.includes("dead")
+})
+const find = (text: string, maxResults = 10, maxExamined = slots.length) =>
+  Effect.map(
+    findNames(directory, text, undefined, { maxExamined, maxResults }),
+    (found) => ({ ...found, names: found.names.map(({ ref }) => ref.name) })
+  )
+
+it.effect("the exact match comes first, then prefixes, then other matches on living nodes", () =>
+  Effect.gen(function* () {
+    expect(yield* find("cart")).toEqual({ names: ["cart", "Cart-1", "cart-2", "a-cart"], matches: 4, isPartial: false })
+    expect(yield* find("cart", 2)).toEqual({ names: ["cart", "Cart-1"], matches: 4, isPartial: false })
+  }))
+
+it.effect("a partial search still finds the exact match", () =>
+  Effect.gen(function* () {
+    expect(yield* find("cart", 10, 1)).toEqual({ names: ["cart", "a-cart"], matches: 2, isPartial: true })
+  }))
+
+it.effect("the search string is no regular expression", () =>
+  Effect.gen(function* () {
+    expect((yield* find(".")).names).toEqual(["x.y"])
+  }))

@@ -1,0 +1,38 @@
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
+import { auditSworm } from "../../../../src/storage/names/ownershipAudit.ts"
+import type { Core } from "../../../../src/node/core.ts"
+import { stub, timeParts, times } from "../../../support/stubs.ts"
+
+it.effect("used and overdue processes are audited in each round, and others after a change and in every twelfth round", () =>
+  Effect.gen(function* () {
+    const { fork, nowMs } = yield* timeParts
+    const rounds: Record<string, Array<number>> = { idle: [], used: [], overdue: [] }
+    const processes = Object.keys(rounds).map((name) => ({ name, isServing: true, takeWasUsed: () => name === "used" }))
+    let onChange = () => {}
+    const core = stub<Core>({
+      names: { entry: () => undefined },
+      parts: {
+        wallMs: nowMs,
+        processes: { of: () => processes },
+        changed: { listen: (listener: () => void) => onChange = listener }
+      }
+    })
+    fork(
+      auditSworm(
+        core,
+        stub({
+          storesNamesOf: () => true,
+          access: { due: () => Effect.succeed([{ name: "overdue" }]) },
+          read: (_: string, name: string) => Effect.sync(() => void rounds[name]!.push(Math.floor(nowMs() / 30_000)))
+        }),
+        "s"
+      )
+    )
+    yield* TestClock.adjust(100_000)
+    onChange()
+    yield* TestClock.adjust(300_000)
+    const all = times(13, (round) => round + 1)
+    expect(rounds).toEqual({ idle: [1, 4, 12], used: all, overdue: all })
+  }))

@@ -1,0 +1,32 @@
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { awaitReplicaHandoff } from "../../../../src/storage/snapshots/awaitReplicaHandoff.ts"
+import type { Core } from "../../../../src/node/core.ts"
+import { sectionId } from "../../../../src/protocol/rules/ids.ts"
+import { stub } from "../../../support/stubs.ts"
+
+it.effect("a leaving replica passes an orphaned snapshot to the first node that responds and has room, hosts first", () =>
+  Effect.gen(function* () {
+    const asked: Array<string> = []
+    const ask = (id: string) => {
+      asked.push(id)
+      return id === "silent" ? Effect.fail({}) : Effect.succeed({ outcome: id })
+    }
+    const active = ["self", "silent", "kept", "spare", "full"].map((id) => ({ id }))
+    const core = stub<Core>({
+      hosts: { of: () => [{ id: "self" }, { id: "full" }] },
+      parts: {
+        nowMs: () => 0,
+        node: { id: "self" },
+        requests: { ask },
+        members: { view: () => ({ active }) },
+        directory: {
+          whyNot: () => undefined,
+          isGone: () => true,
+          view: () => ({ claims: [{ section: sectionId("dead", 1) }] })
+        }
+      }
+    })
+    yield* awaitReplicaHandoff(core, stub({ names: () => [["s", "p"]], of: () => ["first", "second"] }))
+    expect(asked).toEqual(["full", "silent", "kept", "full", "kept"])
+  }))

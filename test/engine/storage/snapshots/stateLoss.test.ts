@@ -1,0 +1,44 @@
+import { expect, it } from "@effect/vitest"
+import { backupOf, reportLoss } from "../../../../src/storage/snapshots/stateLoss.ts"
+import type { Core } from "../../../../src/node/core.ts"
+import type { LocalProcess } from "../../../../src/process/localProcess.ts"
+import { stub } from "../../../support/stubs.ts"
+
+it.each(
+  [
+    ["complete", false, []],
+    ["earlier", false, ["StateDropped"]],
+    ["none", true, ["StateDropped"]],
+    ["none", false, [
+      "StateLost"
+    ]]
+  ] as const
+)("a loss with the backup %s (deliberate: %s) emits %j", (backup, isDeliberate, tags) => {
+  const events: Array<unknown> = []
+  reportLoss(stub({ reports: { emit: (event: unknown) => events.push(event) } }), stub({ backup, isDeliberate }))
+  const detail = expect.stringContaining(backup === "none" ? "args" : "last snapshot")
+  expect(events).toEqual(tags.map((_tag) => ({ _tag, detail })))
+})
+
+it("a snapshot is a backup only if its holder survives", () => {
+  const process = stub<LocalProcess>({
+    epoch: 1,
+    type: { hasState: true },
+    lifecycle: { hasServed: true },
+    image: {},
+    snapshots: { packed: {} }
+  })
+  const survivors = (hasSnapshotStore: boolean, replica: string) => {
+    const core = stub<Core>({
+      parts: { hasSnapshotStore, node: { section: "self" } },
+      hosts: { of: () => [{ section: replica }] },
+      names: { extras: () => ({ replicas: { epoch: 1, nodes: [replica] } }) }
+    })
+    return (["process", "cluster", "store", "nothing"] as const).filter((survivor) =>
+      backupOf(core, process, undefined, survivor) === "earlier"
+    )
+  }
+  expect(survivors(true, "self")).toEqual(["process", "cluster", "store"])
+  expect(survivors(false, "other")).toEqual(["process", "cluster"])
+  expect(survivors(false, "self")).toEqual(["process"])
+})
