@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Queue, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { from, type Source, SourceError } from "@sworm/sworm/discovery"
-import { logged } from "./logged.ts"
+import { logged } from "../support/logged.ts"
 
 /** A source that returns what the test sets. */
 const puppet = (name: string, ...first: ReadonlyArray<string>) => {

@@ -9,7 +9,7 @@ import { parseList } from "../../adapters/discovery/addressLists.ts"
 import { folder } from "../support/certificates.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { skippingPauses } from "../support/skippedPauses.ts"
-import { logged } from "./logged.ts"
+import { logged } from "../support/logged.ts"
 
 const LIST =
   "# the shop's nodes\n10.0.0.1:4100\n10.0.0.2:4100  # the old one\n\nnode-3.example:4200\n[fd00::4]:4100\nnode-5\n"

@@ -6,7 +6,7 @@ import { unusedFamily } from "../../adapters/gossip/membership/addressFamilies.t
 import { TransportError } from "../../src/SwormError.ts"
 import { Dialler } from "../../src/messaging/transport/dialler.ts"
 import type { Transport } from "../../src/Transport.ts"
-import { logged } from "../discovery/logged.ts"
+import { logged } from "../support/logged.ts"
 
 describe("the address family on which no node listens", () => {
   const [v4, other4, v6, other6] = ["10.0.0.1:4100", "10.0.0.2:4100", "[fd00::1]:4100", "[fd00::2]:4100"]

@@ -12,11 +12,15 @@ const expectDeadline = (suspicions: Suspicions, atMs: number) => {
   expect([atMs - 1, atMs].map((nowMs) => [...suspicions.due(nowMs)].length)).toEqual([0, 1])
 }
 
-it.each([["a", 9, 5100], ["aa", 9, 5100], ["ab", 9, 3100], ["abcd", 9, 1100], ["abcde", 9, 1100], ["ab", 1, 1100], [
-  "a",
-  0,
-  1100
-]])("with the observers %s and %i helpers, a suspicion is due at %i ms", (observers, helpers, atMs) => {
+it.each([
+  ["lasts longest with a single observer", "a", 9, 5100],
+  ["is not shortened by the same observer twice", "aa", 9, 5100],
+  ["is shortened by a second observer", "ab", 9, 3100],
+  ["is shortest after three confirmations", "abcd", 9, 1100],
+  ["is not shortened by a fourth confirmation", "abcde", 9, 1100],
+  ["is shortest once the only helper has confirmed it", "ab", 1, 1100],
+  ["is shortest if no helper could confirm it", "a", 0, 1100]
+])("a suspicion %s", (_, observers, helpers, atMs) => {
   const suspicions = suspect()
   for (const observer of observers) suspicions.confirm("x", observer, helpers, 200)
   expectDeadline(suspicions, atMs)

@@ -87,7 +87,11 @@ it.each([
   ["SWORM_CALL_TIMEOUT", "30", "unit"],
   ["SWORM_CALL_TIMEOUT", "1,5s", "unit"],
   ["SWORM_CORDONED", "maybe", "true or false"],
-  ["SWORM_LABELS", "zone", "zone=a"]
+  ["SWORM_CORDONED", "not", "true or false"],
+  ["SWORM_CALL_TIMEOUT", "3 months", "unit"],
+  ...["-1", "5 MX", "Mi"].map((text) => ["SWORM_MAX_MEMORY_BYTES", text, "512Mi"]),
+  ...["1.5", "-1", "existing2"].map((text) => ["SWORM_EXPECT", text, "number of nodes"]),
+  ...["zone", "=a", "zone=a=b", "zone=a,disk"].map((text) => ["SWORM_LABELS", text, "zone=a"])
 ])("the config rejects %s=%j", async (name, text, advice) => {
   const error = await read({ [name]: text }).catch(String)
   expect(error).toContain(name)

@@ -1,6 +1,6 @@
 /** Waiting in tests that run on Effect's `TestClock`. */
 import { assert } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, type Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
 const STEPS_MAX = 5000
@@ -14,3 +14,7 @@ export const adjustUntil = <E>(what: string, condition: Effect.Effect<boolean, E
     }
     assert.fail(`Waited in vain until ${what}`)
   })
+
+/** Forks an effect, and runs that effect until its first wait. */
+export const forkNow = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<Fiber.Fiber<A, E>, never, R> =>
+  Effect.forkChild(effect, { startImmediately: true })

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from "@effect/vitest"
 import { Context, Effect, Metric } from "effect"
 import { RejectionLog } from "../../adapters/websocket/rejectionLog.ts"
 import { lastWarnings } from "../../src/util/log.ts"
-import { logged } from "../discovery/logged.ts"
+import { logged } from "../support/logged.ts"
 
 it.effect("A cause is logged once an hour and a kind once in 5 seconds, with the number of suppressed lines", () =>
   Effect.gen(function* () {

@@ -4,13 +4,25 @@ import { ClockQueue, sortClocks } from "../../adapters/workflow/durableClocks.ts
 const clocks = Object.entries({ d: 30, b: 20, a: 10, c: 20 }).map(([key, atMs]) => ({ key, atMs }))
 
 it.each([
-  { nowMs: 0, count: 2, stored: "", fired: "", next: "ab" },
-  { nowMs: 20, count: 1, stored: "", fired: "", next: "abcd" },
-  { nowMs: 0, count: 2, stored: "b", fired: "", next: "ac" },
-  { nowMs: 0, count: 1, stored: "a", fired: "b", next: "c" }
+  ["the earliest clocks, if none is due", { nowMs: 0, count: 2, stored: "", fired: "", next: "ab" }],
+  ["all due clocks and the requested number of later clocks", {
+    nowMs: 20,
+    count: 1,
+    stored: "",
+    fired: "",
+    next: "abcd"
+  }],
+  ["an earlier clock although a later clock has a stored result", {
+    nowMs: 0,
+    count: 2,
+    stored: "b",
+    fired: "",
+    next: "ac"
+  }],
+  ["no clock that has fired or has a stored result", { nowMs: 0, count: 1, stored: "a", fired: "b", next: "c" }]
 ])(
-  "The due clocks and $count more at $nowMs ms, without $stored and $fired, are $next",
-  ({ count, fired, next, nowMs, stored }) => {
+  "The queue returns %s",
+  (_, { count, fired, next, nowMs, stored }) => {
     const queue = new ClockQueue((key) => stored.includes(key))
     for (const clock of clocks) queue.add(clock)
     expect(queue.next(nowMs, count, (key) => fired.includes(key)).map(({ key }) => key).join("")).toBe(next)

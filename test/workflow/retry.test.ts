@@ -3,7 +3,7 @@ import { Clock, Effect, Exit, Fiber, Random } from "effect"
 import { TestClock } from "effect/testing"
 import { SwormError } from "@sworm/sworm"
 import { CurrentPass, Retrier } from "../../adapters/workflow/retry.ts"
-import { logged } from "../discovery/logged.ts"
+import { logged } from "../support/logged.ts"
 
 /** Starts a call that always fails, with a fixed random number, and records its attempts and warnings. */
 const startFailing = Effect.fnUntraced(function* (retrier: Retrier, random = 0.5) {

@@ -2,7 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { RunningActivities } from "../../adapters/workflow/runningActivities.ts"
-import { logged } from "../discovery/logged.ts"
+import { logged } from "../support/logged.ts"
 
 it.effect.each([
   { durationsMs: [], waitMs: 0, warnings: [] },
