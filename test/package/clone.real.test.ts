@@ -85,7 +85,8 @@ needing(onNode).describe("a clone in the project's folder", () => {
   }, timeout_ms)
 
   it("runs and is tested with Node, and with Vitest", () => {
-    assertRunsAndPasses(sh("node", forNode.replaceAll("npx tsx", "node")))
+    assertRunsAndPasses(sh("node", forNode))
+    assertRunsAndPasses(sh("node", "node main.ts && node --test counter.test.ts"))
     assert.match(sh("node", "node sworm/adapters/cli/main.ts --version"), /^sworm v/m)
     const test = readmeFiles.get("counter.test.ts")!.replace("node:test", "vitest")
     writeFileSync(join(place, "node/vitest.test.ts"), test)
