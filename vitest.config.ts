@@ -23,8 +23,8 @@ const ownPackage: Plugin = { name: "own-package", enforce: "pre", resolveId: (id
  */
 const TRANSFORMED_FILES = [
   "test/copies/copies.test.ts",
-  "test/observe/programFiles.real.test.ts",
-  "test/setup/routes.test.ts"
+  "test/adapters/observe/programFiles.real.test.ts",
+  "test/adapters/setup/routes.test.ts"
 ]
 
 /**

@@ -33,7 +33,7 @@ const cluster = (module: string, name: string, ids: ReadonlyArray<string>, limit
 
 /** Loads figures of a database. Those of PostgreSQL are left out without its programs. */
 const loadOn = (kind: Kind, load: () => Promise<(kind: Kind) => Figures>) => async (): Promise<Figures> => {
-  const { withPostgres } = await import("../test/postgres/servers.ts")
+  const { withPostgres } = await import("../test/adapters/postgres/servers.ts")
   if (kind === "sqlite" || withPostgres.isMet) return (await load())(kind)
   const reason = `The figures of PostgreSQL are left out: ${withPostgres.otherwise}`
   return () => Promise.resolve(notify(reason))

@@ -84,7 +84,7 @@ export const tryNoRun = async (
         problems.set(snippet, await runInBunTest(pathOf(snippet)))
         break
       case "etcd":
-        // test/etcd/manual.real.test.ts runs these, and fails for one that it doesn't know
+        // test/adapters/etcd/manual.real.test.ts runs these, and fails for one that it doesn't know
         problems.set(snippet, [])
         break
       case "framework":

@@ -23,5 +23,5 @@ export const optionsPage = (): string =>
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
   writeFileSync(join(root, "docs/options.md"), optionsPage())
-  writeFileSync(join(root, "src/util/knownOptions.ts"), knownOptions())
+  writeFileSync(join(root, "src/util/options/knownOptions.ts"), knownOptions())
 }

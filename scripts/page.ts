@@ -1,5 +1,5 @@
 // Bundles the page's script and style sheet, adapters/observe/page/browser, into js.ts and css.ts beside it, which nodes
-// serve: `node scripts/page.ts`. The result is checked in, so that programs need no build; test/observe/script.real.test.ts
+// serve: `node scripts/page.ts`. The result is checked in, so that programs need no build; test/adapters/observe/script.real.test.ts
 // compares it.
 import { buildSync } from "esbuild"
 import { readFileSync, writeFileSync } from "node:fs"

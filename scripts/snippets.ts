@@ -6,7 +6,7 @@
 //   ```ts no-run stays-up  never ends: it is started without a network, and its layers are built
 //   ```ts no-run vitest    a test file: vitest runs it
 //   ```ts no-run bun-test  a test file: `bun test` runs it
-//   ```ts no-run etcd      needs a real etcd: test/etcd/manual.real.test.ts runs it
+//   ```ts no-run etcd      needs a real etcd: test/adapters/etcd/manual.real.test.ts runs it
 //   ```ts no-run browser   the code of a page: only its types and imports are checked
 //   ```ts no-run framework needs a web framework: test/package/frameworks checks its types, and runs it
 //   ```ts fragment         a short example in a docstring: scripts/fragments.ts completes it, and it is run

@@ -39,7 +39,7 @@ const aliases = {
   "test:node": [...tasks.test, "--suite", "all", "--runtime", "node"],
   "test:deno": [...tasks.test, "--suite", "all", "--runtime", "deno"],
   "test:bun": [...tasks.test, "--suite", "all", "--runtime", "bun"],
-  "test:etcd": [...tasks.test, "--suite", "all", "test/etcd", "test/conformance/etcd"],
+  "test:etcd": [...tasks.test, "--suite", "all", "test/adapters/etcd", "test/conformance/etcd"],
   "docs:serve": [...tasks.docs, "--serve"],
   "docs:dev": [...tasks.docs, "--dev"]
 }

@@ -52,15 +52,15 @@ import {
   type EntryScan
 } from "./model/hosted/declaredCollections.ts"
 import { internalsOf } from "./model/hosted/selfInternals.ts"
-import { InvalidInput } from "./SwormError.ts"
-import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
 import { EntryCoder, InvalidEntryError } from "./model/schemas/entryCoder.ts"
 import { versionedCodec } from "./model/schemas/versionedCodec.ts"
-import { mistakesIn } from "./util/optionMistakes.ts"
-import type { VersionList } from "./Versions.ts"
 import type * as Process from "./Process.ts"
-import * as Known from "./util/knownOptions.ts"
-import { errorForMistakes, reportOptions } from "./util/setupMistakes.ts"
+import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
+import { InvalidInput } from "./SwormError.ts"
+import * as Known from "./util/options/knownOptions.ts"
+import { mistakesIn } from "./util/options/optionMistakes.ts"
+import { errorForMistakes, reportOptions } from "./util/options/setupMistakes.ts"
+import type { VersionList } from "./Versions.ts"
 
 /** The `self` of a handler or of `run`. */
 export type CollectionOwner<State> = Pick<Process.Self<State>, "name" | "state" | "stop">

@@ -14,16 +14,16 @@ import {
 } from "effect"
 import type { ErasedImplementation } from "./model/hosted/hostedSworm.ts"
 import { Node } from "./Node.ts"
-import { isTestClock } from "./util/clocks.ts"
 import * as Placement from "./Placement.ts"
 import * as Process from "./Process.ts"
-import { compileType } from "./process/compileType.ts"
+import { compileType } from "./process/definition/compileType.ts"
+import { checkOptions, resolveOptions } from "./process/definition/options.ts"
 import { Registry } from "./Registry.ts"
-import { checkOptions, resolveOptions } from "./process/options.ts"
 import { Supervisor } from "./Supervisor.ts"
 import { warn } from "./util/log.ts"
-import * as Known from "./util/knownOptions.ts"
-import { reportOptions, warnOfMistake } from "./util/setupMistakes.ts"
+import * as Known from "./util/options/knownOptions.ts"
+import { reportOptions, warnOfMistake } from "./util/options/setupMistakes.ts"
+import { isTestClock } from "./util/time/clocks.ts"
 
 /** The options of `Sworm.singleton`. */
 export interface DaemonOptions {

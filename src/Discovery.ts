@@ -8,7 +8,7 @@
  * @module
  */
 import { Context, Effect, Layer } from "effect"
-import { transportServiceKey } from "./util/serviceKeys.ts"
+import { transportServiceKey } from "./util/effect/serviceKeys.ts"
 
 /** Gives a node the addresses at which it looks for peers. */
 export interface Discovery {

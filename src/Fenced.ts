@@ -40,12 +40,12 @@
  */
 import { Context, Effect, Function, Layer, Schema, Semaphore } from "effect"
 import { KeyValueStore } from "effect/persistence"
-import type { FencingToken } from "./Process.ts"
+import { holderOf } from "./model/hosted/continuityOf.ts"
+import { storageKey } from "./model/rows/storageKey.ts"
 import { plainSchema } from "./model/schemas/plainSchema.ts"
+import type { FencingToken } from "./Process.ts"
+import { SeenFencingTokens } from "./protocol/rules/seenFencingTokens.ts"
 import { textOf } from "./protocol/wire/failureText.ts"
-import { holderOf } from "./util/continuityOf.ts"
-import { SeenFencingTokens } from "./util/seenFencingTokens.ts"
-import { storageKey } from "./util/storageKey.ts"
 import { FencedStoreError, StaleToken } from "./SwormError.ts"
 import { sharedByCopies } from "./util/sharedByCopies.ts"
 

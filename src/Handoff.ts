@@ -23,8 +23,8 @@
  * @module
  */
 import { Context, type Duration, type Effect, type Stream } from "effect"
-import { backendServiceKey } from "./util/serviceKeys.ts"
 import type { HandoffError, NotRegistered, ProcessRef, Unavailable } from "./SwormError.ts"
+import { backendServiceKey } from "./util/effect/serviceKeys.ts"
 
 /** Returned by `beginHandoff` when a process is about to move. */
 export type HandoffAnswer<State> =

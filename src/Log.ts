@@ -40,6 +40,7 @@
  */
 import { Effect, Ref, Schema } from "effect"
 import { internalsOf, type LogParts, typesWithLogs } from "./model/hosted/selfInternals.ts"
+import { readPart } from "./model/rows/logParts.ts"
 import * as Process from "./Process.ts"
 import {
   clearedLog,
@@ -51,8 +52,7 @@ import {
   withParts
 } from "./protocol/rules/logs.ts"
 import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
-import { readPart } from "./model/rows/logParts.ts"
-import { inGroups } from "./util/timeSlicing.ts"
+import { inGroups } from "./util/pacing/timeSlicing.ts"
 
 /** A log within a state. Its fields are internal, so use the functions that `Log.of` returns. */
 export interface Log {

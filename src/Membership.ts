@@ -23,9 +23,9 @@
  */
 import { Context, Effect, type Stream } from "effect"
 import type { Status } from "./protocol/rules/members.ts"
-import { backendServiceKey } from "./util/serviceKeys.ts"
 import type { InvalidInput, Unavailable } from "./SwormError.ts"
-import { differencesOf } from "./util/settingDifferences.ts"
+import { backendServiceKey } from "./util/effect/serviceKeys.ts"
+import { differencesOf } from "./util/options/settingDifferences.ts"
 
 export type { Status } from "./protocol/rules/members.ts"
 

@@ -8,11 +8,11 @@
  */
 import { Context, Effect, Layer } from "effect"
 import { SortedKeys } from "./model/rows/sortedKeys.ts"
+import { storageKey } from "./model/rows/storageKey.ts"
+import { markInMemory } from "./model/rows/storesInMemory.ts"
 import type { SnapshotStoreError } from "./SwormError.ts"
 import { compareUtf8 } from "./util/compareUtf8.ts"
 import { getOrInsert } from "./util/getOrInsert.ts"
-import { storageKey } from "./util/storageKey.ts"
-import { markInMemory } from "./util/storesInMemory.ts"
 
 /** The record of one name. Names, aliases and groups are well-formed Unicode of at most 512 bytes, and may contain NUL. */
 export interface StoredName {

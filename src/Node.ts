@@ -6,9 +6,9 @@
 import { Clock, Context, Effect, Layer, Random } from "effect"
 import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
-import * as Known from "./util/knownOptions.ts"
-import { transportServiceKey } from "./util/serviceKeys.ts"
-import { reportOptions } from "./util/setupMistakes.ts"
+import { transportServiceKey } from "./util/effect/serviceKeys.ts"
+import * as Known from "./util/options/knownOptions.ts"
+import { reportOptions } from "./util/options/setupMistakes.ts"
 
 /** The identity of a running node. */
 export interface Node {

@@ -33,9 +33,9 @@
 import { Function } from "effect"
 import { hash32, HASH_ID, pointHash, rendezvous as pickByScore, score, weightedScore } from "./protocol/rules/hash.ts"
 import { compareText } from "./protocol/rules/ids.ts"
-import * as Known from "./util/knownOptions.ts"
-import { pickWithoutQuorum, pickWithQuorum } from "./util/pickWithoutQuorum.ts"
-import { reportOptions } from "./util/setupMistakes.ts"
+import { pickWithoutQuorum, pickWithQuorum } from "./protocol/rules/pickWithoutQuorum.ts"
+import * as Known from "./util/options/knownOptions.ts"
+import { reportOptions } from "./util/options/setupMistakes.ts"
 
 /** A node that a placement can select. It is alive and synced, and hosts the sworm and the process type. */
 export interface Candidate {

@@ -25,12 +25,12 @@
  */
 import { Context, Effect, Layer } from "effect"
 import { KeyValueStore } from "effect/persistence"
-import { storageKey } from "./util/storageKey.ts"
-import { markInMemory } from "./util/storesInMemory.ts"
-import { SnapshotStoreError } from "./SwormError.ts"
 import { MemoryRows } from "./model/rows/memoryRows.ts"
+import { storageKey } from "./model/rows/storageKey.ts"
+import { markInMemory } from "./model/rows/storesInMemory.ts"
 import { withTransactions } from "./model/rows/transactions.ts"
-import { reportOptions } from "./util/setupMistakes.ts"
+import { SnapshotStoreError } from "./SwormError.ts"
+import { reportOptions } from "./util/options/setupMistakes.ts"
 
 /** The operations that a store of states implements. */
 export interface SnapshotStore {

@@ -26,7 +26,7 @@
  * @module
  */
 import type * as Process from "./Process.ts"
-import * as Known from "./util/knownOptions.ts"
+import * as Known from "./util/options/knownOptions.ts"
 import { Effect, Option, Result, Stream } from "effect"
 import { collectionsOf, declaredSworms, forwardingSworms } from "./model/hosted/declaredCollections.ts"
 import type { HostedType } from "./model/hosted/hostedSworm.ts"
@@ -46,7 +46,7 @@ import {
   stateIn
 } from "./storage/snapshots/storeScan.ts"
 import { logWarning } from "./util/log.ts"
-import { reportOptions } from "./util/setupMistakes.ts"
+import { reportOptions } from "./util/options/setupMistakes.ts"
 
 /** The class of a sworm. */
 export interface SwormClass {

@@ -37,11 +37,11 @@
  */
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
 import type { Hosted } from "./model/hosted/hostedSworm.ts"
-import type { Link, SpecOptions } from "./protocol/rules/claims.ts"
 import type { Placement } from "./Placement.ts"
 import type { Restart } from "./Process.ts"
-import { backendServiceKey } from "./util/serviceKeys.ts"
+import type { Link, SpecOptions } from "./protocol/rules/claims.ts"
 import type { InvalidInput, NotRegistered, ProcessRef, RegisterError, Unavailable } from "./SwormError.ts"
+import { backendServiceKey } from "./util/effect/serviceKeys.ts"
 
 /** The specification that a process is started from. */
 export interface StartRequest {

@@ -6,9 +6,9 @@
  */
 import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
-import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./util/mayHaveRun.ts"
+import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./protocol/rules/mayHaveRun.ts"
+import { type ErrorClass, TaggedError } from "./util/effect/taggedError.ts"
 import { isInstanceOf, registerClass } from "./util/registeredClasses.ts"
-import { type ErrorClass, TaggedError } from "./util/taggedError.ts"
 
 /** A reference to a process. It records the node and the epoch that the process had at the time of the lookup. */
 export interface ProcessRef {

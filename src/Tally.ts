@@ -6,8 +6,8 @@
  * @module
  */
 import { Schema } from "effect"
+import { continuityOf } from "./model/hosted/continuityOf.ts"
 import type { FencingToken } from "./Process.ts"
-import { continuityOf } from "./util/continuityOf.ts"
 
 /**
  * The schema of a tally, which records the additions and subtractions of each instance of the process. An instance

@@ -7,9 +7,9 @@ import type { Duration, Schema } from "effect"
 import type { RpcMiddleware } from "effect/rpc"
 import type * as Process from "./Process.ts"
 import { InvalidInput } from "./SwormError.ts"
-import * as Known from "./util/knownOptions.ts"
-import { millisOfOption } from "./util/durations.ts"
-import { reportOptions } from "./util/setupMistakes.ts"
+import * as Known from "./util/options/knownOptions.ts"
+import { reportOptions } from "./util/options/setupMistakes.ts"
+import { millisOfOption } from "./util/time/durations.ts"
 
 /** A view of the states of a process type; its values have the schema `V`, and `M` is its middleware. */
 export interface ViewOf<

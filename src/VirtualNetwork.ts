@@ -5,15 +5,15 @@
  * @module
  */
 import { Clock, Context, Effect, Layer, type Scope } from "effect"
-import { Node } from "./Node.ts"
 import * as Relaying from "./messaging/transport/relaying.ts"
 import { type Delivery, type Pace, SCHEME, VirtualLinks, type Weather } from "./messaging/transport/virtualLinks.ts"
 import { attach } from "./messaging/transport/virtualTransport.ts"
+import { Node } from "./Node.ts"
 import { Transport } from "./Transport.ts"
-import { always, atLeast, type Rules, usableOptions } from "./util/numericOptions.ts"
-import * as Known from "./util/knownOptions.ts"
-import { later } from "./util/alarms.ts"
-import { reportOptions } from "./util/setupMistakes.ts"
+import * as Known from "./util/options/knownOptions.ts"
+import { always, atLeast, type Rules, usableOptions } from "./util/options/numericOptions.ts"
+import { reportOptions } from "./util/options/setupMistakes.ts"
+import { later } from "./util/time/alarms.ts"
 
 export type { Delivery, Pace, Weather }
 

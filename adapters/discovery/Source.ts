@@ -1,6 +1,6 @@
 /** A source of node addresses. Unlike a `Discovery`, a source fails when it can't determine the addresses. */
 import { type Effect, Schema, type Stream } from "effect"
-import { type ErrorClass, TaggedError } from "../../src/util/taggedError.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/effect/taggedError.ts"
 
 /** A place where a node looks up the addresses of its peers. */
 export interface Source {

@@ -2,8 +2,8 @@
 import { Cause, Effect, Exit, Latch, type Scope, Stream } from "effect"
 import type { Discovery } from "../../src/Discovery.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
-import { backOffMs } from "../../src/util/backOff.ts"
 import { info, warn } from "../../src/util/log.ts"
+import { backOffMs } from "../../src/util/time/backOff.ts"
 import { type Source, SourceError } from "./Source.ts"
 
 /** The timeout of one lookup of a source's addresses. */

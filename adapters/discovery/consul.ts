@@ -1,12 +1,12 @@
 /** Discovery by Consul: the registered instances of a service. */
 import { Effect, type Redacted, Schema, Stream } from "effect"
-import { reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { tokenOf } from "../internal/httpClient/token.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 /** The options of `Discover.consul`. */
 export interface ConsulOptions {

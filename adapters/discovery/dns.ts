@@ -2,11 +2,11 @@
 import { Effect, Exit, Latch } from "effect"
 import { promises } from "node:dns"
 import { lookup } from "node:dns/promises"
-import { reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 /** The options of `Discover.dns`. */
 export interface DnsOptions {

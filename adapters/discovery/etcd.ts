@@ -2,13 +2,13 @@
 import { Effect, Latch, type Scope, Stream } from "effect"
 import { Self } from "../../src/Discovery.ts"
 import { TransportError } from "../../src/SwormError.ts"
-import { reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { type EtcdOptions, make } from "../etcd/client.ts"
 import type { EtcdClient } from "../etcd/EtcdClient.ts"
 import type { EtcdError } from "../etcd/EtcdError.ts"
 import { advertised, parseAddress } from "../websocket/address.ts"
 import { type Source, SourceError } from "./Source.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 /** The options of `Discover.etcd`. */
 export interface EtcdSourceOptions extends EtcdOptions {

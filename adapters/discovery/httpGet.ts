@@ -3,7 +3,7 @@
  * header of an overloaded server.
  */
 import { Clock, Effect, Random, type Scope, Stream } from "effect"
-import { monotonicMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { fetchPastProxies, makeFetch } from "../internal/httpClient/fetch.ts"
 import { describe, linesOf, textOf } from "../internal/httpClient/responseBody.ts"
 import { SourceError } from "./Source.ts"

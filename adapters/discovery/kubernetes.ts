@@ -3,14 +3,14 @@ import { Clock, Effect, Exit, Latch, Option, Schema, Stream } from "effect"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 import process from "node:process"
-import { monotonicMs } from "../../src/util/clocks.ts"
-import { reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { hostsOf, Resource, ResourceEvent, ResourceList } from "./kubernetesResponses.ts"
 import { checkedPort } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 /**
  * Selects pods by labels or by a service. The pod's service account needs the `list` and `watch` permissions for the

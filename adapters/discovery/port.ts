@@ -1,7 +1,7 @@
 /** Validates the `port` option of sources. */
 import { Effect } from "effect"
 import { warn } from "../../src/util/log.ts"
-import { check, never, type Rule } from "../../src/util/numericOptions.ts"
+import { check, never, type Rule } from "../../src/util/options/numericOptions.ts"
 
 const portRule: Rule = {
   allowed: "a whole number from 1 to 65535",

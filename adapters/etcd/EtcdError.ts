@@ -1,6 +1,6 @@
 /** The errors of the etcd client, with a closed set of reasons that a caller can act on. */
 import { Schema } from "effect"
-import { type ErrorClass, TaggedError } from "../../src/util/taggedError.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/effect/taggedError.ts"
 
 const reasons = [
   "Unreachable",

@@ -6,7 +6,15 @@
  */
 import { Clock, Context, Duration, Effect, Layer, Redacted, type Scope } from "effect"
 import { FetchHttpClient, HttpClient } from "effect/http"
-import { always, atLeast, interval, type Rules, time, unlessNaN, usableOptions } from "../../src/util/numericOptions.ts"
+import {
+  always,
+  atLeast,
+  interval,
+  type Rules,
+  time,
+  unlessNaN,
+  usableOptions
+} from "../../src/util/options/numericOptions.ts"
 import { fetchPastProxies, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
 import { Endpoints } from "./endpoints.ts"
 import { EtcdClient } from "./EtcdClient.ts"

@@ -5,10 +5,10 @@
  * token is renewed once per attempt.
  */
 import { Clock, Deferred, Effect, Metric, Option, Redacted, Semaphore, Stream } from "effect"
-import { monotonicMs } from "../../src/util/clocks.ts"
 import { warn, withSuppressedCount } from "../../src/util/log.ts"
-import { RateLimit } from "../../src/util/rateLimit.ts"
-import { backOffMs } from "../../src/util/backOff.ts"
+import { backOffMs } from "../../src/util/time/backOff.ts"
+import { monotonicMs } from "../../src/util/time/clocks.ts"
+import { RateLimit } from "../../src/util/time/rateLimit.ts"
 import type { Endpoints } from "./endpoints.ts"
 import {
   isAuthDisabled,

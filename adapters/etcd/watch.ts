@@ -4,7 +4,7 @@
  * connection.
  */
 import { Effect, Pull, Queue, Stream } from "effect"
-import { backOffMs } from "../../src/util/backOff.ts"
+import { backOffMs } from "../../src/util/time/backOff.ts"
 import { isTransient, type RequestInfo, toError } from "./errorMapping.ts"
 import { EtcdError } from "./EtcdError.ts"
 import { describeKeys } from "./keys.ts"

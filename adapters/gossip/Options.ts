@@ -1,8 +1,8 @@
 /** Options of the gossip backend, with defaults and presets. Values may differ between nodes unless noted. */
 import type { Duration } from "effect"
-import type { SwimConfig } from "./swim/swim.ts"
 import { type EngineOptions, engineRules, millis, type ResolvedOptions } from "../../src/membership/options.ts"
-import { atLeast, interval, type Rules, time } from "../../src/util/numericOptions.ts"
+import { atLeast, interval, type Rules, time } from "../../src/util/options/numericOptions.ts"
+import type { SwimConfig } from "./swim/swim.ts"
 
 /** The options of `Gossip.layer`. */
 export interface GossipOptions extends EngineOptions {

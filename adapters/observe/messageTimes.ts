@@ -1,7 +1,7 @@
 /** Merges the call durations of all nodes by message, for `/messages`. */
 import { CALL_PHASES, zeroPhaseTimes } from "../../src/services/inspection/callTimes.ts"
 import type { NodeMessages, RecordedMessage } from "../../src/services/inspection/clusterRecord.ts"
-import { addSparse, makeLatencies, percentile } from "../../src/util/latencyHistogram.ts"
+import { addSparse, makeLatencies, percentile } from "../../src/util/pacing/latencyHistogram.ts"
 import type { MessagesResponse, MessageTimes } from "./responses.ts"
 
 const MAX_MESSAGES = 500

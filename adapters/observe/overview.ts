@@ -3,7 +3,7 @@
  * _point_ of measurements for each period of `SAMPLE_INTERVAL_MS`, and `slot` is the number of a period.
  */
 import { type MetricsPoint, type NodeRecord, SAMPLE_INTERVAL_MS } from "../../src/services/inspection/clusterRecord.ts"
-import { addSparse, makeLatencies, percentile } from "../../src/util/latencyHistogram.ts"
+import { addSparse, makeLatencies, percentile } from "../../src/util/pacing/latencyHistogram.ts"
 import type { Series } from "./responses.ts"
 
 /**

@@ -11,7 +11,7 @@ import {
   nodeInternalsOf
 } from "../../src/services/inspection/nodeInternals.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
-import { openStream } from "../../src/util/openStream.ts"
+import { openStream } from "../../src/util/effect/openStream.ts"
 import { STREAM_HEADERS } from "../internal/httpServer/streamHeaders.ts"
 import { makeDiagnosis } from "./diagnosis.ts"
 import { type EventFeed, makeEventFeed } from "./events.ts"

@@ -5,7 +5,7 @@ import { Clock, Effect, Fiber, type Scope } from "effect"
 import type { NameCount } from "../../src/NameStore.ts"
 import type { StoredNames } from "../../src/Registry.ts"
 import type { NodeInternals } from "../../src/services/inspection/nodeInternals.ts"
-import { monotonicMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/time/clocks.ts"
 
 /** The number of names that one request to the store counts. */
 const BATCH_SIZE = 10_000

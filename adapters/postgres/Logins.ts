@@ -7,7 +7,7 @@
  * orphans.
  */
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
-import { Signal } from "../../src/util/signal.ts"
+import { Signal } from "../../src/util/concurrency/signal.ts"
 import { openReadCommitted, type PgServer } from "./dialling.ts"
 import { loadPg, type PgConfig, type PgModule } from "./driver.ts"
 import { findOrphans, queryWithTimeout, retag, terminateAbandoned } from "./orphanedSessions.ts"

@@ -1,7 +1,7 @@
 /** Defines the errors of the PostgreSQL backend, with a closed set of reasons that a caller can act on. */
 import { Schema } from "effect"
 import type { SqlError } from "effect/sql"
-import { type ErrorClass, TaggedError } from "../../src/util/taggedError.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/effect/taggedError.ts"
 import { CHANGES_LOST, LEASE_ENDED, WRONG_ISOLATION } from "./tables.ts"
 
 const reasons = [

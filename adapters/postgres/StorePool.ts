@@ -6,7 +6,7 @@
 import { Effect, Latch, type Scope, Semaphore } from "effect"
 import type { SqlError } from "effect/sql"
 import { clearInterval, setInterval } from "node:timers"
-import { RateLimit } from "../../src/util/rateLimit.ts"
+import { RateLimit } from "../../src/util/time/rateLimit.ts"
 import { RESPONSE_MS_MAX } from "../sql/client.ts"
 import { failureOf, isConnectionLost } from "../sql/errors.ts"
 import type { Reserve, StoreConnection, StoreConnections } from "../sql/storeConnections.ts"
@@ -14,8 +14,8 @@ import type { Logins } from "./Logins.ts"
 import { TERMINATE_ABANDONED_SQL } from "./orphanedSessions.ts"
 import { sqlStateOf } from "./PostgresError.ts"
 import { asSqlError, isTooManyConnections, NO_RESPONSE_MS_MAX, READ_ONLY } from "./primaryPool.ts"
-import type { TaggedSession } from "./TaggedSession.ts"
 import { SessionSlot } from "./SessionSlot.ts"
+import type { TaggedSession } from "./TaggedSession.ts"
 
 /** The size of the pool: one session each for writing snapshots, writing names, reading snapshots and reading names. */
 const SLOT_COUNT = 4

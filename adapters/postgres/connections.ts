@@ -14,17 +14,17 @@
 import { Clock, Context, Effect, Fiber, type Scope } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { InvalidInput } from "../../src/SwormError.ts"
-import { monotonicMs } from "../../src/util/clocks.ts"
+import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { Congestion } from "./Congestion.ts"
 import { resolveServers } from "./dialling.ts"
 import type { PgConfig } from "./driver.ts"
 import { Logins } from "./Logins.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
 import { isIsolationError, PostgresError, toPostgresError } from "./PostgresError.ts"
-import type { Notifications, PgRow, TaggedSession } from "./TaggedSession.ts"
 import { asSqlError, isTooManyConnections } from "./primaryPool.ts"
 import { SessionSlot } from "./SessionSlot.ts"
 import { loginsByClient } from "./sqlClient.ts"
+import type { Notifications, PgRow, TaggedSession } from "./TaggedSession.ts"
 
 export type { Notifications, PgRow }
 

@@ -3,9 +3,9 @@
  * be lost. It also ends expired leases, and deletes old changes.
  */
 import { Clock, Effect, Option, Queue } from "effect"
-import { backOffMs } from "../../src/util/backOff.ts"
-import { monotonicMs, wallMs } from "../../src/util/clocks.ts"
 import { warn } from "../../src/util/log.ts"
+import { backOffMs } from "../../src/util/time/backOff.ts"
+import { monotonicMs, wallMs } from "../../src/util/time/clocks.ts"
 import type { Notifications, ServerConnections } from "./connections.ts"
 import { numberColumn } from "./encoding.ts"
 import { LeaseWatch, type ObservedLease } from "./LeaseWatch.ts"

@@ -8,13 +8,14 @@
 import { Effect, Layer, type Scope } from "effect"
 import { SqlClient } from "effect/sql"
 import { FencedStore } from "../../src/Fenced.ts"
+import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { Node } from "../../src/Node.ts"
 import * as Engine from "../../src/services/layers.ts"
 import type { Services } from "../../src/services/services.ts"
-import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import type { Transport } from "../../src/Transport.ts"
-import { reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { connectionsOf, connectToServer, type ServerConnections } from "./connections.ts"
 import { makeFencedStore } from "./fencedStore.ts"
 import { openPassiveStore, openStore, requireUsable, warnAboutServer } from "./openStore.ts"
@@ -22,7 +23,6 @@ import type { ClientBackendOptions, PostgresBackendOptions, SqlClientOptions, St
 import type { PostgresError } from "./PostgresError.ts"
 import { makeSqlClient } from "./sqlClient.ts"
 import { nameInMark, rightsOfFencedStore } from "./tables.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 export type {
   ClientBackendOptions,

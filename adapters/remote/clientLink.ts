@@ -1,18 +1,18 @@
 /** The connection of a client, which all its process types share. */
 import { Clock, type Context, type Duration, Effect, type Scope } from "effect"
 import type { Headers } from "effect/http"
-import { monotonicMs } from "../../src/util/clocks.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { monotonicMs } from "../../src/util/time/clocks.ts"
+import { millisOfOption } from "../../src/util/time/durations.ts"
+import { CallTurns } from "./callOrder.ts"
 import { type ClientChannel, type HandshakeListener, makeChannels } from "./channels.ts"
 import { makeHttpTransport } from "./http.ts"
 import { ClientLogins } from "./logins.ts"
 import { warnAboutOptions } from "./optionWarnings.ts"
 import { CurrentPlatform } from "./platform.ts"
-import { shareStreams } from "./sharedStream.ts"
 import { noResponseError, type RemoteTransport } from "./requests.ts"
-import { CallTurns } from "./callOrder.ts"
+import { shareStreams } from "./sharedStream.ts"
 import { makeWebSocketChannel, type WebSocketLike } from "./webSocket.ts"
-import * as Known from "../../src/util/knownOptions.ts"
-import { millisOfOption } from "../../src/util/durations.ts"
 
 /** The options of `Remote.connect`. */
 export interface ConnectOptions {

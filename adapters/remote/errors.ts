@@ -1,7 +1,7 @@
 /** The errors that occur between a web client and the cluster. Errors from inside the cluster are `CallError`s. */
 import { Schema } from "effect"
-import { withMayHaveRun } from "../../src/util/mayHaveRun.ts"
-import { type ErrorClass, TaggedError } from "../../src/util/taggedError.ts"
+import { withMayHaveRun } from "../../src/protocol/rules/mayHaveRun.ts"
+import { type ErrorClass, TaggedError } from "../../src/util/effect/taggedError.ts"
 
 export { type ErrorClass, TaggedError }
 

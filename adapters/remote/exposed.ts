@@ -4,10 +4,10 @@ import { Rpc, type RpcMiddleware, RpcSchema } from "effect/rpc"
 import * as Process from "../../src/Process.ts"
 import type { RpcsOf } from "../../src/SwormClient.ts"
 import { CallError, InvalidInput } from "../../src/SwormError.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
 import type { AnyView, ViewOf } from "../../src/View.ts"
 import { NotAllowed, Unreachable } from "./errors.ts"
 import { CREATE, LIST } from "./frames.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 import { warnAboutOptions } from "./optionWarnings.ts"
 
 /** The errors with which any remote call can fail, in addition to those that its message declares. */

@@ -2,7 +2,7 @@
  * Warns about mistakes in a client's options. The warnings go to the console, because a browser has no node and no
  * logger.
  */
-import { mistakesIn, type OptionShape } from "../../src/util/optionMistakes.ts"
+import { mistakesIn, type OptionShape } from "../../src/util/options/optionMistakes.ts"
 
 const printedWarnings = new Set<string>()
 

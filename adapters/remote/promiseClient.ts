@@ -2,6 +2,7 @@
 import { Context, Effect, Exit, type Schema, Scope, type Stream } from "effect"
 import type * as Process from "../../src/Process.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
 import type { AnyView } from "../../src/View.ts"
 import { type ClientLink, type ConnectOptions, makeLink } from "./clientLink.ts"
 import { clientsOf, everyMsOf, type ExposedTypes, type PaceOptions, type TypeClient } from "./clients.ts"
@@ -20,7 +21,6 @@ import type {
 import { warnAboutOptions } from "./optionWarnings.ts"
 import { type AbortOptions, type CallPromise, iterableOf, makeRunAsPromise } from "./promiseRunner.ts"
 import type { ViewStore } from "./viewState.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 import { ViewStores } from "./viewStores.ts"
 
 type HeaderRecord = Readonly<Record<string, string | undefined>>

@@ -8,8 +8,10 @@ import { fromInput, merge } from "effect/http/Headers"
 import { CurrentHeaders } from "effect/rpc/RpcClient"
 import { describeInvalidPayload, withReadableErrors } from "../../src/model/schemas/errorMessages.ts"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
+import { asMayHaveRun, hasNotRun } from "../../src/protocol/rules/mayHaveRun.ts"
 import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
-import { clientMiddlewareOf, type OutgoingRequest, type SendRequest } from "../../src/util/effectInternals.ts"
+import { clientMiddlewareOf, type OutgoingRequest, type SendRequest } from "../../src/util/effect/effectInternals.ts"
+import type { CallTurn } from "./callOrder.ts"
 import type { ClientLink } from "./clientLink.ts"
 import { Unreachable } from "./errors.ts"
 import { type AnyExposed, errorsOf, hasIdempotencyKey, isRepeatable, streamSchemaOf } from "./exposed.ts"
@@ -22,8 +24,6 @@ import {
   withTypePrefix
 } from "./frames.ts"
 import { loginChangedError, type RemoteRequest, type SubscriptionAttempt } from "./requests.ts"
-import type { CallTurn } from "./callOrder.ts"
-import { asMayHaveRun, hasNotRun } from "../../src/util/mayHaveRun.ts"
 
 /**
  * Sends a message to a process, and returns the reply. For a stream, the elements go to `onElements`, and the effect

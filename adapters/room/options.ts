@@ -2,7 +2,7 @@
 import { type Duration, type Effect, Schema } from "effect"
 import type { Rpc } from "effect/rpc"
 import { SwormError, type Versions } from "../../mod.ts"
-import { millisOfOption } from "../../src/util/durations.ts"
+import { millisOfOption } from "../../src/util/time/durations.ts"
 
 /** A `Schema.Struct` with any fields. */
 export type AnyStruct = Schema.Top & { readonly fields: Schema.Struct.Fields }

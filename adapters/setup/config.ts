@@ -1,6 +1,6 @@
 /** Reads the options of the setup from environment variables. */
 import { Config, Effect, type Redacted, Schema } from "effect"
-import { warnOfMistake } from "../../src/util/setupMistakes.ts"
+import { warnOfMistake } from "../../src/util/options/setupMistakes.ts"
 import { tlsFiles } from "../websocket/mod.ts"
 import * as Values from "./envParsers.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"

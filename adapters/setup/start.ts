@@ -1,13 +1,14 @@
 /** Runs a node for a program that uses promises. */
 import { Context, Effect, Exit, Fiber, FiberSet, Layer, Scope, Stream } from "effect"
 import { type ConvertResult, mapClient } from "../../src/messaging/calls/mapClient.ts"
-import { hasTracer } from "../../src/util/traceContext.ts"
 import type * as Process from "../../src/Process.ts"
+import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
-import * as Known from "../../src/util/knownOptions.ts"
-import { mistakesIn } from "../../src/util/optionMistakes.ts"
-import { errorForMistakes } from "../../src/util/setupMistakes.ts"
+import { hasTracer } from "../../src/util/effect/traceContext.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { mistakesIn } from "../../src/util/options/optionMistakes.ts"
+import { errorForMistakes } from "../../src/util/options/setupMistakes.ts"
 import { NodeDrains } from "../../src/util/serverDrains.ts"
 import {
   type AbortOptions,
@@ -21,7 +22,6 @@ import { makeNodeShutdown } from "./nodeShutdown.ts"
 import type { ClusterStartOptions, SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promiseTypes.ts"
 import { awaitShutdown, closeOnSignals } from "./signals.ts"
-import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 
 /**
  * A running node. `Provided` is the type of the services from the program's layer, and `Store` is `never` without a

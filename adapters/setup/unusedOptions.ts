@@ -1,5 +1,5 @@
 /** Finds the options that have no effect with the chosen database and backend. */
-import * as Known from "../../src/util/knownOptions.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
 import type { BackendChoice } from "./backendChoice.ts"
 import type { ClusterOptions } from "./options.ts"
 

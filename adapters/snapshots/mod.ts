@@ -20,9 +20,9 @@ import { Layer } from "effect"
 import * as files from "node:fs/promises"
 import { SnapshotStore } from "../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
-import { reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { makeFileSystem } from "./store.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 /** The options of `Snapshots.layerFileSystem`. */
 export interface FileSystemOptions {

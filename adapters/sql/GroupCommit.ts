@@ -8,7 +8,7 @@
  */
 import { Cause, Effect, type Scope, Semaphore } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import * as Plain from "../../src/util/fiberless.ts"
+import * as Plain from "../../src/util/effect/fiberless.ts"
 import { BatchSize } from "./BatchSize.ts"
 import { type Database, SHARED_LOCK_MS, type SqlRows, type Statement } from "./database.ts"
 import { isLocked, isRowError, isTimedOut } from "./errors.ts"

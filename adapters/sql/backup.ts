@@ -4,9 +4,9 @@ import { access, open, rename, rm } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 import process from "node:process"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import { reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { FILE_MODE, LOCK_FILE_SUFFIX, openExisting } from "./sqlite.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 /**
  * How long each statement of a backup may take. The limit is high, because a store with millions of names takes

@@ -19,11 +19,11 @@ import { SqlClient } from "effect/sql"
 import type { NameStore } from "../../src/NameStore.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import { logMistakes, reportOptions } from "../../src/util/setupMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { logMistakes, reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { fromClient } from "./client.ts"
 import { openSqlite } from "./sqlite.ts"
 import { DEFAULT_PREFIX, makeStores } from "./stores.ts"
-import * as Known from "../../src/util/knownOptions.ts"
 
 export { backup, type BackupContent, type BackupOptions } from "./backup.ts"
 

@@ -5,9 +5,9 @@
 import { Effect, type Scope } from "effect"
 import type { SqlClient, SqlConnection, SqlError } from "effect/sql"
 import { warn } from "../../src/util/log.ts"
-import { RateLimit } from "../../src/util/rateLimit.ts"
-import type { SqlRows } from "./database.ts"
 import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
+import { RateLimit } from "../../src/util/time/rateLimit.ts"
+import type { SqlRows } from "./database.ts"
 
 type Params = ReadonlyArray<unknown>
 

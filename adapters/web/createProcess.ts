@@ -4,8 +4,8 @@ import type { Headers } from "effect/http"
 import type * as Process from "../../src/Process.ts"
 import type { RegisterOptions } from "../../src/SwormClient.ts"
 import { CallError, type CallFailure, type RegisterError } from "../../src/SwormError.ts"
+import { millisOfOption } from "../../src/util/time/durations.ts"
 import type { NotAllowed } from "../remote/errors.ts"
-import { millisOfOption } from "../../src/util/durations.ts"
 import type { AllowRules } from "./authorization.ts"
 
 /** A client's request to create a process, after `allow` has accepted it. */

@@ -6,8 +6,8 @@ import { type Duration, Effect, Schema, Stream } from "effect"
 import type { DurableEntry, DurableQuery } from "../../src/Registry.ts"
 import { CallError, type Unavailable } from "../../src/SwormError.ts"
 import { warn } from "../../src/util/log.ts"
+import { millisOfOption } from "../../src/util/time/durations.ts"
 import type { AnyExposed, ListQuery, NamePage } from "../remote/exposed.ts"
-import { millisOfOption } from "../../src/util/durations.ts"
 
 /** Selects the stored names of a process type that clients can list. */
 export type ListFilter<Metadata> = Pick<DurableQuery<Metadata | undefined>, "group" | "where">

@@ -3,7 +3,7 @@
  * store, and attackers can invent any number of names.
  */
 import { Effect } from "effect"
-import { exactMs } from "../../src/util/clocks.ts"
+import { exactMs } from "../../src/util/time/clocks.ts"
 
 /** How long the lookup of a name may wait for the rate limit before it is rejected. */
 const MAX_WAIT_MS = 2000

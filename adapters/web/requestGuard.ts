@@ -1,8 +1,8 @@
 /** The checks that all routes of `Web.layer` share: the origin of the page, the method, and the encoding. */
 import { Context, Effect, type Scope } from "effect"
 import { Headers, HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { exactMs } from "../../src/util/clocks.ts"
 import { throttledWarnings, warn } from "../../src/util/log.ts"
+import { exactMs } from "../../src/util/time/clocks.ts"
 import { STREAM_HEADERS } from "../internal/httpServer/streamHeaders.ts"
 import { CORS_EXPOSE_HEADERS, type HttpRequest, type HttpResponse, isJson, rejectionResponse } from "./httpHelpers.ts"
 import { loggingDefects } from "./logDefects.ts"

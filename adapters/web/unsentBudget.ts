@@ -5,9 +5,9 @@
  * client that has just been sent a burst. That time is counted in checks, since a blocked server couldn't have sent anything.
  */
 import { Context, Effect, Metric, type Scope } from "effect"
-import { exactMs } from "../../src/util/clocks.ts"
-import { forkInScope } from "../../src/util/forkInScope.ts"
+import { forkInScope } from "../../src/util/effect/forkInScope.ts"
 import { throttledWarnings } from "../../src/util/log.ts"
+import { exactMs } from "../../src/util/time/clocks.ts"
 import { makeReadMemory } from "../websocket/memoryUsage.ts"
 import type { UnsentData } from "./unsentData.ts"
 

@@ -2,7 +2,7 @@
 import process from "node:process"
 import v8 from "node:v8"
 import { residentBytes } from "../../src/util/environment.ts"
-import type { MemoryUse, ReadMemory } from "../../src/util/memory.ts"
+import type { MemoryUse, ReadMemory } from "../../src/util/pacing/memory.ts"
 
 const MIB = 2 ** 20
 

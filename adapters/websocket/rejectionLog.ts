@@ -4,7 +4,7 @@
  */
 import { type Context, Effect, Metric } from "effect"
 import { warn, withSuppressedCount } from "../../src/util/log.ts"
-import { RateLimit } from "../../src/util/rateLimit.ts"
+import { RateLimit } from "../../src/util/time/rateLimit.ts"
 
 const KIND_LOG_INTERVAL_MS = 5000
 const CAUSE_LOG_INTERVAL_MS = 60 * 60 * 1000

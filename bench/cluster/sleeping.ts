@@ -8,7 +8,7 @@ import { join } from "node:path"
 import process from "node:process"
 import { DatabaseSync } from "node:sqlite"
 import { fileURLToPath } from "node:url"
-import { startServer } from "../../test/postgres/servers.ts"
+import { startServer } from "../../test/adapters/postgres/servers.ts"
 import { folderOnDisk } from "../stored/disk.ts"
 
 export interface SleepingCalls {

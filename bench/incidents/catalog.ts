@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { existsSync } from "node:fs"
 import { join } from "node:path"
-import { runProgram } from "../../test/postgres/servers.ts"
+import { runProgram } from "../../test/adapters/postgres/servers.ts"
 import { pause, until } from "../cluster/nodes.ts"
 import type { Cluster, ClusterOptions, Member } from "./cluster.ts"
 

@@ -2,7 +2,7 @@
 import { Effect, Scope } from "effect"
 import { loadavg } from "node:os"
 import process from "node:process"
-import { psql, startServer } from "../../test/postgres/servers.ts"
+import { psql, startServer } from "../../test/adapters/postgres/servers.ts"
 import { obey, pause } from "../cluster/nodes.ts"
 import { endAtExit, folderOnDisk } from "../stored/disk.ts"
 import { Callers } from "./callers.ts"

@@ -1,7 +1,7 @@
-// Generates src/util/knownOptions.ts: the names and words that each function's options have, by their types.
+// Generates src/util/options/knownOptions.ts: the names and words that each function's options have, by their types.
 import { join } from "node:path"
 import ts from "typescript"
-import type { OptionShape } from "../../src/util/optionMistakes.ts"
+import type { OptionShape } from "../../src/util/options/optionMistakes.ts"
 import { root } from "../run.ts"
 
 /** The types of each set of options, as `file#name`. A backend takes the others' options, and says itself why they have no effect. */

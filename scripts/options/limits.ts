@@ -78,7 +78,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ],
   [
     "calls that wait for a busy node",
-    `${count("src/util/workLane.ts", "MAX_WAITING")}, or as many as fit their deadlines; then \`Overloaded\``
+    `${count("src/util/pacing/workLane.ts", "MAX_WAITING")}, or as many as fit their deadlines; then \`Overloaded\``
   ],
   [
     "rejected calls that a node records",
@@ -259,7 +259,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   ],
   [
     "the metric history that a node keeps for its dashboard",
-    `${count("src/process/callStatistics.ts", "RECORDED_MINUTES")} min, a point every ` +
+    `${count("src/process/load/callStatistics.ts", "RECORDED_MINUTES")} min, a point every ` +
     time("src/services/inspection/metricsRecorder.ts", "SAMPLE_INTERVAL_MS")
   ],
   [

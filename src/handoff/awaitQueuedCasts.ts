@@ -3,7 +3,7 @@ import { Effect, Exit } from "effect"
 import type { PublishedCasts } from "../messaging/calls/castQueues.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { repeatWhile } from "../util/pollingLoops.ts"
+import { repeatWhile } from "../util/time/pollingLoops.ts"
 import type { WithinLeaveBudget } from "./leaveBudget.ts"
 import { RECHECK_INTERVAL_MS } from "./stopProcesses.ts"
 

@@ -1,13 +1,13 @@
 /** Draining: a cordoned node that stays a member hands off all its processes, and reports its progress. */
 import { Deferred, Effect } from "effect"
 import type { DrainProgress, Stay } from "../Handoff.ts"
+import type { Core } from "../node/core.ts"
 import { whyHostsDropSends } from "../node/placement/sendSupport.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { Core } from "../node/core.ts"
+import { later } from "../util/time/alarms.ts"
 import { forEachBatch, MOVE_BATCH_SIZE, moveInBatches } from "./moveBatches.ts"
 import { declinedMove } from "./rejectedOffers.ts"
 import type { Mover } from "./source.ts"
-import { later } from "../util/alarms.ts"
 
 /** The initial pause between two rounds of a drain. The pause doubles after a round that has moved no process. */
 const RETRY_MIN_MS = 50

@@ -4,12 +4,12 @@
 import { Effect, Ref } from "effect"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { NODE_LEFT_REASON } from "../storage/snapshots/closePolicies.ts"
 import { type Loss, reportLoss } from "../storage/snapshots/stateLoss.ts"
 import { describe } from "../util/describe.ts"
-import { keyOf } from "../util/keyOf.ts"
 import { warn, withLogSubject } from "../util/log.ts"
-import { inSlices } from "../util/timeSlicing.ts"
+import { inSlices } from "../util/pacing/timeSlicing.ts"
 
 const MAX_NAMES_IN_LOG = 3
 /** The maximum number of states that are checked against their schemas when the last node of a cluster leaves. */

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"
 import type { Core } from "../node/core.ts"
-import type { DeferredStart } from "../process/incomingMove.ts"
+import type { DeferredStart } from "../process/lifecycle/incomingMove.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffError } from "../SwormError.ts"
 import { debug, info, withLogSubject } from "../util/log.ts"

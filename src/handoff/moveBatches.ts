@@ -1,14 +1,14 @@
 /** Batches of moves: processes of one type that go to the same node. */
 import { Effect, Exit } from "effect"
+import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffError } from "../SwormError.ts"
-import type { Core } from "../node/core.ts"
-import { inGroups } from "../util/timeSlicing.ts"
+import { getOrInsert } from "../util/getOrInsert.ts"
+import { inGroups } from "../util/pacing/timeSlicing.ts"
 import { forEachPaced, inBatches, type MovePace, paceForBatches } from "./moveConcurrency.ts"
 import { isBatchable, isLarge } from "./packProcess.ts"
 import type { RebalancingRound } from "./rebalancingRound.ts"
 import type { Mover } from "./source.ts"
-import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** Maximum size of a batch. Each process is frozen until the whole batch is prepared. */
 export const MOVE_BATCH_SIZE = 32

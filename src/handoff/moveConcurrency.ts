@@ -1,8 +1,8 @@
 /** Concurrency limits for moves. */
 import { Deferred, Effect, Option } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { repeatWhile } from "../util/pollingLoops.ts"
-import { inGroups } from "../util/timeSlicing.ts"
+import { inGroups } from "../util/pacing/timeSlicing.ts"
+import { repeatWhile } from "../util/time/pollingLoops.ts"
 import type { RebalancingRound } from "./rebalancingRound.ts"
 
 /** A concurrency limit, which rises by `late.concurrency` after `late.afterMs`. */

@@ -1,8 +1,8 @@
 /** The limits on rebalancing this node's processes: the pause switch, the rate of moves and the minimum residence. */
 import { Effect, Semaphore } from "effect"
-import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
-import { later } from "../util/alarms.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { later } from "../util/time/alarms.ts"
 
 export class RebalancingBudget {
   readonly #core: Core

@@ -1,11 +1,11 @@
 /** Stops processes that may not continue on this node, and releases their names. */
 import { Effect } from "effect"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
-import { deferringReplies } from "../process/callStack.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { deferringReplies } from "../process/messages/callStack.ts"
 import { type FinalStates, needsLastCommit } from "../storage/snapshots/finalStates.ts"
-import { forkInSlices } from "../util/timeSlicing.ts"
+import { forkInSlices } from "../util/pacing/timeSlicing.ts"
 
 type Processes = ReadonlyArray<LocalProcess>
 

@@ -6,8 +6,8 @@ import type { FailedStart } from "../node/badDeployDetector.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import * as Trials from "../protocol/rules/trialMoves.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
-import { keyOf } from "../util/keyOf.ts"
 
 /** The trial moves of one process type to this node. */
 export class TypeTrials {

@@ -1,7 +1,7 @@
 /** Prepares the messages that wait for a moving process. They are sent to the target with the commit. */
-import type { Forwarded } from "../protocol/wire/callFrames.ts"
-import type { Envelope } from "../process/envelope.ts"
 import type { MovedMessage } from "../messaging/requests/messages/images.ts"
+import type { Envelope } from "../process/messages/envelope.ts"
+import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import { estimateBytes } from "../protocol/wire/estimateBytes.ts"
 
 /** The waiting messages that one commit request of a move carries. */

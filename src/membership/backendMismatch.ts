@@ -10,10 +10,10 @@ import { Clock, Effect, type Scope } from "effect"
 import { msgpack } from "../protocol/wire/codec.ts"
 import { asText, Channel } from "../protocol/wire/wire.ts"
 import type { Peer, Transport } from "../Transport.ts"
-import { monotonicMs } from "../util/clocks.ts"
-import { forkInScope } from "../util/forkInScope.ts"
+import { forkInScope } from "../util/effect/forkInScope.ts"
 import { warn } from "../util/log.ts"
-import { RateLimit } from "../util/rateLimit.ts"
+import { monotonicMs } from "../util/time/clocks.ts"
+import { RateLimit } from "../util/time/rateLimit.ts"
 
 /**
  * The interval at which the warning about another backend is repeated, so that `sworm doctor` shows the warning for as

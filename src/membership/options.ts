@@ -1,6 +1,6 @@
 /** The options of the engine, with their defaults. Values may differ between nodes unless noted otherwise. */
 import { Duration } from "effect"
-import { always, atLeast, interval, type Rules, time, timer, unlessNaN } from "../util/numericOptions.ts"
+import { always, atLeast, interval, type Rules, time, timer, unlessNaN } from "../util/options/numericOptions.ts"
 
 /** Options that every backend has. */
 export interface EngineOptions {

@@ -4,10 +4,10 @@
  * makes calls slow instead of making them fail.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { type Alarm, Alarms, later } from "../util/alarms.ts"
-import * as Fiberless from "../util/fiberless.ts"
-import type { StoreName, StoreRequestKind } from "../util/storeQueue.ts"
-import { keepAlarmsRunning, within } from "../util/timeLimit.ts"
+import * as Fiberless from "../util/effect/fiberless.ts"
+import type { StoreName, StoreRequestKind } from "../util/pacing/storeQueue.ts"
+import { type Alarm, Alarms, later } from "../util/time/alarms.ts"
+import { keepAlarmsRunning, within } from "../util/time/timeLimit.ts"
 import type { CoreParts } from "./coreParts.ts"
 
 /** An operation is cancelled after this time, even if it has continued without its caller. */

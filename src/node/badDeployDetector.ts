@@ -2,7 +2,7 @@
  * Detects a bad deploy: no process has started on this node yet, and several processes that run on other nodes have
  * failed to start here. Processes that wait for a stalled trial move count as such, since they are never tried.
  */
-import { keyOf } from "../util/keyOf.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { LateBound } from "../util/lateBound.ts"
 import type { CoreParts } from "./coreParts.ts"
 

@@ -7,11 +7,11 @@
  * state is being deleted.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { nodeOf } from "../protocol/rules/ids.ts"
-import { closingKey } from "../protocol/wire/wire.ts"
 import type { StopReason } from "../Process.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { isSuccessExit } from "../util/exits.ts"
+import { nodeOf } from "../protocol/rules/ids.ts"
+import { closingKey } from "../protocol/wire/wire.ts"
+import { isSuccessExit } from "../util/effect/exits.ts"
 import type { CoreParts } from "./coreParts.ts"
 
 /** `awaitFree` also polls at this interval, because no event wakes it if the node with the closing instance dies. */

@@ -2,19 +2,19 @@
 import { Effect, Semaphore } from "effect"
 import { InitialSync } from "../membership/initialSync.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { withShutdownClock } from "../util/shutdownClock.ts"
+import { withShutdownClock } from "../util/time/shutdownClock.ts"
 import { AwaitedNames } from "./awaitedNames.ts"
 import { BadDeployDetector } from "./badDeployDetector.ts"
 import { ClosingProcesses } from "./closingProcesses.ts"
 import type { CoreParts } from "./coreParts.ts"
 import { EventReporter } from "./eventReporter.ts"
+import { type Adopted, Launcher } from "./launcher.ts"
+import { LinkedFailures } from "./linkedFailures.ts"
 import { NameLocks } from "./nameLocks.ts"
 import { OwnClaims } from "./ownClaims.ts"
-import { Quorum } from "./placement/quorum.ts"
 import { Hosts } from "./placement/hosts.ts"
-import { LinkedFailures } from "./linkedFailures.ts"
-import { type Adopted, Launcher } from "./launcher.ts"
 import { NodeSelector } from "./placement/nodeSelector.ts"
+import { Quorum } from "./placement/quorum.ts"
 
 const MAX_CONCURRENT_RESTORES = 64
 

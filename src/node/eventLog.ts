@@ -3,9 +3,9 @@
  * Important events have their own buffer, so routine events can't evict them. Events are shown for a day, and the log
  * takes at most 1.5 MB.
  */
-import type { MemberRecord } from "../protocol/rules/members.ts"
-import { Signal } from "../util/signal.ts"
 import type { SentRecord } from "../messaging/requests/messages/reports.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
+import { Signal } from "../util/concurrency/signal.ts"
 
 /** The capacity of the buffer of important events, and of the buffer of routine events. */
 const MAX_ENTRIES = 300

@@ -1,12 +1,12 @@
 /** Connects a node's pacer and its stall detector to the clock and the scheduler. */
 import { Clock, Effect, type Scope } from "effect"
-import { LoadMonitor, STALL_CHECK_MS } from "../process/loadMonitor.ts"
-import { afterInScope, later } from "../util/alarms.ts"
-import { exactMs, isTestClock } from "../util/clocks.ts"
+import { LoadMonitor, STALL_CHECK_MS } from "../process/load/loadMonitor.ts"
+import type { Signal } from "../util/concurrency/signal.ts"
 import { throttledWarnings } from "../util/log.ts"
-import { Pacer, unpaced } from "../util/pacer.ts"
-import type { Signal } from "../util/signal.ts"
-import { makeTicker } from "../util/ticker.ts"
+import { Pacer, unpaced } from "../util/pacing/pacer.ts"
+import { afterInScope, later } from "../util/time/alarms.ts"
+import { exactMs, isTestClock } from "../util/time/clocks.ts"
+import { makeTicker } from "../util/time/ticker.ts"
 import type { MemoryLimit } from "./memoryLimit.ts"
 
 /**

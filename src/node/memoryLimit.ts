@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { info, warn } from "../util/log.ts"
-import type { MemoryUse, ReadMemory } from "../util/memory.ts"
+import type { MemoryUse, ReadMemory } from "../util/pacing/memory.ts"
 
 /**
  * The fraction of each limit at which a node counts as full. V8 collects garbage at the latest halfway between the live

@@ -3,9 +3,9 @@
  * time. The reconciler skips locked names.
  */
 import { Effect } from "effect"
-import { onExitOfBegun } from "../util/effectInternals.ts"
-import { catchAsDefect, isCompleted } from "../util/exits.ts"
-import { keyOf } from "../util/keyOf.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
+import { onExitOfBegun } from "../util/effect/effectInternals.ts"
+import { catchAsDefect, isCompleted } from "../util/effect/exits.ts"
 import { NameWaiters } from "./directory/nameWaiters.ts"
 
 export class NameLocks {

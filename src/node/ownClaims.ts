@@ -3,16 +3,16 @@
  * claims and tombstones. Other modules pass events to `OwnClaims`, which validates each event, writes the result into
  * this node's section of the registry, and lets the process serve.
  */
-import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
-import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
-import { processActionAfterTransition, type Transition, transition } from "../protocol/rules/claimTransitions.ts"
-import { BadFrame, nameKey, parseKey } from "../protocol/wire/wire.ts"
+import { HASH_SEED } from "../process/hashSeed.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { keyOf } from "../util/keyOf.ts"
-import { fault } from "../util/log.ts"
-import { OrderedMap } from "../protocol/table/orderedMap.ts"
+import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
+import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
+import { processActionAfterTransition, type Transition, transition } from "../protocol/rules/claimTransitions.ts"
 import { areSameTimers } from "../protocol/rules/timers.ts"
-import { HASH_SEED } from "../util/hashSeed.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
+import { BadFrame, nameKey, parseKey } from "../protocol/wire/wire.ts"
+import { fault } from "../util/log.ts"
 import type { CoreParts } from "./coreParts.ts"
 
 /** Records since when this node has had a tombstone for a name, so that old tombstones can be dropped. */

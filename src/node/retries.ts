@@ -3,15 +3,15 @@
  * file also checks the size limits of names and metadata.
  */
 import { Effect, Exit, Random } from "effect"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { NoResponse } from "../messaging/requests/requests.ts"
 import type { RequestKind } from "../messaging/requests/table.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { estimateBytes } from "../protocol/wire/estimateBytes.ts"
 import { whyNotPlain } from "../protocol/wire/plainData.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
-import { catchAsDefect, isSuccessExit } from "../util/exits.ts"
-import { repeatWhile } from "../util/pollingLoops.ts"
-import { abandonAfter } from "../util/timeLimit.ts"
+import { catchAsDefect, isSuccessExit } from "../util/effect/exits.ts"
+import { repeatWhile } from "../util/time/pollingLoops.ts"
+import { abandonAfter } from "../util/time/timeLimit.ts"
 import type { Core } from "./core.ts"
 
 /** An attempt returns this value to be retried, because the nodes disagree for the moment or a node was unreachable. */

@@ -2,7 +2,7 @@
  * Logs the failures of this node's stores with advice, and retains each store's last failure for `explain` and `sworm
  * doctor`.
  */
-import { STORE_OVERLOADED, type StoreName, type StoreQueue } from "../util/storeQueue.ts"
+import { STORE_OVERLOADED, type StoreName, type StoreQueue } from "../util/pacing/storeQueue.ts"
 
 /** The advice for an operator whose store fails or times out. */
 export const STORE_ADVICE: string =

@@ -8,9 +8,9 @@ import type { AdoptedHandlers, Hosted, HostedType, PlainCodec } from "../model/h
 import * as Placement from "../Placement.ts"
 import { describe } from "../util/describe.ts"
 import { warn, withLogSubject } from "../util/log.ts"
-import { withScheduler } from "../util/scheduler.ts"
-import type { Failed } from "./envelope.ts"
+import { withScheduler } from "../util/pacing/scheduler.ts"
 import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
+import type { Failed } from "./messages/envelope.ts"
 
 /** Returns a codec that converts nothing. An adopted object has no args or state, even if its type declares them. */
 const passThroughCodec = (codec: PlainCodec): PlainCodec => ({ ...codec, encode: Exit.succeed, decode: Exit.succeed })

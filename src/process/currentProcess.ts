@@ -1,6 +1,6 @@
 import { Context, type Effect } from "effect"
+import type { RunningHandler, WaitGraph } from "./messages/waitGraph.ts"
 import type { ProcessBase } from "./processBase.ts"
-import type { RunningHandler, WaitGraph } from "./waitGraph.ts"
 
 /** The members of a process that are needed when its code makes a call or a registration. */
 export interface CallingProcess extends ProcessBase {

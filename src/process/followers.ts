@@ -7,11 +7,11 @@
  */
 import { Effect, Exit, Ref, Stream } from "effect"
 import type { StateView, StopReason } from "../Process.ts"
-import { PublishedViews, type ReadState } from "./views/publishedViews.ts"
-import { openStream } from "../util/openStream.ts"
-import { type Envelope, rejectedCall } from "./envelope.ts"
-import { protectView } from "./middleware.ts"
+import { openStream } from "../util/effect/openStream.ts"
+import { type Envelope, rejectedCall } from "./messages/envelope.ts"
+import { protectView } from "./messages/middleware.ts"
 import type { ProcessBase } from "./processBase.ts"
+import { PublishedViews, type ReadState } from "./views/publishedViews.ts"
 
 interface FollowedProcess extends ProcessBase {
   readonly code: { readonly isActive: boolean }

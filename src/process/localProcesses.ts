@@ -1,9 +1,9 @@
 /** The table of this node's processes, by sworm and name, and of the sworms that this node hosts. */
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
-import { keyOf } from "../util/keyOf.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { LargeMap } from "../protocol/table/largeMap.ts"
-import { HASH_SEED } from "../util/hashSeed.ts"
 import type { AdoptedProcess } from "./adoptedProcess.ts"
+import { HASH_SEED } from "./hashSeed.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
 export class LocalProcesses {

@@ -1,8 +1,8 @@
 import type { Ref } from "effect"
 import type { Hosted, ResolvedProcessOptions } from "../model/hosted/hostedSworm.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
-import type { Envelope, Failed } from "./envelope.ts"
-import type { ProcessSnapshots, SnapshottedProcess } from "./processSnapshots.ts"
+import type { Envelope, Failed } from "./messages/envelope.ts"
+import type { ProcessSnapshots, SnapshottedProcess } from "./state/processSnapshots.ts"
 
 /**
  * The members of a process that any part may use. Each part extends this interface with the other parts that it needs.

@@ -16,8 +16,8 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
 import { ADOPTION_ENDED_MARKER, replacementMarkerAtEpoch, toLapseMarker } from "../protocol/rules/ids.ts"
 import type { DurableParts } from "../storage/names/wiring.ts"
-import { countProcess } from "../util/effectInternals.ts"
-import { isSuccessExit } from "../util/exits.ts"
+import { countProcess } from "../util/effect/effectInternals.ts"
+import { isSuccessExit } from "../util/effect/exits.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
 
 /** How long the deletion of a process waits for the process to close. */

@@ -3,20 +3,20 @@
  * runs the `DeletionSequence`. A transactional process is deleted in the store first.
  */
 import { Deferred, Effect, Exit } from "effect"
+import type { Authority } from "../membership/backend.ts"
+import type { HolderResponse, UnregisterRequest } from "../messaging/requests/messages/registration.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
+import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
+import { type CommitOutcome, STORED } from "../process/state/storage.ts"
 import { type Claim, union } from "../protocol/rules/claims.ts"
 import { REPLACING_MARKER } from "../protocol/rules/ids.ts"
 import { isTransactional } from "../protocol/rules/lives.ts"
-import type { Authority } from "../membership/backend.ts"
-import type { Core } from "../node/core.ts"
-import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
-import { Method } from "../messaging/requests/table.ts"
-import type { HolderResponse, UnregisterRequest } from "../messaging/requests/messages/registration.ts"
-import { type CommitOutcome, STORED } from "../process/storage.ts"
-import type { Waker } from "../storage/names/waker.ts"
-import type { ExpiredLease } from "./leases.ts"
-import type { DeletionSequence, TombstoneScope } from "./deletionSequence.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import type { Lives } from "../storage/names/lives.ts"
-import { keyOf } from "../util/keyOf.ts"
+import type { Waker } from "../storage/names/waker.ts"
+import type { DeletionSequence, TombstoneScope } from "./deletionSequence.ts"
+import type { ExpiredLease } from "./leases.ts"
 
 /** Deletes this node's processes when they are unregistered, or when their leases expire. */
 export class Deletions {

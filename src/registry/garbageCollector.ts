@@ -5,9 +5,11 @@
  * many tombstones alive, it is evicted early (rule R11 in protocol.md).
  */
 import { Effect } from "effect"
+import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { TombstoneAge } from "../node/ownClaims.ts"
 import { type Claim, type NameEntry, registrationsOf } from "../protocol/rules/claims.ts"
+import type { VersionVector } from "../protocol/rules/deltas.ts"
 import {
   covers,
   type DeadSections,
@@ -16,13 +18,11 @@ import {
   neededPartOfDeadEntry
 } from "../protocol/rules/garbageCollection.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
-import type { VersionVector } from "../protocol/rules/deltas.ts"
-import { type MetaEntry, nameKey, parseKey, type PermanentFailureEntry } from "../protocol/wire/wire.ts"
-import type { Core } from "../node/core.ts"
-import { registrarOf } from "./registrarOf.ts"
-import { keyOf } from "../util/keyOf.ts"
 import { isTransactional } from "../protocol/rules/lives.ts"
-import { inSlices, runSlicesWithYields, SLICE_SIZE } from "../util/timeSlicing.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
+import { type MetaEntry, nameKey, parseKey, type PermanentFailureEntry } from "../protocol/wire/wire.ts"
+import { inSlices, runSlicesWithYields, SLICE_SIZE } from "../util/pacing/timeSlicing.ts"
+import { registrarOf } from "./registrarOf.ts"
 
 /**
  * How long the collector waits for all nodes to have a set of tombstones, before it starts over with the current

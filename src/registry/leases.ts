@@ -4,13 +4,13 @@
  * suspended doesn't count, since no renewal could reach the node, and another node may have taken over.
  */
 import { Effect, type Scope } from "effect"
+import type { Core } from "../node/core.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { areDifferentLives } from "../protocol/rules/lives.ts"
-import type { Core } from "../node/core.ts"
-import { keyOf } from "../util/keyOf.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { areSameItems } from "../util/areSameItems.ts"
-import { type Alarm, Alarms } from "../util/alarms.ts"
-import { Ticker } from "../util/ticker.ts"
+import { type Alarm, Alarms } from "../util/time/alarms.ts"
+import { Ticker } from "../util/time/ticker.ts"
 import type { SharedLease, SharedLeaseRenewals } from "./sharedLeaseRenewals.ts"
 
 const CHECK_EVERY_MS = 100

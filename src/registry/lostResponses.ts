@@ -7,13 +7,13 @@
  */
 import { Effect, Exit } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"
+import { withHolder } from "../messaging/calls/holderOf.ts"
+import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
 import { pollUntil, QUICK_REQUEST_TIMEOUT_MS, RETRY, tryAgain, tryQuickRequest } from "../node/retries.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { NameTaken, type ProcessRef, Unavailable } from "../SwormError.ts"
-import type { Core } from "../node/core.ts"
-import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
-import { Method } from "../messaging/requests/table.ts"
-import { withHolder } from "../util/holderOf.ts"
 import { knownOutcomeOf } from "./registrationOutcome.ts"
 
 /** Finds out whether a registration has succeeded although the response to it was lost. */

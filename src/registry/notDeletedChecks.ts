@@ -6,24 +6,24 @@
  */
 import { Effect, Exit, Option } from "effect"
 import { isDeliveryFrom } from "../messaging/calls/storedSendMessages.ts"
+import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import { tryQuickRequest } from "../node/retries.ts"
 import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
+import { hasFinalStop } from "../process/image/formats.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { isTransactional } from "../protocol/rules/lives.ts"
 import { headShowsDeleted } from "../protocol/rules/rows.ts"
 import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
-import { Method } from "../messaging/requests/table.ts"
 import type { Waker } from "../storage/names/waker.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import { mayHaveRow } from "../storage/snapshots/rowDeletion.ts"
 import type { RowStore } from "../storage/snapshots/rowStore.ts"
 import { orMissing, type StoreRequestFailure } from "../storage/snapshots/storeRequests.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
-import { hasFinalStop } from "../process/image/formats.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
-import { inGroups } from "../util/timeSlicing.ts"
+import { inGroups } from "../util/pacing/timeSlicing.ts"
 
 /** How long one call waits while none of its names makes progress. This is longer than a failover. */
 const MAX_WAIT_MS = 30_000

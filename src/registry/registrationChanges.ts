@@ -4,6 +4,8 @@
  */
 import { Effect, Exit, Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"
+import { Method } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
 import {
   CHANGE_TIMEOUT_MS,
   checkMetadata,
@@ -13,20 +15,18 @@ import {
   tryQuickRequest,
   type WritePosition
 } from "../node/retries.ts"
+import { CurrentProcess } from "../process/currentProcess.ts"
+import { deletesProcess } from "../process/lifecycle/status.ts"
+import { outputGate } from "../process/messages/outputGate.ts"
+import { CLAIM_CHANGE_TIMEOUT_MS } from "../process/state/processSnapshots.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { highestLifeNumber } from "../protocol/rules/lives.ts"
+import { includesChange, isPendingChange, type PendingChange } from "../protocol/rules/rows.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
 import { type InvalidInput, NotOwner, NotRegistered, Unavailable } from "../SwormError.ts"
-import type { Core } from "../node/core.ts"
-import { Method } from "../messaging/requests/table.ts"
 import type { Leases } from "./leases.ts"
 import type { Lookups } from "./lookups.ts"
-import { includesChange, isPendingChange, type PendingChange } from "../protocol/rules/rows.ts"
-import { CurrentProcess } from "../process/currentProcess.ts"
-import { outputGate } from "../process/outputGate.ts"
-import { CLAIM_CHANGE_TIMEOUT_MS } from "../process/processSnapshots.ts"
-import type { DurableNames } from "../storage/names/durableNames.ts"
-import { deletesProcess } from "../process/status.ts"
 import { StartDeadlocks } from "./startDeadlocks.ts"
 
 /**

@@ -7,11 +7,11 @@ import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import { RETRY, tryAgain, tryQuickRequest } from "../node/retries.ts"
-import { nodeOf, replacementMarkerAtEpoch, REPLACING_MARKER } from "../protocol/rules/ids.ts"
-import { NameTaken } from "../SwormError.ts"
-import { later } from "../util/alarms.ts"
-import { keyOf } from "../util/keyOf.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
+import { nodeOf, replacementMarkerAtEpoch, REPLACING_MARKER } from "../protocol/rules/ids.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
+import { NameTaken } from "../SwormError.ts"
+import { later } from "../util/time/alarms.ts"
 
 /**
  * Asks the node that has adopted a name to give it up. The `NameTaken` error remains if the name belongs to an alias, a

@@ -4,9 +4,9 @@
  * sends the missing entries, and retries the request once.
  */
 import { Effect } from "effect"
-import type { RegisterError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
-import { isSuccessExit } from "../util/exits.ts"
+import type { RegisterError } from "../SwormError.ts"
+import { isSuccessExit } from "../util/effect/exits.ts"
 
 /** Sends a request. After a rejection, brings the other node up to date, and retries the request once. */
 export const requestWithCatchUp = <A, E>(

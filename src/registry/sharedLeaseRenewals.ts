@@ -7,9 +7,9 @@
  * written to that record, which an instance reads before its lease expires.
  */
 import { Effect } from "effect"
-import type { DurableNames } from "../storage/names/durableNames.ts"
 import type { Core } from "../node/core.ts"
-import { later } from "../util/alarms.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import { later } from "../util/time/alarms.ts"
 
 /** A renewal is written to the name store at most once in this fraction of the lease's duration. */
 const STORE_EVERY_FRACTION = 1 / 4

@@ -4,11 +4,11 @@
  * other host, since either could create a second instance (failure history H14 in protocol.md).
  */
 import { Effect } from "effect"
+import { Method } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
 import { tryQuickRequest } from "../node/retries.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
-import type { Core } from "../node/core.ts"
-import { keyOf } from "../util/keyOf.ts"
-import { Method } from "../messaging/requests/table.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 
 interface TimedOutStart {
   readonly reg: RegistrationId

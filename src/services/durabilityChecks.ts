@@ -1,9 +1,9 @@
 /** Detects configurations of a sworm and its node that look durable, but would lose data. */
 import type { Hosted, HostedType } from "../model/hosted/hostedSworm.ts"
+import { isInMemory } from "../model/rows/storesInMemory.ts"
 import type { NameStore } from "../NameStore.ts"
-import { hasImage } from "../process/unusedOptions.ts"
+import { hasImage } from "../process/definition/unusedOptions.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
-import { isInMemory } from "../util/storesInMemory.ts"
 
 export const SQL_STORE_EXAMPLE = "Sql.layerSqlite({ file }) or Sql.layer() of @sworm/sworm/sql"
 const SETUP_EXAMPLE = 'Setup.layer({ database: "app.db" }) of @sworm/sworm/setup'

@@ -1,14 +1,14 @@
 /** Implements the `Handoff` service: moves on request, and maintenance commands for nodes. */
 import { Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
-import { QUICK_REQUEST_TIMEOUT_MS, RETRY, retrying, tryAgain } from "../node/retries.ts"
-import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
-import type { EngineParts } from "./engine.ts"
-import { inRequestSpan } from "../process/tracing.ts"
 import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.ts"
-import * as Known from "../util/knownOptions.ts"
-import { millisOfOption } from "../util/durations.ts"
-import { reportOptions } from "../util/setupMistakes.ts"
+import { QUICK_REQUEST_TIMEOUT_MS, RETRY, retrying, tryAgain } from "../node/retries.ts"
+import { inRequestSpan } from "../process/load/tracing.ts"
+import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
+import * as Known from "../util/options/knownOptions.ts"
+import { reportOptions } from "../util/options/setupMistakes.ts"
+import { millisOfOption } from "../util/time/durations.ts"
+import type { EngineParts } from "./engine.ts"
 
 /** The interval between progress events during a drain. */
 const PROGRESS_MS = 200

@@ -3,21 +3,21 @@ import { Effect } from "effect"
 import { clientMiddlewareProbe } from "../messaging/calls/clientMiddleware.ts"
 import { redactedSchemaProbe } from "../model/schemas/masking.ts"
 import { checkNamesProbe } from "../model/schemas/shapes.ts"
-import { primaryKeyProbe } from "../process/annotations.ts"
+import { primaryKeyProbe } from "../process/definition/annotations.ts"
 import { InvalidInput } from "../SwormError.ts"
-import { asyncContextProbe } from "../util/denoInternals.ts"
+import { asyncContextProbe } from "../util/effect/denoInternals.ts"
 import {
   contextMapProbe,
   effectIteratorProbe,
   exitPrototypeProbe,
   interruptibleProbe,
   stepCounterProbe
-} from "../util/effectInternals.ts"
-import type { Probe } from "../util/internalsProbe.ts"
+} from "../util/effect/effectInternals.ts"
+import type { Probe } from "../util/effect/internalsProbe.ts"
+import { serviceLookupProbe } from "../util/effect/serviceKeys.ts"
+import { errorPrinterProbe } from "../util/effect/taggedError.ts"
+import { refWritesProbe } from "../util/effect/watchedRef.ts"
 import { warn } from "../util/log.ts"
-import { serviceLookupProbe } from "../util/serviceKeys.ts"
-import { errorPrinterProbe } from "../util/taggedError.ts"
-import { refWritesProbe } from "../util/watchedRef.ts"
 
 interface Reliance {
   readonly probe: Probe

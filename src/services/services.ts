@@ -1,22 +1,22 @@
 /** Creates the public services. `Membership` is implemented here, and the other services in the neighbouring files. */
 import { Effect } from "effect"
 import type { Dispatch } from "../Dispatch.ts"
+import type { Engine } from "../Engine.ts"
 import type { Handoff } from "../Handoff.ts"
 import type { Membership } from "../Membership.ts"
+import type { Members, Sections } from "../membership/backend.ts"
 import { AWAIT_SYNCED_MS } from "../membership/initialSync.ts"
 import { publicMember } from "../membership/memberViews.ts"
 import type { Registry } from "../Registry.ts"
 import type { Supervisor } from "../Supervisor.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
-import { withOrigin } from "../util/serviceOrigins.ts"
-import { type ComparedMembership, differences } from "../util/settingDifferences.ts"
+import { withOrigin } from "../util/effect/serviceOrigins.ts"
+import { type ComparedMembership, differences } from "../util/options/settingDifferences.ts"
 import type { EngineParts } from "./engine.ts"
 import { handoffOf } from "./handoff.ts"
-import type { Members, Sections } from "../membership/backend.ts"
 import { type InspectedMembership, internalsKey, makeNodeInternals } from "./inspection/nodeInternals.ts"
 import { registryOf } from "./registry.ts"
 import { supervisorOf } from "./supervisor.ts"
-import type { Engine } from "../Engine.ts"
 
 /** The services that a backend provides. */
 export type Services = Membership | Registry | Supervisor | Handoff | Dispatch

@@ -6,9 +6,15 @@
 import { Effect } from "effect"
 import type { Difference } from "../Membership.ts"
 import { sectionOf } from "../membership/memberViews.ts"
+import type { NoResponse } from "../messaging/requests/requests.ts"
+import { Method, type ReplyOf } from "../messaging/requests/table.ts"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
+import type { Core } from "../node/core.ts"
+import { Quorum } from "../node/placement/quorum.ts"
+import { settingsOf } from "../process/definition/settings.ts"
 import { withoutSendsSuffix } from "../protocol/rules/claimExtras.ts"
 import { compareText, type SectionId } from "../protocol/rules/ids.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
 import {
   compare,
   encodeSettings,
@@ -19,15 +25,9 @@ import {
   settingAgreesLogLine,
   type SettingDifference as Differing
 } from "../protocol/rules/settings.ts"
-import type { MemberRecord } from "../protocol/rules/members.ts"
-import { info, logWarning, warn } from "../util/log.ts"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
-import { settingsOf } from "../process/settings.ts"
-import type { Core } from "../node/core.ts"
-import { Quorum } from "../node/placement/quorum.ts"
-import type { NoResponse } from "../messaging/requests/requests.ts"
-import { Method, type ReplyOf } from "../messaging/requests/table.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
+import { info, logWarning, warn } from "../util/log.ts"
 
 /**
  * The delay between a change of the members or their sworms and the comparison of settings. A node that has just joined

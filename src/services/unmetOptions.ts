@@ -9,7 +9,7 @@ import type { Core } from "../node/core.ts"
 import { SnapshotStore } from "../SnapshotStore.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { warn } from "../util/log.ts"
-import { warnOfMistake } from "../util/setupMistakes.ts"
+import { warnOfMistake } from "../util/options/setupMistakes.ts"
 import { type NodeSetup, SQL_STORE_EXAMPLE, takesSnapshots, whatIsLost, whyNotDurable } from "./durabilityChecks.ts"
 
 const GRACE_PERIOD_MS = 60_000

@@ -9,7 +9,7 @@ import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { canSleep } from "../storage/names/sleep.ts"
-import { later } from "../util/alarms.ts"
+import { later } from "../util/time/alarms.ts"
 
 /** Limits how long an instance that is moving here waits for the claim of its source node. */
 export class IncomingMoveTimeouts {

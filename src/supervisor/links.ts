@@ -3,12 +3,12 @@
  * processes that its own processes are linked to, and compares the timestamps of their failures. The check looks at the
  * current claims instead of at events, so a lost message can't cause a missed restart.
  */
-import type { NameSlot } from "../node/directory/nameSlot.ts"
-import type { Link } from "../protocol/rules/claims.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import type { Link } from "../protocol/rules/claims.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { reportFailure } from "../storage/snapshots/stateLoss.ts"
-import { keyOf } from "../util/keyOf.ts"
 
 /** Restarts or deletes this node's processes when a process that they are linked to has failed. */
 export class Links {

@@ -5,13 +5,13 @@
  * Processes that are between two nodes (released or prepared) are tracked one by one. The processes of a dead node are
  * only counted, because there may be millions of them.
  */
+import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
-import type { Core } from "../node/core.ts"
-import { keyOf } from "../util/keyOf.ts"
-import { RateLimit } from "../util/rateLimit.ts"
+import { RateLimit } from "../util/time/rateLimit.ts"
 import type { Takeovers } from "./takeover.ts"
 import { whyWaiting } from "./whyWaiting.ts"
 

@@ -12,24 +12,24 @@
  * from then on, so no acknowledged call is lost.
  */
 import { Effect } from "effect"
+import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import { mergedExtras } from "../protocol/rules/claimExtras.ts"
 import { type Claim, includesAll, union } from "../protocol/rules/claims.ts"
 import { type DurableName, isRival, recordProvesDeleted, type WriteOutcome } from "../protocol/rules/durableNames.ts"
-import { areDifferentLives } from "../protocol/rules/lives.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import type { Core } from "../node/core.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import type { Deletions } from "../registry/deletions.ts"
-import { reportClaimedTimers } from "../storage/snapshots/droppedStates.ts"
-import { keyOf } from "../util/keyOf.ts"
-import type { DurableNames } from "../storage/names/durableNames.ts"
+import { areDifferentLives } from "../protocol/rules/lives.ts"
 import { isEmptyRow, type ProcessRow } from "../protocol/rules/rows.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
+import type { Deletions } from "../registry/deletions.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import { reportClaimedTimers } from "../storage/snapshots/droppedStates.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import { hasDetailsInRow } from "../storage/snapshots/mergeInstance.ts"
 import type { NamedProcess } from "../storage/snapshots/storedResponses.ts"
 import { isStandalone, SECOND_PROGRAM_ADVICE } from "../storage/snapshots/storeGuard.ts"
 import type { SnapshotParts } from "../storage/snapshots/wiring.ts"
-import { polling } from "../util/pollingLoops.ts"
+import { polling } from "../util/time/pollingLoops.ts"
 
 const POLL_MS = 1000
 /** The pause between attempts to close an instance whose process has been deleted elsewhere. */

@@ -5,16 +5,16 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { Core } from "../node/core.ts"
+import { type Attempt, isLabelOfSend, type Probation, type ReturnOutcome } from "../process/lifecycle/probation.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { type Attempt, isLabelOfSend, type Probation, type ReturnOutcome } from "../process/probation.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import * as Rules from "../protocol/rules/quarantine.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
-import { type Alarm, Alarms, later } from "../util/alarms.ts"
 import { logWarning, withLogSubject } from "../util/log.ts"
-import { within } from "../util/timeLimit.ts"
+import { type Alarm, Alarms, later } from "../util/time/alarms.ts"
+import { within } from "../util/time/timeLimit.ts"
 import { type Suspect, SuspectQueue } from "./suspectQueue.ts"
 
 /**

@@ -8,6 +8,10 @@
  * cluster to return to, so it preserves all names that it knew, regardless of `onReturn`.
  */
 import { Effect } from "effect"
+import type { Convergence } from "../membership/backend.ts"
+import type { Core } from "../node/core.ts"
+import type { Adopted } from "../node/launcher.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import {
   asTombstoneEntries,
   type Claim,
@@ -18,13 +22,9 @@ import {
 } from "../protocol/rules/claims.ts"
 import { isLapse, lapsedIn, originOf, registrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { areDifferentLives, isTransactional } from "../protocol/rules/lives.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import type { Core } from "../node/core.ts"
-import type { Adopted } from "../node/launcher.ts"
 import type { FinalStates } from "../storage/snapshots/finalStates.ts"
-import { keyOf } from "../util/keyOf.ts"
-import type { Convergence } from "../membership/backend.ts"
 
 interface OwnName {
   readonly sworm: string

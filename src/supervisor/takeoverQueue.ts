@@ -8,9 +8,9 @@
  */
 import { Effect } from "effect"
 import type { CoreParts } from "../node/coreParts.ts"
-import { keyOf } from "../util/keyOf.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
-import { polling } from "../util/pollingLoops.ts"
+import { polling } from "../util/time/pollingLoops.ts"
 
 const PERMITS = 64
 const PERMITS_WITH_PRIORITY = 2 * PERMITS

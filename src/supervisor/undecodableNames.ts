@@ -3,10 +3,10 @@
  * is unavailable. The node that finds the problem publishes the reason until the process runs again or is deleted, so
  * that callers on any node get that reason as their error.
  */
-import type { NameSlot } from "../node/directory/nameSlot.ts"
-import { undecodableKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
-import { keyOf } from "../util/keyOf.ts"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
+import { undecodableKey } from "../protocol/wire/wire.ts"
 
 /**
  * This prefix is part of the wire format: released nodes publish it, and recognize an outage of the store only by this

@@ -9,7 +9,7 @@ import type { Core } from "../node/core.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import type { ProcessRef } from "../SwormError.ts"
-import { inSlices } from "../util/timeSlicing.ts"
+import { inSlices } from "../util/pacing/timeSlicing.ts"
 
 const POLL_MS = 1000
 /**

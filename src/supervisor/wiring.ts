@@ -1,8 +1,8 @@
 /** Builds the parts that supervise running processes and take over the names of dead nodes. */
 import { Effect, type Scope } from "effect"
 import type { Core } from "../node/core.ts"
-import { Passivation } from "../process/passivation.ts"
-import * as SnapshotQueues from "../process/snapshotQueue.ts"
+import { Passivation } from "../process/lifecycle/passivation.ts"
+import * as SnapshotQueues from "../process/state/snapshotQueue.ts"
 import * as TimerQueues from "../process/timers/queue.ts"
 import type { RegistrationParts } from "../registry/wiring.ts"
 import type { DurableParts } from "../storage/names/wiring.ts"

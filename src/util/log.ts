@@ -4,10 +4,10 @@
  */
 import { Cause, Effect, type Scope } from "effect"
 import { asLine } from "../protocol/wire/sanitizeText.ts"
+import { forkInScope } from "./effect/forkInScope.ts"
 import { variable } from "./environment.ts"
-import { forkInScope } from "./forkInScope.ts"
-import { RateLimit } from "./rateLimit.ts"
 import { sharedByCopies } from "./sharedByCopies.ts"
+import { RateLimit } from "./time/rateLimit.ts"
 
 export interface Warning {
   readonly atMs: number

@@ -1,6 +1,6 @@
 /** Lets a node drain its web servers before it closes anything that their requests may still need. */
 import { Context, Effect, type Scope } from "effect"
-import { withShutdownClock } from "./shutdownClock.ts"
+import { withShutdownClock } from "./time/shutdownClock.ts"
 
 /** The two steps in which a web server shuts down. */
 export interface ServerDrain {

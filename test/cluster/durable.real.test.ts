@@ -24,7 +24,7 @@ import type { Runtime } from "../../scripts/runtimes.ts"
 import { type Logged, Room, Rooms, RoomsLayer } from "./durableNode.ts"
 import { asOneFile, note, three } from "./harness.ts"
 import { lockSqlite } from "./sqliteLock.ts"
-import { smallDisk } from "../sql/smallDisk.ts"
+import { smallDisk } from "../adapters/sql/smallDisk.ts"
 import { waitUntil } from "./wait.ts"
 
 const ROUNDS = Number(process.env["SWORM_ROUNDS"] ?? 3)

@@ -1,6 +1,6 @@
 // Nightly only.
 // Hostile peers against a node on each of the three runtimes, whose WebSockets differ: the peer is disconnected, the node
-// logs the reason and continues. Details of each refusal are tested in test/websocket.
+// logs the reason and continues. Details of each refusal are tested in test/adapters/websocket.
 import { afterAll, assert, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { randomBytes } from "node:crypto"
@@ -19,7 +19,7 @@ import {
   refusedAddress,
   serveRaw,
   serveTcp
-} from "../websocket/raw.ts"
+} from "../adapters/websocket/raw.ts"
 import { SECRET as secret, start, survivors, type TestNode, three, timeout_ms, waitUntil } from "./harness.ts"
 
 const GIGABYTE = 2 ** 30

@@ -31,10 +31,10 @@ import { named } from "./load.ts"
 import type { MemberChanged } from "./protocol.ts"
 import { replace } from "./replacements.ts"
 import { waitUntil } from "./wait.ts"
-import { soak as histories } from "../etcd/soak.ts"
-import { soak as postgresSoak } from "../postgres/soak.ts"
+import { soak as histories } from "../adapters/etcd/soak.ts"
+import { soak as postgresSoak } from "../adapters/postgres/soak.ts"
 import { releases, unpack } from "../released/version.ts"
-import { notOnce, restartAll } from "../web/rolling.ts"
+import { notOnce, restartAll } from "../adapters/web/rolling.ts"
 
 const { positionals: [kind], values: flags } = parseArgs({
   allowPositionals: true,

@@ -2,7 +2,7 @@
 // The conformance suite on etcd's in-memory stand-in, with a reliable network.
 import { Effect } from "effect"
 import * as Etcd from "@sworm/sworm/etcd"
-import { harnessOn } from "../etcd/nodes.ts"
+import { harnessOn } from "../adapters/etcd/nodes.ts"
 import { conformanceInVirtualTime } from "./suite.ts"
 
 conformanceInVirtualTime(

@@ -4,10 +4,10 @@ import { assert, describe, expect, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { vi } from "vitest"
-import { allowAll, record } from "../room/chat.ts"
+import { allowAll, record } from "../adapters/room/chat.ts"
 import { itVirtual } from "../support/virtualTime.ts"
-import { asking } from "../web/routes.ts"
-import { type Protocol, protocols, serverOf, until, Wire } from "../web/virtual/wire.ts"
+import { asking } from "../adapters/web/routes.ts"
+import { type Protocol, protocols, serverOf, until, Wire } from "../adapters/web/virtual/wire.ts"
 import * as page from "./route.ts"
 
 vi.resetModules()

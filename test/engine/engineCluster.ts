@@ -18,10 +18,10 @@ import * as Gossip from "@sworm/sworm/gossip"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import type { StoreOptions } from "../../src/membership/strict/options.ts"
 import { ColdStorageThreshold } from "../../src/node/directory/coldStorageManager.ts"
-import { ProgramMemory, type ReadMemory } from "../../src/util/memory.ts"
+import { ProgramMemory, type ReadMemory } from "../../src/util/pacing/memory.ts"
 import type { App, ThingsClient } from "./support.ts"
-import * as Known from "../../src/util/knownOptions.ts"
-import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { pickKnownOptions } from "../../src/util/options/optionMistakes.ts"
 
 export type NodeSettings = Gossip.GossipOptions & Omit<Node.NodeOptions, "id">
 

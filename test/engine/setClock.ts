@@ -1,5 +1,5 @@
 /** A clock that tests set, for code with alarms. */
-import { Alarms } from "../../src/util/alarms.ts"
+import { Alarms } from "../../src/util/time/alarms.ts"
 
 /** Alarms by a clock that is set by hand, and their timers. */
 export const makeSetClock = () => {

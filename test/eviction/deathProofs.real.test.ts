@@ -13,7 +13,7 @@ import { freePort } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { hasOpenssl } from "../support/certificates.ts"
 import { needing, onLinux, onNode } from "../support/needs.ts"
-import { anAuthority } from "../websocket/certificates.ts"
+import { anAuthority } from "../adapters/websocket/certificates.ts"
 import { type Child, markerOf, removeMarker, startChild, withRuntime } from "./children.ts"
 import { type Ending, endings } from "./commands.ts"
 

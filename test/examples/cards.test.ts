@@ -8,7 +8,7 @@ import { Table, TableApi } from "../../examples/cards/api.ts"
 import { CARDS, deal, draw, forfeit, type Game, NEW_GAME, play } from "../../examples/cards/rules.ts"
 import { TableLayer, Tables } from "../../examples/cards/table.ts"
 import { itVirtual } from "../support/virtualTime.ts"
-import { serverOf, Wire } from "../web/virtual/wire.ts"
+import { serverOf, Wire } from "../adapters/web/virtual/wire.ts"
 
 const seats = [
   { player: "ada", hand: ["8♣", "10♠", "2♥", "3♦"] },

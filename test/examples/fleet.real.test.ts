@@ -10,7 +10,7 @@ import * as Setup from "@sworm/sworm/setup"
 import { Device, recount, SITES } from "../../examples/fleet/devices.ts"
 import { history, Twin, Twins } from "../../examples/fleet/model.ts"
 import { findRuntime, type RuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
-import { startServer, withPostgres } from "../postgres/servers.ts"
+import { startServer, withPostgres } from "../adapters/postgres/servers.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { freePort, Server } from "./server.ts"
 

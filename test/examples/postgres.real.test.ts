@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
 import { same } from "../cluster/harness.ts"
 import { needing } from "../support/needs.ts"
-import { withPostgres } from "../postgres/servers.ts"
+import { withPostgres } from "../adapters/postgres/servers.ts"
 
 const program = fileURLToPath(new URL("../../examples/postgres/main.ts", import.meta.url))
 

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { join } from "node:path"
 import { root, run } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
-import { newFile } from "../setup/support.ts"
+import { newFile } from "../adapters/setup/support.ts"
 import { interpreted, INTERPRETED_ENV } from "./interpreted.ts"
 import { workloads } from "./workloads.ts"
 

@@ -7,8 +7,8 @@ import { resolveServers } from "../../adapters/postgres/dialling.ts"
 import { loadPg, type PgModule } from "../../adapters/postgres/driver.ts"
 import { makeCommit } from "../../adapters/postgres/driverInternals.ts"
 import { makePrimaryPool } from "../../adapters/postgres/primaryPool.ts"
-import { logging, onOneServer } from "../postgres/databases.ts"
-import { withPostgres } from "../postgres/servers.ts"
+import { logging, onOneServer } from "../adapters/postgres/databases.ts"
+import { withPostgres } from "../adapters/postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 
 type Alter = (connection: SqlConnection.Connection) => object

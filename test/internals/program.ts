@@ -9,7 +9,7 @@ import { MinParkedSize } from "../../adapters/workflow/parkedPass.ts"
 import { secretsOfPayload, withoutSecrets } from "../../adapters/workflow/secrets.ts"
 import { mask } from "../../src/model/schemas/masking.ts"
 import { plainCodec } from "../../src/model/schemas/plainCodec.ts"
-import { isExit, isUninterruptible } from "../../src/util/effectInternals.ts"
+import { isExit, isUninterruptible } from "../../src/util/effect/effectInternals.ts"
 
 class Signed extends RpcMiddleware.Service<Signed>()("Signed") {}
 const Counter = Process.make("Counter", {

@@ -18,7 +18,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "handled-as-untaken",
     what: "a call whose handler fails with the error of another call counts as not handled, and is repeated",
     rule: "H21",
-    edits: edit("src/process/replies.ts", "return exitForCaller(exit, envelope.refusal)", "return exit"),
+    edits: edit("src/process/messages/replies.ts", "return exitForCaller(exit, envelope.refusal)", "return exit"),
     test: [
       "test/engine/registry/deletedNames.test.ts",
       "isn't confused with a handler's error about a process of the same name in another sworm"
@@ -142,14 +142,14 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "mailbox-overtaken",
     what: "a caller that a reply resumes overtakes the mailbox",
     rule: "order of messages",
-    edits: edit("src/process/mailbox.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
+    edits: edit("src/process/messages/mailbox.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
     test: ["test/engine/process/fairness.test.ts", "don't starve"]
   },
   {
     id: "context-of-last-caller",
     what: "a handler begins in the async context of whoever ran before it",
     rule: "no context of another request",
-    edits: edit("src/process/handlers.ts", "envelope.isDirect === true", "envelope !== null"),
+    edits: edit("src/process/messages/handlers.ts", "envelope.isDirect === true", "envelope !== null"),
     test: ["test/engine/process/asyncContext.portable.test.ts", "the code of a process"]
   },
   {

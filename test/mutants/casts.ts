@@ -107,7 +107,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move doesn't wait for casts that arrive with the commit",
     rule: "H22",
     edits: edit(
-      "src/process/incomingMove.ts",
+      "src/process/lifecycle/incomingMove.ts",
       'status === "prepared" || this.#nextPartDeadlineMs',
       'status === "prepared" && this.#nextPartDeadlineMs'
     ),

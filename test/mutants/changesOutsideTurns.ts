@@ -9,7 +9,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "loose-change-waits",
     what: "a change of a forked fiber waits for the next turn",
     rule,
-    edits: edit("src/process/processSnapshots.ts", "if (this.#hasSchedule)", "if (false)"),
+    edits: edit("src/process/state/processSnapshots.ts", "if (this.#hasSchedule)", "if (false)"),
     test: [tests, "is stored within a second"]
   },
   {
@@ -30,7 +30,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "shutdown-stores-cleanup",
     what: "a clean stop stores a state that the stop hook has emptied",
     rule,
-    edits: edit("src/process/lifecycle.ts", "code.finishRun()", 'code.closeNow("Shutdown")'),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "code.finishRun()", 'code.closeNow("Shutdown")'),
     test: [tests, "empties the state"]
   },
   {
@@ -44,7 +44,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "loose-change-unreported",
     what: "a process is closed with an unstored change, and nothing is logged",
     rule,
-    edits: edit("src/process/atomic.ts", "this.history.hasChangeOutsideTurn || losesStop", "losesStop"),
+    edits: edit("src/process/state/atomic.ts", "this.history.hasChangeOutsideTurn || losesStop", "losesStop"),
     test: [tests, "is logged as lost if its node"]
   }
 ]

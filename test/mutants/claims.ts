@@ -405,6 +405,6 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "return members.some(hasRejoined) &&",
       "return members.length < 0 &&"
     ),
-    test: ["test/gossip/rejoins.test.ts", "is the last to rejoin"]
+    test: ["test/adapters/gossip/rejoins.test.ts", "is the last to rejoin"]
   }
 ]

@@ -27,7 +27,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     what: "an outdated copy ends its name although the store has refused that",
     rule: "commits: 3",
     edits: edit(
-      "src/process/selfDeletion.ts",
+      "src/process/lifecycle/selfDeletion.ts",
       "Effect.map(settled, (outcome) => outcome === STORED)",
       "Effect.as(settled, true)"
     ),

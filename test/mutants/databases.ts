@@ -7,7 +7,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a password with a slash is read as a port and a database",
     rule: "stores",
     edits: edit("adapters/postgres/address.ts", "if (hasLateHost) throw", "if (false) throw"),
-    test: ["test/postgres/address.test.ts", "that is invalid gives"]
+    test: ["test/adapters/postgres/address.test.ts", "that is invalid gives"]
   },
   {
     id: "sweep-from-start",
@@ -25,21 +25,21 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a session that was given up is replaced while the server still has it",
     rule: "stores",
     edits: edit("adapters/postgres/SessionSlot.ts", "this.#wasUsed = true", "this.#wasUsed = false"),
-    test: ["test/postgres/slots.test.ts", "a connection slot cancels"]
+    test: ["test/adapters/postgres/slots.test.ts", "a connection slot cancels"]
   },
   {
     id: "renewal-cancelled",
     what: "a renewal that waits for a standby is cancelled",
     rule: "stores",
     edits: edit("adapters/postgres/TaggedSession.ts", "? runDetached(rows)", "? rows"),
-    test: ["test/postgres/slots.test.ts", "a connection slot cancels"]
+    test: ["test/adapters/postgres/slots.test.ts", "a connection slot cancels"]
   },
   {
     id: "lost-write-runs-twice",
     what: "a transaction whose response is lost is committed a second time",
     rule: "stores",
     edits: edit("adapters/postgres/store.ts", "[...when, ...unchangedConditions]", "when"),
-    test: ["test/postgres/idle.real.test.ts", "whose transaction has committed, the write"]
+    test: ["test/adapters/postgres/idle.real.test.ts", "whose transaction has committed, the write"]
   },
   {
     id: "idle-session-warns",
@@ -50,7 +50,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
       "this.#retryWrite(transaction, seenRevision, connectionError)",
       "Effect.fail(connectionError)"
     ),
-    test: ["test/postgres/idle.real.test.ts", "a node starts a process without a warning"]
+    test: ["test/adapters/postgres/idle.real.test.ts", "a node starts a process without a warning"]
   },
   {
     id: "freed-name-looks-vacant",
@@ -78,7 +78,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a reader of logical changes counts as a standby",
     rule: "stores",
     edits: edit("adapters/postgres/serverChecks.ts", "!isLogical && !BACKUP", "!BACKUP"),
-    test: ["test/postgres/serverChecks.test.ts", "a server is warned about only if"]
+    test: ["test/adapters/postgres/serverChecks.test.ts", "a server is warned about only if"]
   },
   {
     id: "lost-claim-rewritten",
@@ -120,20 +120,20 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a fenced write whose answer was lost is reported as refused",
     rule: "stores",
     edits: edit("adapters/postgres/fencedStore.ts", " && isSame(stored.token, token)", ""),
-    test: ["test/postgres/lostResponses.test.ts", "has an unknown outcome"]
+    test: ["test/adapters/postgres/lostResponses.test.ts", "has an unknown outcome"]
   },
   {
     id: "bad-row-fails-batch",
     what: "a row that the database refuses fails the others of its transaction",
     rule: "stores",
     edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isRowError(error)", "isCausedByRows: false"),
-    test: ["test/sql/groupCommit.test.ts", "fails only the row that the database rejects"]
+    test: ["test/adapters/sql/groupCommit.test.ts", "fails only the row that the database rejects"]
   },
   {
     id: "unknown-commit-repeated",
     what: "a transaction that may have been committed is repeated in halves",
     rule: "stores",
     edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isRowError(error)", "isCausedByRows: true"),
-    test: ["test/sql/groupCommit.test.ts", "retries no transaction that may have been committed"]
+    test: ["test/adapters/sql/groupCommit.test.ts", "retries no transaction that may have been committed"]
   }
 ]

@@ -3,7 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const names = "src/membership/strict/authority.ts"
 const restated = "test/engine/membership/strict/claimRepair.test.ts"
-const renewedLate = "test/etcd/leaseRenewedLate.test.ts"
+const renewedLate = "test/adapters/etcd/leaseRenewedLate.test.ts"
 
 export const etcdMutants: ReadonlyArray<Mutant> = [
   {
@@ -26,7 +26,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       "    if (core.parts.authority?.holds() === false) closeReassigned()\n",
       ""
     ),
-    test: ["test/etcd/leaseRegained.test.ts", "starts its processes again at higher epochs"]
+    test: ["test/adapters/etcd/leaseRegained.test.ts", "starts its processes again at higher epochs"]
   },
   {
     id: "etcd-given-up-unread",

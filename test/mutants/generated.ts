@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ofPrograms = { rule: "generated programs", programs: true } as const
-const lifecycle = "src/process/lifecycle.ts"
+const lifecycle = "src/process/lifecycle/lifecycle.ts"
 const takeover = "src/supervisor/takeover.ts"
 const finalStates = "src/storage/snapshots/finalStates.ts"
 
@@ -32,7 +32,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "a move doesn't end run first, and loses the change of its finalizer",
     ...ofPrograms,
     edits: edit(
-      "src/process/status.ts",
+      "src/process/lifecycle/status.ts",
       'streams: "end if changed", run: "end"',
       'streams: "end if changed", run: "continue"'
     )
@@ -48,7 +48,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "a crash forgets the stored idempotency keys",
     ...ofPrograms,
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "type.hasState ? restored?.answers : this.#parts.answers",
       "type.hasState ? undefined : this.#parts.answers"
     )
@@ -102,7 +102,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "a rollback leaves the memo as the turn has set it",
     ...ofPrograms,
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "isStopDue, lastWrite, ledger, memo })",
       "isStopDue, lastWrite, ledger })"
     )
@@ -118,7 +118,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "a turn that changes the Ref of an earlier start succeeds without that change",
     ...ofPrograms,
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       'this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, reason: "Encoding", detail: STALE_REF_DETAIL }))',
       ""
     )
@@ -144,7 +144,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "a timer from the first init is stored without the first state",
     ...ofPrograms,
     edits: edit(
-      "src/process/processSnapshots.ts",
+      "src/process/state/processSnapshots.ts",
       "image.timers.length > 0 &&\n      !areSameTimers",
       "image.timers.length < 0 && !areSameTimers"
     )

@@ -1,7 +1,7 @@
 /** Mutants of inboxes, and one of projections, that their shared fault storm must catch. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const test = ["test/inbox/storm.long.test.ts", "after the fault storm"] as const
+const test = ["test/adapters/inbox/storm.long.test.ts", "after the fault storm"] as const
 
 export const inboxMutants: ReadonlyArray<Mutant> = [
   {

@@ -45,7 +45,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "takeover-unindexed",
     what: "an indexed process that starts from its args stores nothing before its first turn",
     rule,
-    edits: edit("src/process/processSnapshots.ts", "indexesOf(type).length > 0", "false"),
+    edits: edit("src/process/state/processSnapshots.ts", "indexesOf(type).length > 0", "false"),
     test: [TESTS, "fails over without a stored state"]
   },
   {
@@ -53,7 +53,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     what: "a change in place is not undone while an earlier snapshot is being written",
     rule,
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "mayReplaceObjects && ",
       "mayReplaceObjects && !this.history.isSealedSince(this.stored?.version ?? 0) && "
     ),

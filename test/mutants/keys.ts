@@ -2,8 +2,8 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const answers = "src/protocol/rules/responseCache.ts"
-const calls = "src/process/idempotentCalls.ts"
-const tests = "test/engine/process/keyOptions.test.ts"
+const calls = "src/process/messages/idempotentCalls.ts"
+const tests = "test/engine/process/messages/keyOptions.test.ts"
 
 export const keyMutants: ReadonlyArray<Mutant> = [
   {

@@ -19,7 +19,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     what: "the key of a half-done call gets no answer",
     rule,
     edits: edit(
-      "src/process/idempotentCalls.ts",
+      "src/process/messages/idempotentCalls.ts",
       "remember(process, rememberedResponses, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)",
       ""
     ),
@@ -36,7 +36,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "undone-fork-answered",
     what: "a handler answers although a rollback has removed the change of its fork",
     rule,
-    edits: edit("src/process/processImage.ts", "author === cause || author.onRolledBack(version)", "void 0"),
+    edits: edit("src/process/state/processImage.ts", "author === cause || author.onRolledBack(version)", "void 0"),
     test: [halfDone, "a fiber that the handler forked"]
   },
   {
@@ -50,14 +50,14 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "overdue-hook-writes",
     what: "an overdue stop hook changes the next instance",
     rule,
-    edits: edit("src/process/processCode.ts", "this.#process.retireInstance()", "void 0"),
+    edits: edit("src/process/lifecycle/processCode.ts", "this.#process.retireInstance()", "void 0"),
     test: [hooks, "reach the next instance"]
   },
   {
     id: "restart-abandons-commit",
     what: "a restart doesn't wait for the commit that is under way",
     rule,
-    edits: edit("src/process/lifecycle.ts", "snapshots?.awaitWrites()", "undefined"),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "snapshots?.awaitWrites()", "undefined"),
     test: [hooks, "waits for a commit"]
   },
   {
@@ -65,7 +65,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     what: "a crash removes a timer that `run` has set, and logs nothing",
     rule,
     edits: edit(
-      "src/process/atomic.ts",
+      "src/process/state/atomic.ts",
       'this.reportRemovedChanges(stored?.version ?? 0, "its process has crashed", false)',
       ""
     ),
@@ -89,7 +89,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "short-tick-writes-claim",
     what: "each tick of a short period writes the claim",
     rule,
-    edits: edit("src/process/nonAtomic.ts", "if (!isShortTick) ", ""),
+    edits: edit("src/process/state/nonAtomic.ts", "if (!isShortTick) ", ""),
     test: [schedules, "for each tick of a short period"]
   }
 ]

@@ -11,21 +11,25 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "init-gets-callers-services",
     what: "init keeps the services of a local caller",
     rule: "own services",
-    edits: edit("src/process/processCode.ts", "withOwnServices(inContext(", "Effect.provideContext(inContext("),
+    edits: edit(
+      "src/process/lifecycle/processCode.ts",
+      "withOwnServices(inContext(",
+      "Effect.provideContext(inContext("
+    ),
     test: [ownServices, "are provided to acquire"]
   },
   {
     id: "finalizer-gets-readers-services",
     what: "the finalizer of a stream runs with the services of the reader that leaves",
     rule: "own services",
-    edits: edit("src/util/ownServices.ts", "withServices(Scope.close(scope, exit))", "Scope.close(scope, exit)"),
+    edits: edit("src/util/effect/ownServices.ts", "withServices(Scope.close(scope, exit))", "Scope.close(scope, exit)"),
     test: [ownServices, "its finalizer when the reader leaves"]
   },
   {
     id: "run-overlaps-previous",
     what: "the execution of run after a failed move doesn't wait for the previous one",
     rule: "one run at a time",
-    edits: edit("src/process/runHookExecutor.ts", "const MIN_WAIT_MS = 60_000", "const MIN_WAIT_MS = 0"),
+    edits: edit("src/process/lifecycle/runHookExecutor.ts", "const MIN_WAIT_MS = 60_000", "const MIN_WAIT_MS = 0"),
     test: [oneRun, "waits for the previous `run` to end"]
   },
   {
@@ -33,7 +37,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "the scope of an execution stays open when the next execution begins",
     rule: "one run at a time",
     edits: edit(
-      "src/process/runHookExecutor.ts",
+      "src/process/lifecycle/runHookExecutor.ts",
       "this.#fork(this.#trackAsLast(closeScopeOf(this.#process, scope, Exit.void)))",
       ""
     ),
@@ -43,7 +47,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "run-blocks-merge",
     what: "a merge waits without a limit for a run that doesn't end",
     rule: "one run at a time",
-    edits: edit("src/process/lifecycle.ts", "code.stopRunBriefly()", "code.stopRun()"),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "code.stopRunBriefly()", "code.stopRun()"),
     test: [oneRun, "keeps the state and logs a warning"]
   },
   {
@@ -64,7 +68,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "init-beside-init",
     what: "a second move calls init while the interrupted init of the first move is acquiring a resource",
     rule: "order of a move",
-    edits: edit("src/process/lifecycle.ts", "code.hasCleanup || this.#isAcquiring", "code.hasCleanup"),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "code.hasCleanup || this.#isAcquiring", "code.hasCleanup"),
     test: [stopBeforeInit, "before a second move calls init"]
   },
   {
@@ -79,7 +83,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "a process whose init is deferred has undefined as its state",
     rule: "order of a move",
     edits: edit(
-      "src/process/processCode.ts",
+      "src/process/lifecycle/processCode.ts",
       "if (handoff !== undefined) process.image.start(handoff)",
       "process.image.start(handoff ?? { state: undefined })"
     ),
@@ -110,7 +114,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "move-costs-name",
     what: "a process that starts nowhere after a move loses its name",
     rule: "order of a move",
-    edits: edit("src/process/lifecycle.ts", "stop.mustNotEnd = deferredStart !== undefined", ""),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "stop.mustNotEnd = deferredStart !== undefined", ""),
     test: [stopBeforeInit, "keeps its name, pauses and retries"]
   },
   {
@@ -128,7 +132,11 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "stream-commit-waits-for-move",
     what: "the commit of a stream's finalizer waits for the move that has ended the stream",
     rule: "streams",
-    edits: edit("src/process/explicitCommits.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
+    edits: edit(
+      "src/process/messages/explicitCommits.ts",
+      'isOfStream ? lifecycle.step === "streams" : !hasRun',
+      "!hasRun"
+    ),
     test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once when a move or"]
   },
   {
@@ -136,7 +144,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     what: "the last commit of a shutdown isn't retried",
     rule: "changes outside a turn",
     edits: edit(
-      "src/process/lifecycle.ts",
+      "src/process/lifecycle/lifecycle.ts",
       "Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)",
       "Effect.timeoutOption(commit, COMMIT_MS)"
     ),

@@ -18,7 +18,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
     edits: edit(directory, "of this.#coldStorage.keys()", "of []"),
-    test: ["test/etcd/stored.test.ts", "is sorted by UTF-8, and supports pages, filters"]
+    test: ["test/adapters/etcd/stored.test.ts", "is sorted by UTF-8, and supports pages, filters"]
   },
   {
     id: "stored-data-listed",

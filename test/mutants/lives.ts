@@ -17,14 +17,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "own-change-waits-for-move",
     what: "a handler's change of its name waits for the move that waits for the handler",
     rule: "H28",
-    edits: edit("src/process/lifecycle.ts", 'this.step === "handlers" || ', ""),
+    edits: edit("src/process/lifecycle/lifecycle.ts", 'this.step === "handlers" || ', ""),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "succeeds although it is about"]
   },
   {
     id: "finalizer-waits-for-move",
     what: "a change by a finalizer of run waits for the move that waits for the finalizer",
     rule: "H28",
-    edits: edit("src/process/lifecycle.ts", ' || this.step === "run"', ""),
+    edits: edit("src/process/lifecycle/lifecycle.ts", ' || this.step === "run"', ""),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "succeeds although it is about"]
   },
   {
@@ -134,7 +134,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "read-of-lost-commit",
     what: "a state is shown with the entries of a store that has gone back",
     rule: "stores",
-    edits: edit("src/process/processCollections.ts", "isBefore({ id }, head)", "false"),
+    edits: edit("src/process/state/processCollections.ts", "isBefore({ id }, head)", "false"),
     test: ["test/engine/storage/lives/lostTurns.test.ts", "has lost a collection entry"]
   },
   {
@@ -217,14 +217,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "reset-undoes-stop",
     what: "`reset` revives a process whose `stop` waits for its sends",
     rule: "lives: 5",
-    edits: edit("src/process/processImage.ts", " && !preservesStop", ""),
+    edits: edit("src/process/state/processImage.ts", " && !preservesStop", ""),
     test: [rules, "reset doesn't revive a stopped"]
   },
   {
     id: "reset-forgets-senders",
     what: "a process that is reset handles a repeated send again",
     rule: "lives",
-    edits: edit("src/process/selfDeletion.ts", "this.forgetsSenders ? emptiedLedger", "true ? emptiedLedger"),
+    edits: edit("src/process/lifecycle/selfDeletion.ts", "this.forgetsSenders ? emptiedLedger", "true ? emptiedLedger"),
     test: ["test/engine/storage/sends/repeated.test.ts", "not handled again after a reset"]
   },
   {
@@ -271,7 +271,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "an order stores the image again without the answer that waits for it",
     rule: "lives",
     edits: edit(
-      "src/process/processSnapshots.ts",
+      "src/process/state/processSnapshots.ts",
       "this.#lastStoredResponses?.includes(answer)",
       "answer === undefined"
     ),
@@ -327,7 +327,11 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "reset-stores-outdated-end",
     what: "a reset stores the end that an outdated copy has decided",
     rule: "lives",
-    edits: edit("src/process/lifecycle.ts", "process.selfDeletion.isUnconfirmed", "process.selfDeletion.isCommitting"),
+    edits: edit(
+      "src/process/lifecycle/lifecycle.ts",
+      "process.selfDeletion.isUnconfirmed",
+      "process.selfDeletion.isCommitting"
+    ),
     test: [lateEnds, "outdated instance has called `stop`"]
   },
   {

@@ -14,7 +14,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)",
       "if (suspicion.observers.size >= 0) return this.declareDead(id, now)"
     ),
-    test: ["test/gossip/swim.test.ts", "[H19]"]
+    test: ["test/adapters/gossip/swim.test.ts", "[H19]"]
   },
   {
     id: "refused-once-is-dead",
@@ -25,14 +25,14 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "const hasSecondObserver = probe.isRefusedByHelper || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)",
       "const hasSecondObserver = probe.isRefusedLocally"
     ),
-    test: ["test/gossip/swim.test.ts", "[H19]"]
+    test: ["test/adapters/gossip/swim.test.ts", "[H19]"]
   },
   {
     id: "no-refutation",
     what: "a node doesn't refute its own death",
     rule: "R14, H9",
     edits: edit(swim, "    this.#updateSelf({ ...self, incarnation: update.incarnation + 1 })\n", ""),
-    test: ["test/gossip/swim.test.ts", "[P77] that receives an update that says"]
+    test: ["test/adapters/gossip/swim.test.ts", "[P77] that receives an update that says"]
   },
   {
     id: "pause-outlives-peers",
@@ -69,7 +69,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "updates about an earlier boot of a node are applied",
     rule: "H8, H9",
     edits: edit("src/protocol/rules/members.ts", "? b.boot > a.boot", "? b.boot !== a.boot"),
-    test: ["test/gossip/swim.test.ts", "[H8]"]
+    test: ["test/adapters/gossip/swim.test.ts", "[H8]"]
   },
   {
     id: "lower-incarnation-believed",
@@ -80,7 +80,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "? b.incarnation > a.incarnation",
       "? b.incarnation !== a.incarnation"
     ),
-    test: ["test/gossip/swim.test.ts", "[P76]"]
+    test: ["test/adapters/gossip/swim.test.ts", "[P76]"]
   },
   {
     id: "warming-skipped",
@@ -128,7 +128,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "durations are measured with the wall clock, which can be set",
     rule: "H20, H30",
     edits: edit(
-      "src/util/clocks.ts",
+      "src/util/time/clocks.ts",
       "Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)",
       "clock.currentTimeMillisUnsafe()"
     ),
@@ -154,7 +154,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "    if (lag <= 2 * expectedMs) return 0\n",
       "    if (lag >= 0 * expectedMs) return 0\n"
     ),
-    test: ["test/gossip/swim.test.ts", "extends its current probe and suspicion by the same time"]
+    test: ["test/adapters/gossip/swim.test.ts", "extends its current probe and suspicion by the same time"]
   },
   {
     id: "views-never-compared",
@@ -166,7 +166,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "if (message.digest !== this.digest) break"
     ),
     test: [
-      "test/gossip/swim.test.ts",
+      "test/adapters/gossip/swim.test.ts",
       "bring updates that were lost to all nodes soon, even if nothing else changes"
     ]
   },
@@ -180,7 +180,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "`${0 * incarnation}/${status}`"
     ),
     test: [
-      "test/gossip/swim.test.ts",
+      "test/adapters/gossip/swim.test.ts",
       "[P78] have the same digest for the same members, in whatever order updates came, and another one otherwise"
     ]
   },
@@ -190,7 +190,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "SWIM",
     edits: edit(swim, "if (now < this.#nextExchangeAtMs) return", "if (now < this.#nextExchangeAtMs - 1e9) return"),
     test: [
-      "test/gossip/swim.test.ts",
+      "test/adapters/gossip/swim.test.ts",
       "[P78] exchange differences when a probe is answered, but not with each answer"
     ]
   },
@@ -204,7 +204,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "else this.#goneAtMsById.set(member.id, now)"
     ),
     test: [
-      "test/gossip/swim.test.ts",
+      "test/adapters/gossip/swim.test.ts",
       "[R11] evict a dead node together, also those that learned of its death late"
     ]
   },
@@ -224,7 +224,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit(swim, 'this.#outputs.push({ _tag: "Seen", id })', "void id"),
     test: [
-      "test/gossip/swim.test.ts",
+      "test/adapters/gossip/swim.test.ts",
       "[T2] immediately dial a member that they consider dead"
     ]
   },
@@ -244,7 +244,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "this.#minMs * FLAP_FACTOR ** flaps",
       "this.#minMs * FLAP_FACTOR ** (0 * flaps)"
     ),
-    test: ["test/gossip/redials.test.ts", "[H19]"]
+    test: ["test/adapters/gossip/redials.test.ts", "[H19]"]
   },
   {
     id: "redials-unbounded",
@@ -255,7 +255,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "baseIntervalMs * Math.max(1, deadCount / MAX_DEAD_AT_FULL_RATE)",
       "baseIntervalMs * Math.max(1, 0 * deadCount / MAX_DEAD_AT_FULL_RATE)"
     ),
-    test: ["test/gossip/redials.test.ts", "are limited in rate and concurrency, however many nodes are dead"]
+    test: ["test/adapters/gossip/redials.test.ts", "are limited in rate and concurrency, however many nodes are dead"]
   },
   {
     id: "dials-replace-each-other",
@@ -266,7 +266,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "existingConnection.peer.boot === boot",
       "existingConnection.peer.boot > boot"
     ),
-    test: ["test/websocket/dials.io.portable.test.ts", "have one connection each time, which isn't replaced"]
+    test: ["test/adapters/websocket/dials.io.portable.test.ts", "have one connection each time, which isn't replaced"]
   },
   {
     id: "dials-never-given-up",
@@ -277,7 +277,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "return Effect.sync(cancelDial)",
       "return Effect.sync(() => void cancelDial)"
     ),
-    test: ["test/websocket/dials.io.portable.test.ts", "is cancelled immediately if it is interrupted"]
+    test: ["test/adapters/websocket/dials.io.portable.test.ts", "is cancelled immediately if it is interrupted"]
   },
   {
     id: "contested-moves",

@@ -333,7 +333,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a copy counts as behind another one, though it has acknowledged changes of its own",
     rule: "R7",
     edits: edit(
-      "src/process/processSnapshots.ts",
+      "src/process/state/processSnapshots.ts",
       "if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId",
       ""
     ),
@@ -371,7 +371,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "closing-stops-deadlines",
     what: "a closing node stops the timer of its requests, and then waits for a move's commit",
     rule: "R6",
-    edits: edit("src/util/alarms.ts", "yield* Scope.fork(yield* Effect.scope)", "yield* Effect.scope"),
+    edits: edit("src/util/time/alarms.ts", "yield* Scope.fork(yield* Effect.scope)", "yield* Effect.scope"),
     test: ["test/engine/handoff/leavingInSilence.long.test.ts", "a source whose target is silent"]
   },
   {
@@ -399,7 +399,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "resumed-stays-passive",
     what: "a passive process doesn't wake for the calls that arrived during its failed move",
     rule: "R6",
-    edits: edit("src/process/lifecycle.ts", "process.queued.length > 0 || ", ""),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "process.queued.length > 0 || ", ""),
     test: ["test/engine/process/lifecycle/passiveResume.test.ts", "wakes for a call"]
   },
   {
@@ -515,7 +515,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "streamed-change-not-parked",
     what: "a parked state lacks what a stream has changed during an interrupted handler",
     rule: "H20",
-    edits: edit("src/process/processCode.ts", "if (type.hasState) image.watchState()", ""),
+    edits: edit("src/process/lifecycle/processCode.ts", "if (type.hasState) image.watchState()", ""),
     test: ["test/engine/supervisor/parkedStates.long.test.ts", "the interruption of that handler"]
   },
   {

@@ -1,7 +1,7 @@
 /** Mutants of projections. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const TESTS = "test/projection/cluster.test.ts"
+const TESTS = "test/adapters/projection/cluster.test.ts"
 const rule = "projections"
 
 export const projectionMutants: ReadonlyArray<Mutant> = [
@@ -29,7 +29,7 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
       "Math.min(...written.values())",
       "Math.max(...written.values())"
     ),
-    test: ["test/projection/twoWriters.test.ts", "between two batches"]
+    test: ["test/adapters/projection/twoWriters.test.ts", "between two batches"]
   },
   {
     id: "projection-merges-into-removed-marker",
@@ -50,7 +50,7 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     what: "a rebuild skips a process that keeps committing",
     rule,
     edits: edit("src/storage/indexes/builder.ts", "rows.addMarker(prefix, name)", "Effect.void"),
-    test: ["test/projection/cluster.long.test.ts", "of a busy process"]
+    test: ["test/adapters/projection/cluster.long.test.ts", "of a busy process"]
   },
   {
     id: "projection-trusts-failed-function",
@@ -64,6 +64,6 @@ export const projectionMutants: ReadonlyArray<Mutant> = [
     what: "a writer doesn't check whether a deploy has exchanged its table",
     rule,
     edits: edit("src/storage/projections/tableAccess.ts", "yield* checkSample(this.#writing)", ""),
-    test: ["test/projection/cluster.long.test.ts", "from a wrong table"]
+    test: ["test/adapters/projection/cluster.long.test.ts", "from a wrong table"]
   }
 ]

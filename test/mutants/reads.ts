@@ -31,7 +31,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "fallback-answers-read",
     what: "a handler with Reads answers with its fallback while the store is away",
     rule,
-    edits: edit("src/process/collectionReaders.ts", "Effect.tap(Deferred.await(reader)),", ""),
+    edits: edit("src/process/state/collectionReaders.ts", "Effect.tap(Deferred.await(reader)),", ""),
     test: [TESTS, "fails the call with StoreUnavailable"]
   },
   {
@@ -39,7 +39,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "a handler that dies of a failed read crashes its process",
     rule,
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "if (this.error !== undefined) return true",
       "if (this.error !== undefined) return !Exit.hasDies(exit)"
     ),
@@ -49,21 +49,21 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "reads-swept-generation",
     what: "a read accepts the answer of a commit that has cleared its collection",
     rule,
-    edits: edit("src/process/processCollections.ts", " && hasSameGeneration(this.generations)", ""),
+    edits: edit("src/process/state/processCollections.ts", " && hasSameGeneration(this.generations)", ""),
     test: [TESTS, "entries were removed is repeated"]
   },
   {
     id: "commits-starve-read",
     what: "commits overtake a repeated read again",
     rule,
-    edits: edit("src/process/commitLock.ts", "this.#gate!.whenOpen(exclusiveCommit)", "exclusiveCommit"),
+    edits: edit("src/process/state/commitLock.ts", "this.#gate!.whenOpen(exclusiveCommit)", "exclusiveCommit"),
     test: [TESTS, "still returns a complete set of entries"]
   },
   {
     id: "interrupted-commit-frees-lock",
     what: "a waiting commit that is interrupted takes the place of the running one with it",
     rule,
-    edits: edit("src/process/commitLock.ts", "filter((other) => other !== place)", "slice(2)"),
+    edits: edit("src/process/state/commitLock.ts", "filter((other) => other !== place)", "slice(2)"),
     test: ["test/engine/util/fiberless.test.ts", "waits for the lock is interrupted"]
   },
   {
@@ -85,13 +85,13 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "a state that an answer had no room for counts as missing",
     rule,
     edits: edit("adapters/sql/snapshotStore.ts", "isResponseFull ?", "false ?"),
-    test: ["test/sql/statements.test.ts", "large states"]
+    test: ["test/adapters/sql/statements.test.ts", "large states"]
   },
   {
     id: "page-mixes-commits",
     what: "the requests of one page read different commits",
     rule,
-    edits: edit("src/process/processCollections.ts", "earlierPages.id !== id", "false"),
+    edits: edit("src/process/state/processCollections.ts", "earlierPages.id !== id", "false"),
     test: [LARGE, "sees a consistent version of the entries"]
   }
 ]

@@ -342,7 +342,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "const haveAllAgreed = this.others().every(({ id }) => this.#agreeingMembers.has(id))",
       "const haveAllAgreed = true"
     ),
-    test: ["test/gossip/forgotten.long.test.ts", "keeps tombstones until all nodes know of the eviction"]
+    test: ["test/adapters/gossip/forgotten.long.test.ts", "keeps tombstones until all nodes know of the eviction"]
   },
   {
     id: "forgotten-by-few",
@@ -360,7 +360,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (roster.hasStayedAlive(id, now)) return true",
       "if (id !== undefined) return true"
     ),
-    test: ["test/gossip/forgotten.long.test.ts", "makes a node rejoin only if its own data is outdated"]
+    test: ["test/adapters/gossip/forgotten.long.test.ts", "makes a node rejoin only if its own data is outdated"]
   },
   {
     id: "company-of-the-forgotten",

@@ -117,7 +117,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a tiny share of failed calls is a condition",
     rule: "reports",
     edits: edit("adapters/observe/failingCalls.ts", " && failures >= MIN_FAILURE_RATE * calls", ""),
-    test: ["test/observe/conditions.test.ts", "raise no condition if they"]
+    test: ["test/adapters/observe/conditions.test.ts", "raise no condition if they"]
   },
   {
     id: "repeated-timer-unreported",
@@ -128,63 +128,63 @@ export const reportMutants: ReadonlyArray<Mutant> = [
       "hasFailed = failures >= FAST_RETRY_COUNT",
       "hasFailed = failures >= FAST_RETRY_COUNT && timer.everyMs === undefined"
     ),
-    test: ["test/observe/conditions.test.ts", "a periodic timer is reported"]
+    test: ["test/adapters/observe/conditions.test.ts", "a periodic timer is reported"]
   },
   {
     id: "warnings-unfolded",
     what: "a repeated warning hides all others from `doctor`",
     rule: "reports",
     edits: edit("src/services/inspection/foldedWarnings.ts", "shape = shapeOf(text)", "shape = text"),
-    test: ["test/observe/conditions.test.ts", "repeated warnings share one line"]
+    test: ["test/adapters/observe/conditions.test.ts", "repeated warnings share one line"]
   },
   {
     id: "sleepers-counted-without-rest",
     what: "an open dashboard counts millions of names without a rest",
     rule: "reports",
     edits: edit("adapters/observe/sleepingCounts.ts", "RECOUNT_DELAY_FACTOR = 20", "RECOUNT_DELAY_FACTOR = 0"),
-    test: ["test/observe/conditions.test.ts", "sleeping processes costs less"]
+    test: ["test/adapters/observe/conditions.test.ts", "sleeping processes costs less"]
   },
   {
     id: "waiting-name-unseen",
     what: "a name that no node can start is no condition",
     rule: "reports",
     edits: edit("src/services/inspection/problems.ts", "reconciler.longWaitLog.describe(sworm.id)", "undefined"),
-    test: ["test/observe/unattended.long.test.ts", "whose init dies"]
+    test: ["test/adapters/observe/unattended.long.test.ts", "whose init dies"]
   },
   {
     id: "overdue-name-unseen",
     what: "a due name that can't be woken is no condition",
     rule: "reports",
     edits: edit("src/storage/names/dueNames.ts", "OVERDUE_MS = 60_000", "OVERDUE_MS = Infinity"),
-    test: ["test/observe/unattended.long.test.ts", "a process with a due"]
+    test: ["test/adapters/observe/unattended.long.test.ts", "a process with a due"]
   },
   {
     id: "spent-timer-unseen",
     what: "a timer that is answered with errors is no condition",
     rule: "reports",
     edits: edit("src/node/eventReporter.ts", "if (isSpent)", "if (false)"),
-    test: ["test/observe/unattended.long.test.ts", "a timer whose handler keeps"]
+    test: ["test/adapters/observe/unattended.long.test.ts", "a timer whose handler keeps"]
   },
   {
     id: "failed-transaction-unseen",
     what: "failed transactions of a strict store are no condition",
     rule: "reports",
     edits: edit("src/services/inspection/problems.ts", "authority?.lastFailure", "undefined"),
-    test: ["test/observe/unattended.long.test.ts", "assigns no name"]
+    test: ["test/adapters/observe/unattended.long.test.ts", "assigns no name"]
   },
   {
     id: "failed-race-suspended",
     what: "an execution whose race has failed waits unseen",
     rule: "reports",
     edits: edit("adapters/workflow/pass.ts", "missedResults.size === 0", "false"),
-    test: ["test/workflow/reasons.test.ts", "a failure that suspends an execution"]
+    test: ["test/adapters/workflow/reasons.test.ts", "a failure that suspends an execution"]
   },
   {
     id: "hanging-timer-unseen",
     what: "a timer whose handler never ends is not reported",
     rule: "reports",
     edits: edit("src/process/timers/timerScheduler.ts", "firedMs: process.nowMs(),", ""),
-    test: ["test/observe/unattended.long.test.ts", "whose handler hangs"]
+    test: ["test/adapters/observe/unattended.long.test.ts", "whose handler hangs"]
   },
   {
     id: "store-wait-unexplained",

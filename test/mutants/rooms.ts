@@ -17,7 +17,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     what: "a room publishes an event before its turn is stored",
     rule: "rooms: 2",
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "    return turn !== undefined\n  }\n\n  onStored(",
       "    if (turn !== undefined) this.#listener?.(value)\n    return turn !== undefined\n  }\n\n  onStored("
     ),
@@ -57,7 +57,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     what: "after a long turn, a room closes the connections whose claim still waits",
     rule: "rooms: 3",
     edits: edit("adapters/room/connectionCloser.ts", "version === 0", "version < 0"),
-    test: ["test/room/leaving.test.ts", "No connection is lost before"]
+    test: ["test/adapters/room/leaving.test.ts", "No connection is lost before"]
   },
   {
     id: "early-cancel-leaks-stream",
@@ -73,7 +73,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     what: "a room closes a connection whose claim has timed out or has lost its feed during a long turn",
     rule: "rooms: 3",
     edits: edit("adapters/room/connectionCloser.ts", "endsAtMs: nowMs + RECLAIM_MS", "endsAtMs: nowMs"),
-    test: ["test/room/leaving.test.ts", "A client stays if its keep-alive"]
+    test: ["test/adapters/room/leaving.test.ts", "A client stays if its keep-alive"]
   },
   {
     id: "batches-never-merge",

@@ -149,7 +149,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-changed-in-place",
     what: "a send that comes back keeps its changes in place",
     rule: "sends: return",
-    edits: edit("src/process/processImage.ts", "this.decode(packSavepoint(before)) ?? ", ""),
+    edits: edit("src/process/state/processImage.ts", "this.decode(packSavepoint(before)) ?? ", ""),
     test: [sends, "is returned with the error"]
   },
   {
@@ -315,7 +315,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-overload-answered",
     what: "a keyed call whose turn had no room is remembered as answered",
     rule: "sends: bounds",
-    edits: edit("src/process/idempotentCalls.ts", " || turn?.error !== undefined", ""),
+    edits: edit("src/process/messages/idempotentCalls.ts", " || turn?.error !== undefined", ""),
     test: [bounds, "key whose handler ignores the error"]
   },
   {
@@ -375,7 +375,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-reset-silent",
     what: "reset drops the sends of a running process without a report",
     rule: "sends: ends",
-    edits: edit("src/process/selfDeletion.ts", "process.owner.sends?.dropped(process)", ""),
+    edits: edit("src/process/lifecycle/selfDeletion.ts", "process.owner.sends?.dropped(process)", ""),
     test: [ends, "drops the pending sends of a running process"]
   },
   {
@@ -421,7 +421,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "rollback-restores-send",
     what: "a rollback brings back a send whose receipt is stored",
     rule: "sends: deletion",
-    edits: edit("src/process/processImage.ts", "    this.process.rolledBack()\n", ""),
+    edits: edit("src/process/state/processImage.ts", "    this.process.rolledBack()\n", ""),
     test: [busy, "again when the turn is rolled back"]
   },
   {

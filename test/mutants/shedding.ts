@@ -6,7 +6,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "store-sheds-nothing",
     what: "calls are admitted however long the queue of the store is",
     rule: "pacing",
-    edits: edit("src/process/mailbox.ts", "process.loadMonitor.store.isSlow &&", "false &&"),
+    edits: edit("src/process/messages/mailbox.ts", "process.loadMonitor.store.isSlow &&", "false &&"),
     test: ["test/engine/load/busyStore.long.test.ts", "and rejected calls don't run"]
   },
   {
@@ -49,7 +49,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a store that is slow at any load counts as overloaded",
     rule: "pacing",
     edits: edit(
-      "src/util/storeQueue.ts",
+      "src/util/pacing/storeQueue.ts",
       " || !isQueued",
       ""
     ),
@@ -59,14 +59,14 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "drained-queue-sheds",
     what: "the time between two slow commits counts as the pace of the store",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "if (this.#requestsStillOpen > 0) return", "if (true) return"),
+    edits: edit("src/util/pacing/storeQueue.ts", "if (this.#requestsStillOpen > 0) return", "if (true) return"),
     test: ["test/engine/load/storeQueue.test.ts", "two slow commits"]
   },
   {
     id: "overload-keeps-estimate",
     what: "the slow answers of an overload still count after its queue has drained",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "this.startsInProgress === 0 && ", "false && "),
+    edits: edit("src/util/pacing/storeQueue.ts", "this.startsInProgress === 0 && ", "false && "),
     test: ["test/engine/load/storeQueue.test.ts", "a store that batches"]
   },
   {
@@ -74,7 +74,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a queue that refusals have emptied counts as a recovery",
     rule: "pacing",
     edits: edit(
-      "src/util/storeQueue.ts",
+      "src/util/pacing/storeQueue.ts",
       "this.startsInProgress === 0 && !this.#hasDetectedQueue(nowMs)",
       "this.startsInProgress === 0"
     ),
@@ -84,42 +84,42 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "overload-outlasts-recovery",
     what: "an overload goes on although the store keeps up with all calls",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "sentMs - this.overloadedMs > DECAY_MS", "false"),
+    edits: edit("src/util/pacing/storeQueue.ts", "sentMs - this.overloadedMs > DECAY_MS", "false"),
     test: ["test/engine/load/storeQueue.test.ts", "a store that batches"]
   },
   {
     id: "stores-share-votes",
     what: "the latency of one store counts as a queue because the other store is quicker",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "this.#voteOf(kind).add(", 'this.#voteOf("names read").add('),
+    edits: edit("src/util/pacing/storeQueue.ts", "this.#voteOf(kind).add(", 'this.#voteOf("names read").add('),
     test: ["test/engine/load/storeQueue.test.ts", "the other store is quicker"]
   },
   {
     id: "slow-wakes-prove-nothing",
     what: "wakes pile up while each single request is quick enough",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "upcomingRequests > this.#peakStarts &&", "false &&"),
+    edits: edit("src/util/pacing/storeQueue.ts", "upcomingRequests > this.#peakStarts &&", "false &&"),
     test: ["test/engine/load/storeQueue.test.ts", "rejects calls only if wakes take longer"]
   },
   {
     id: "jitter-sheds",
     what: "the jitter of a distant store proves an overload",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "Math.max(TARGET_WAIT_MS,", "Math.max(0,"),
+    edits: edit("src/util/pacing/storeQueue.ts", "Math.max(TARGET_WAIT_MS,", "Math.max(0,"),
     test: ["test/engine/load/storeQueue.test.ts", "jitter"]
   },
   {
     id: "refusals-go-on",
     what: "refusals that help nobody never end",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "isLate || this.#meanResponseMs", "true || this.#meanResponseMs"),
+    edits: edit("src/util/pacing/storeQueue.ts", "isLate || this.#meanResponseMs", "true || this.#meanResponseMs"),
     test: ["test/engine/load/storeQueue.test.ts", "stays slow"]
   },
   {
     id: "messages-weigh-same",
     what: "quick messages are judged by the pace of slow ones",
     rule: "pacing",
-    edits: edit("src/util/backlog.ts", "this.#costs?.weightOf(kind) ?? 1", "1"),
+    edits: edit("src/util/pacing/backlog.ts", "this.#costs?.weightOf(kind) ?? 1", "1"),
     test: ["test/engine/load/busyStore.long.test.ts", "quick calls"]
   },
   {
@@ -127,14 +127,14 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a transaction that times out fails all its rows",
     rule: "pacing",
     edits: edit("adapters/sql/GroupCommit.ts", "isRepeated === true ||", "true ||"),
-    test: ["test/sql/narrowLink.test.ts", "that times out in smaller"]
+    test: ["test/adapters/sql/narrowLink.test.ts", "that times out in smaller"]
   },
   {
     id: "batch-fills-link",
     what: "transactions stay large on a narrow link",
     rule: "pacing",
     edits: edit("adapters/sql/BatchSize.ts", "(transferMs > TARGET_DURATION_MS)", "(false)"),
-    test: ["test/sql/narrowLink.test.ts", "keeps transactions short"]
+    test: ["test/adapters/sql/narrowLink.test.ts", "keeps transactions short"]
   },
   {
     id: "busy-watch-restarted",
@@ -154,7 +154,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "overloaded-wake-writes-twice",
     what: "a wake writes its unchanged row to an overloaded store",
     rule: "pacing",
-    edits: edit("src/process/processSnapshots.ts", "mayWait ?", "false ?"),
+    edits: edit("src/process/state/processSnapshots.ts", "mayWait ?", "false ?"),
     test: ["test/engine/load/busySleepers.long.test.ts", "each process that a call wakes"]
   },
   {
@@ -176,13 +176,13 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "reads stay large on a narrow link",
     rule: "pacing",
     edits: edit("adapters/sql/GroupRead.ts", "bytes / sizes.length", "0"),
-    test: ["test/sql/narrowLink.test.ts", "keeps reads short"]
+    test: ["test/adapters/sql/narrowLink.test.ts", "keeps reads short"]
   },
   {
     id: "congestion-ends-connection",
     what: "slow answers of PostgreSQL extend no time limit",
     rule: "pacing",
     edits: edit("adapters/postgres/Congestion.ts", "EXTENSION_FACTOR * this.#slowResponseMs", "0"),
-    test: ["test/postgres/congestion.test.ts", "a limit of 2 s"]
+    test: ["test/adapters/postgres/congestion.test.ts", "a limit of 2 s"]
   }
 ]

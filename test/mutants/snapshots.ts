@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const table = "src/protocol/rules/snapshots.ts"
-const when = "src/process/processSnapshots.ts"
+const when = "src/process/state/processSnapshots.ts"
 const where = "src/storage/snapshots/replication.ts"
 const recall = "src/storage/snapshots/stateRestorer.ts"
 const catchUp = "test/engine/storage/snapshots/outdatedState.long.test.ts"
@@ -21,7 +21,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "removed-fields-return",
     what: "the undeclared fields of a removed struct pass to the next one in its place",
     rule: "commits",
-    edits: edit("src/process/processImage.ts", "saved.image.form !== this.#parts.form", "false"),
+    edits: edit("src/process/state/processImage.ts", "saved.image.form !== this.#parts.form", "false"),
     test: ["test/engine/storage/data/deploys.test.ts", "by the struct that replaces it"]
   },
   {
@@ -163,7 +163,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-on-before-stored",
     what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
     rule: "H23",
-    edits: edit("src/process/lifecycle.ts", "snapshots.isFirstWriteDue", "false"),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "snapshots.isFirstWriteDue", "false"),
     test: [ancestry, "than a snapshot's history records"]
   },
   {

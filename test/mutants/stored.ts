@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ended = "test/engine/process/turns/ended.test.ts"
-const finalEnds = "test/etcd/finalDeletions.test.ts"
+const finalEnds = "test/adapters/etcd/finalDeletions.test.ts"
 const registeredAgain = "test/engine/process/turns/registeredAgain.test.ts"
 const reported = "test/engine/process/turns/reported.long.test.ts"
 const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
@@ -63,7 +63,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "remembered-entry-goes-back",
     what: "a reader gets a remembered entry after a newer one from the store",
     rule: "collections",
-    edits: edit("src/process/processCollections.ts", " || mayHaveReadNewerCommit", ""),
+    edits: edit("src/process/state/processCollections.ts", " || mayHaveReadNewerCommit", ""),
     test: ["test/engine/storage/data/remembered.test.ts", "than it has seen in the store"]
   },
   {
@@ -106,7 +106,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a renewal fails because of the node's last write for another name",
     rule: "H28",
     edits: edit("src/node/ownClaims.ts", "return this.versionWith(sworm, name)", "return this.#version"),
-    test: ["test/etcd/deletedNames.test.ts", "hold up renewals"]
+    test: ["test/adapters/etcd/deletedNames.test.ts", "hold up renewals"]
   },
   {
     id: "outdated-end-leaves-state",

@@ -8,7 +8,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-shows-unstored",
     what: "a stream shows an element before its change is stored",
     rule: "changes of a stream",
-    edits: edit("src/process/streamWriter.ts", "Effect.andThen(this.#commit(), outcome)", "outcome"),
+    edits: edit("src/process/messages/streamWriter.ts", "Effect.andThen(this.#commit(), outcome)", "outcome"),
     test: [streams, "are stored before each element"]
   },
   {
@@ -16,7 +16,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "a stream goes on after its change was undone with a turn",
     rule: "changes of a stream",
     edits: edit(
-      "src/process/streamWriter.ts",
+      "src/process/messages/streamWriter.ts",
       'if (this.#pendingChanges !== "none") this.#pendingChanges = "discarded"',
       ""
     ),
@@ -26,28 +26,28 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-denies-change",
     what: "the error of a stream says that it has changed nothing, after a stored change",
     rule: "changes of a stream",
-    edits: edit("src/process/streamWriter.ts", "isMisleading && isChanged", "false"),
+    edits: edit("src/process/messages/streamWriter.ts", "isMisleading && isChanged", "false"),
     test: [streams, "and doesn't claim that nothing has changed"]
   },
   {
     id: "stream-stop-waits",
     what: "calls are acknowledged after a stream's stop, which then deletes their changes",
     rule: "changes of a stream",
-    edits: edit("src/process/mailbox.ts", "isFirst\n      ? 0\n      :", "isFirst ? -1 :"),
+    edits: edit("src/process/messages/mailbox.ts", "isFirst\n      ? 0\n      :", "isFirst ? -1 :"),
     test: [streams, "can stop the process before queued calls"]
   },
   {
     id: "stream-commit-waits",
     what: "the commit of a stream waits behind calls that wait for the stream",
     rule: "changes of a stream",
-    edits: edit("src/process/mailbox.ts", "messagesToSkip-- === 0", "messagesToSkip-- === Infinity"),
+    edits: edit("src/process/messages/mailbox.ts", "messagesToSkip-- === 0", "messagesToSkip-- === Infinity"),
     test: [streams, "through bounded queues"]
   },
   {
     id: "failed-stream-skips-cleanup",
     what: "the finalizers of a stream that has failed are ignored",
     rule: "changes of a stream",
-    edits: edit("src/process/streamWriter.ts", "this.hasEffect && isUninterruptible()", "false"),
+    edits: edit("src/process/messages/streamWriter.ts", "this.hasEffect && isUninterruptible()", "false"),
     test: [streams, "stream's earlier change was stored"]
   },
   {
@@ -55,7 +55,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "an undo discards what a stream has changed before the turn",
     rule: "changes of a stream",
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "const { checkpoint } = writer",
       "const checkpoint = this.stored ?? writer.checkpoint"
     ),
@@ -86,7 +86,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-outruns-shutdown",
     what: "a stream shows a change that was made after the last snapshot of a shutdown",
     rule: "changes of a stream",
-    edits: edit("src/process/lifecycle.ts", "this.noteFinalImage()", ""),
+    edits: edit("src/process/lifecycle/lifecycle.ts", "this.noteFinalImage()", ""),
     test: ["test/engine/handoff/lateStreamChanges.test.ts", "the shutdown of the last node"]
   }
 ]

@@ -4,7 +4,7 @@ import { edit, type Mutant } from "./mutant.ts"
 const tests = "test/engine/storage/names/onStrictBackend.test.ts"
 const wakes = "test/engine/storage/names/strictWakes.test.ts"
 const firstCalls = "test/engine/storage/names/firstCalls.long.test.ts"
-const copied = "test/etcd/copiedStore.test.ts"
+const copied = "test/adapters/etcd/copiedStore.test.ts"
 const beside = "src/storage/names/strictBackendSync.ts"
 
 export const strictNameMutants: ReadonlyArray<Mutant> = [

@@ -1,13 +1,13 @@
 /** Faults in the rules of stored data: docs/guarantees.md numbers them. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const commits = "src/process/processSnapshots.ts"
+const commits = "src/process/state/processSnapshots.ts"
 const listsOtherClaim = edit(
   "src/supervisor/outdatedInstances.ts",
   "merged: claim.merged",
   "merged: [...claim.merged, `${epoch}/${holder}`]"
 )
-const ancestry = "src/process/stateAncestry.ts"
+const ancestry = "src/process/state/stateAncestry.ts"
 const timed = "src/process/timers/timerScheduler.ts"
 const recall = "src/storage/snapshots/stateRestorer.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
@@ -92,7 +92,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "durable-given-up",
     what: "a durable name ends when its process exceeds the restart limit",
     rule: "rule 1",
-    edits: edit("src/process/lifecycle.ts", 'process.hosted.names !== "durable"', "true"),
+    edits: edit("src/process/lifecycle/lifecycle.ts", 'process.hosted.names !== "durable"', "true"),
     test: [orders, "rejects calls during a pause"]
   },
   {
@@ -111,41 +111,41 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "if (outcome === undefined) return this.#awaitNameStore(process)",
       "if (outcome === undefined || process.epoch > 0) return this.#awaitNameStore(process)"
     ),
-    test: ["test/etcd/finalDeletions.test.ts", "does not confirm a stop that is not stored"]
+    test: ["test/adapters/etcd/finalDeletions.test.ts", "does not confirm a stop that is not stored"]
   },
   {
     id: "interrupted-kept",
     what: "an interrupted turn keeps its changes",
     rule: "rule 2",
-    edits: edit("src/process/handlers.ts", "process.image.rollBack(turn!)", ""),
+    edits: edit("src/process/messages/handlers.ts", "process.image.rollBack(turn!)", ""),
     test: [atomic, "idempotency key takes effect once"]
   },
   {
     id: "caller-overtakes-reentrant",
     what: "a handler goes on beside the reentrant turn that its call has left",
     rule: "rule 2",
-    edits: edit("src/process/waitGraph.ts", "waitWhile(hasNested)", "Effect.void"),
+    edits: edit("src/process/messages/waitGraph.ts", "waitWhile(hasNested)", "Effect.void"),
     test: [undone, "keeps the changes of the waiting handler"]
   },
   {
     id: "reentrant-beside-finalizer",
     what: "a reentrant call commits half of an interrupted one",
     rule: "rule 2",
-    edits: edit("src/process/waitGraph.ts", ".length > this.#outgoingCalls", ".length < 0"),
+    edits: edit("src/process/messages/waitGraph.ts", ".length > this.#outgoingCalls", ".length < 0"),
     test: [undone, "committed when it is retried"]
   },
   {
     id: "orphan-holds-caller",
     what: "a handler waits for a reentrant call whose caller has died",
     rule: "rule 2",
-    edits: edit("src/process/waitGraph.ts", "this.#cancelCallsAfter(link)", "link"),
+    edits: edit("src/process/messages/waitGraph.ts", "this.#cancelCallsAfter(link)", "link"),
     test: [undone, "the intermediate node has died"]
   },
   {
     id: "awaited-reentrant-cancelled",
     what: "a reentrant call is cancelled although its caller still waits",
     rule: "rule 2",
-    edits: edit("src/process/waitGraph.ts", " || other.endsWith(UNINTERRUPTIBLE)", ""),
+    edits: edit("src/process/messages/waitGraph.ts", " || other.endsWith(UNINTERRUPTIBLE)", ""),
     test: [undone, "if its handler is uninterruptible"]
   },
   {
@@ -153,9 +153,9 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a late call enters a turn that doesn't wait for it",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/handlers.ts", "this.#process.existing.waits?.waitFor(undefined)", ""),
+      ...edit("src/process/messages/handlers.ts", "this.#process.existing.waits?.waitFor(undefined)", ""),
       ...edit(
-        "src/process/waitGraph.ts",
+        "src/process/messages/waitGraph.ts",
         "if (--this.#outgoingCalls === 0) this.#waitingFor = undefined",
         "this.#outgoingCalls--"
       )
@@ -174,7 +174,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the first answer of a process is lost if a reentrant call is undone",
     rule: "rule 2",
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "answers: this.#parts.answers }, writer)",
       "answers: this.#parts.answers?.size ? this.#parts.answers : undefined }, writer)"
     ),
@@ -184,14 +184,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "answered-turn-undone",
     what: "a turn is undone although its key has an answer",
     rule: "rule 2",
-    edits: edit("src/process/idempotentCalls.ts", "envelope.turn?.markResponseRemembered()", ""),
+    edits: edit("src/process/messages/idempotentCalls.ts", "envelope.turn?.markResponseRemembered()", ""),
     test: [undone, "at whichever step"]
   },
   {
     id: "unfit-error-forgotten",
     what: "a key runs again after an error that doesn't encode",
     rule: "rule 2",
-    edits: edit("src/process/idempotentCalls.ts", "reason.error instanceof CallError ?", "true ?"),
+    edits: edit("src/process/messages/idempotentCalls.ts", "reason.error instanceof CallError ?", "true ?"),
     test: [undone, "with an error that can't be encoded"]
   },
   {
@@ -199,7 +199,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a change in place by the first turn is not undone",
     rule: "rule 2",
     edits: edit(
-      "src/process/atomic.ts",
+      "src/process/state/atomic.ts",
       "(!isSaved || history.stored === undefined)",
       "(history.turns.length > 0)"
     ),
@@ -210,7 +210,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a change in place stays if the store refuses the first turn",
     rule: "rule 2",
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "this.decode(checkpoint.packed) ?? checkpoint.image",
       "this.decode(this.stored?.packed) ?? checkpoint.image"
     ),
@@ -228,7 +228,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "an uninterruptible handler is undone when its caller has left",
     rule: "rule 2",
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       'this.#phase === "running" ? isInterrupted(exit)',
       'this.#phase !== "interrupted" ? isInterrupted(exit)'
     ),
@@ -240,11 +240,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: [
       ...edit(
-        "src/process/atomic.ts",
+        "src/process/state/atomic.ts",
         "this.history.committedTimers",
         "this.timers"
       ),
-      ...edit("src/process/atomic.ts", "stored === undefined && timers.length > 0", "timers.length > 0")
+      ...edit("src/process/state/atomic.ts", "stored === undefined && timers.length > 0", "timers.length > 0")
     ],
     test: [atomic, "that dies rolls back its changes to timers"]
   },
@@ -252,7 +252,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "stop-not-stored",
     what: "a turn's state is stored without its stop",
     rule: "rule 2",
-    edits: edit("src/process/atomic.ts", "isStopping: true", "isStopping: false"),
+    edits: edit("src/process/state/atomic.ts", "isStopping: true", "isStopping: false"),
     test: [atomic, "is stored completely or not at all"]
   },
   {
@@ -280,7 +280,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "unstored-read",
     what: "a message reads a state that is not stored",
     rule: "rule 3",
-    edits: edit("src/process/handlers.ts", "return process.snapshots!.isStored && (", "return ("),
+    edits: edit("src/process/messages/handlers.ts", "return process.snapshots!.isStored && (", "return ("),
     test: [atomic, "waits until the initial state of its process is stored"]
   },
   {
@@ -310,7 +310,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "timer-stops-for-good",
     what: "a durable timer rests after its quick tries",
     rule: "rule 4",
-    edits: edit("src/process/atomic.ts", 'this.process.hosted.names === "durable"', "false"),
+    edits: edit("src/process/state/atomic.ts", 'this.process.hosted.names === "durable"', "false"),
     test: [failingTimers, "is reported after seven tries"]
   },
   {
@@ -332,7 +332,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the deaths of a timer's handler count towards the restart limit, and it has no pauses",
     rule: "rule 4",
     edits: edit(
-      "src/process/atomic.ts",
+      "src/process/state/atomic.ts",
       'this.failed(firing, "has crashed its process", detail, this.process.hosted.names === "durable")',
       "if (firing !== null) return true"
     ),
@@ -374,7 +374,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "half-turn-stored",
     what: "a merge or a scheduled snapshot stores the changes of a handler that is still running",
     rule: "rule 2",
-    edits: edit("src/process/processSnapshots.ts", "process.isFree && process.status", "process.status"),
+    edits: edit("src/process/state/processSnapshots.ts", "process.isFree && process.status", "process.status"),
     test: ["test/engine/process/lifecycle/hooks.test.ts", "no change of an unfinished handler"]
   },
   {
@@ -425,7 +425,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: [
       ...edit("src/storage/snapshots/mergeInstance.ts", "timerStateOfClaim(claimed, wallMs())", "mine.timerState"),
-      ...edit("src/process/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
+      ...edit("src/process/state/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
     ],
     test: [outdated, "without the turn's timer"]
   },
@@ -439,7 +439,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
         'origin === "move" ? List.withoutWakeTimer(claimedTimers) : ',
         ""
       ),
-      ...edit("src/process/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
+      ...edit("src/process/state/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
     ],
     test: [outdated, "if it moves first"]
   },
@@ -473,13 +473,13 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a node without its lease answers that a name is not registered",
     rule: "rule 1",
     edits: edit("src/registry/lookups.ts", "authority?.holds() === false", "false"),
-    test: ["test/etcd/outage.test.ts", "for one node, that node"]
+    test: ["test/adapters/etcd/outage.test.ts", "for one node, that node"]
   },
   {
     id: "restart-keeps-unstored",
     what: "a process that has restarted gets the timers of an image that it lacks",
     rule: "timers",
-    edits: edit("src/process/atomic.ts", ": stored?.image.timerState\n    })", ": this.parts.timerState })"),
+    edits: edit("src/process/state/atomic.ts", ": stored?.image.timerState\n    })", ": this.parts.timerState })"),
     test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer that `run` has set"]
   },
   {
@@ -514,14 +514,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "finalizer-too-late",
     what: "a clean stop drops the changes of a stream's finalizer",
     rule: "rule 2",
-    edits: edit("src/process/streamWriter.ts", ' && lifecycle.step !== "streams"', ""),
+    edits: edit("src/process/messages/streamWriter.ts", ' && lifecycle.step !== "streams"', ""),
     test: ["test/engine/process/turns/streamFinalizers.test.ts", "that changes nothing survives a failed move"]
   },
   {
     id: "stop-in-move-answered-early",
     what: "a call that runs stop while a move begins is answered before its name is free",
     rule: "commits",
-    edits: edit("src/process/replies.ts", "if (!process.isDraining) return", "if (false) return"),
+    edits: edit("src/process/messages/replies.ts", "if (!process.isDraining) return", "if (false) return"),
     test: ["test/engine/storage/lives/stopInMove.test.ts", "returns only once the name is free"]
   },
   {
@@ -529,7 +529,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the waiting handler commits what an interrupted reentrant call has changed in place",
     rule: "commits",
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/state/processImage.ts",
       "mayReplaceObjects && ",
       "mayReplaceObjects && this.history.turns.length < 2 && "
     ),
@@ -539,14 +539,18 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "order-waits-for-first-turn",
     what: "a change of a group during the first turn is stored only after that turn",
     rule: "orders",
-    edits: edit("src/process/processSnapshots.ts", "first !== undefined && ", "false && "),
+    edits: edit("src/process/state/processSnapshots.ts", "first !== undefined && ", "false && "),
     test: ["test/simulation/programs/scenarios.long.test.ts", "a first turn changes a group"]
   },
   {
     id: "mutation-unnoticed-later",
     what: "only the first turns of a type are checked for a mutated state",
     rule: "turns",
-    edits: edit("src/process/stateMisuseChecks.ts", "if (count > CHECKED_TURNS ||", "if (count >= CHECKED_TURNS ||"),
+    edits: edit(
+      "src/process/state/stateMisuseChecks.ts",
+      "if (count > CHECKED_TURNS ||",
+      "if (count >= CHECKED_TURNS ||"
+    ),
     test: ["test/engine/process/turns/sharedState.test.ts", "even after many turns"]
   }
 ]

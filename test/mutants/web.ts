@@ -3,8 +3,8 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const http = "adapters/remote/http.ts"
 const calls = "adapters/web/calls.ts"
-const once = "test/web/virtual/once.test.ts"
-const rights = "test/web/virtual/rights.test.ts"
+const once = "test/adapters/web/virtual/once.test.ts"
+const rights = "test/adapters/web/virtual/rights.test.ts"
 const guarded = "test/engine/process/views/middleware.test.ts"
 
 export const webMutants: ReadonlyArray<Mutant> = [
@@ -63,14 +63,14 @@ export const webMutants: ReadonlyArray<Mutant> = [
     what: "a list has names that `allow` refuses",
     rule: "access",
     edits: edit("adapters/web/listNames.ts", "(yield* isVisible(name))", "true"),
-    test: ["test/web/virtual/names.test.ts", "comes page by page"]
+    test: ["test/adapters/web/virtual/names.test.ts", "comes page by page"]
   },
   {
     id: "view-unguarded",
     what: "a view is shown before its middleware has admitted the follower",
     rule: "access",
     edits: edit(
-      "src/process/middleware.ts",
+      "src/process/messages/middleware.ts",
       "Stream.unwrap(Effect.as(checkAccess, ",
       "Stream.unwrap(Effect.as(Effect.void, "
     ),
@@ -80,7 +80,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "view-guarded-once",
     what: "a view goes on after its middleware has withdrawn the right",
     rule: "access",
-    edits: edit("src/process/middleware.ts", "Stream.interruptWhen(frames, recheckForever)", "frames"),
+    edits: edit("src/process/messages/middleware.ts", "Stream.interruptWhen(frames, recheckForever)", "frames"),
     test: [guarded, "ends for a follower whose access is revoked"]
   }
 ]

@@ -2,12 +2,12 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ownTurns = "test/engine/process/turns/selfTurns.test.ts"
-const cluster = "test/workflow/cluster.test.ts"
-const compensations = "test/workflow/compensations.test.ts"
-const innocents = "test/workflow/innocents.test.ts"
-const reasons = "test/workflow/reasons.test.ts"
-const timeouts = "test/workflow/timeouts.test.ts"
-const engine = "test/workflow/engine.test.ts"
+const cluster = "test/adapters/workflow/cluster.test.ts"
+const compensations = "test/adapters/workflow/compensations.test.ts"
+const innocents = "test/adapters/workflow/innocents.test.ts"
+const reasons = "test/adapters/workflow/reasons.test.ts"
+const timeouts = "test/adapters/workflow/timeouts.test.ts"
+const engine = "test/adapters/workflow/engine.test.ts"
 
 export const workflowMutants: ReadonlyArray<Mutant> = [
   {
@@ -36,7 +36,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a call in a finalizer of an abandoned pass is retried without end",
     rule: "workflows",
     edits: edit("adapters/workflow/retry.ts", " || pass?.isAbandoned === true", ""),
-    test: ["test/workflow/abandonedCalls.test.ts", "once its execution has moved away"]
+    test: ["test/adapters/workflow/abandonedCalls.test.ts", "once its execution has moved away"]
   },
   {
     id: "part-of-unstored-log",
@@ -117,14 +117,14 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a replay begins a step after the compensations of a failure have begun",
     rule: "workflows",
     edits: edit("adapters/workflow/compensationGuard.ts", "if (pass.isFinalizing)", "if (true)"),
-    test: ["test/workflow/compensationGuard.test.ts", "a corrected program"]
+    test: ["test/adapters/workflow/compensationGuard.test.ts", "a corrected program"]
   },
   {
     id: "timeout-forgotten",
     what: "a replay runs an activity that a timeout has cut off",
     rule: "workflows",
     edits: edit("adapters/workflow/timeouts.ts", "endedSleeps.length === 0 ||", "true ||"),
-    test: ["test/workflow/compensationGuard.test.ts", "has timed out"]
+    test: ["test/adapters/workflow/compensationGuard.test.ts", "has timed out"]
   },
   {
     id: "resume-forgets-timeout",
@@ -138,7 +138,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a replay succeeds after the compensations of a failure have begun",
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "!succeedsOrSuspends ||", "true ||"),
-    test: ["test/workflow/compensationGuard.test.ts", "its end"]
+    test: ["test/adapters/workflow/compensationGuard.test.ts", "its end"]
   },
   {
     id: "ended-activity-uncompensated",
@@ -166,7 +166,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a takeover after an outage of the store counts as a death",
     rule: "workflows",
     edits: edit("src/supervisor/probations.ts", "followsOutage(core, suspicion)", "false"),
-    test: ["test/workflow/innocents.long.test.ts", "database outages put no"]
+    test: ["test/adapters/workflow/innocents.long.test.ts", "database outages put no"]
   },
   {
     id: "no-early-retry",
@@ -180,7 +180,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a worker whose calls an overload refuses loses its item",
     rule: "workflows",
     edits: edit("adapters/workflow/queueStore.ts", "error instanceof SwormError.Overloaded", "false"),
-    test: ["test/workflow/queueOverload.test.ts", "keeps and settles its item"]
+    test: ["test/adapters/workflow/queueOverload.test.ts", "keeps and settles its item"]
   },
   {
     id: "child-result-unkept",
@@ -194,6 +194,6 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a pass is parked within a finalizer of the user",
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "if (branches.fibers.finalizers.wouldRunOnSuspension) return false", ""),
-    test: ["test/workflow/parkedPass.long.test.ts", "releases its permit"]
+    test: ["test/adapters/workflow/parkedPass.long.test.ts", "releases its permit"]
   }
 ]

@@ -51,7 +51,7 @@ const lookUps = Effect.gen(function* () {
 })
 if (!(await Effect.runPromise(Effect.provide(lookUps, Memory.layer)))) {
   failed.push(
-    "A loop of look-ups never gives way: does `src/util/effectInternals.ts` count what this `effect` looks at?"
+    "A loop of look-ups never gives way: does `src/util/effect/effectInternals.ts` count what this `effect` looks at?"
   )
 }
 for (const failure of failed) console.log(failure)

@@ -4,10 +4,10 @@ import { Effect, Equal, Exit, Schedule, Schema } from "effect"
 import { SwormError } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import { decodeResponse } from "../../src/messaging/calls/responses.ts"
-import { ExplicitCommit } from "../../src/process/explicitCommits.ts"
-import { errorForCaller } from "../../src/process/notRunErrors.ts"
+import { ExplicitCommit } from "../../src/process/messages/explicitCommits.ts"
+import { errorForCaller } from "../../src/process/messages/notRunErrors.ts"
 import { CALL_ERROR } from "../../src/protocol/wire/callFrames.ts"
-import { errorOf } from "../../src/util/exits.ts"
+import { errorOf } from "../../src/util/effect/exits.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 
 const { CallError, catchCode, Overloaded, Repeatable, retrySafely } = SwormError

@@ -4,7 +4,7 @@ import { Equal } from "effect"
 import { inspect, isDeepStrictEqual } from "node:util"
 import { Tally } from "@sworm/sworm"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import { continuityOf, withContinuityOf } from "../../src/util/continuityOf.ts"
+import { continuityOf, withContinuityOf } from "../../src/model/hosted/continuityOf.ts"
 
 const token = (epoch: number, node = "a") => ({ epoch, node, boot: 1 })
 

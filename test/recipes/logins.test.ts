@@ -5,7 +5,7 @@ import { importListing } from "./listings.ts"
 it("The manual's `logOut` rejects if the server has not logged the user out", async () => {
   vi.stubGlobal("location", new URL("http://server.test"))
   vi.stubGlobal("userId", "ada")
-  // A real channel would stay open. `test/web/tabs.real.test.ts` runs the page in several tabs.
+  // A real channel would stay open. `test/adapters/web/tabs.real.test.ts` runs the page in several tabs.
   vi.stubGlobal(
     "BroadcastChannel",
     class {

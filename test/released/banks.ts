@@ -14,7 +14,7 @@ import {
   type TestNode,
   waitUntil
 } from "../cluster/harness.ts"
-import { startServer } from "../postgres/servers.ts"
+import { startServer } from "../adapters/postgres/servers.ts"
 import type { Commands } from "./bank.ts"
 import { type Release, sourcesOf, unpack } from "./version.ts"
 

@@ -4,7 +4,7 @@ import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { seeEachOther, survivors, type TestNode, timeout_ms } from "../cluster/harness.ts"
 import { needing } from "../support/needs.ts"
-import { withPostgres } from "../postgres/servers.ts"
+import { withPostgres } from "../adapters/postgres/servers.ts"
 import { type Account, ask, becomes, failureOf, makeDatabase, type Setup, startBank, statementOf } from "./banks.ts"
 import { latest, type Release } from "./version.ts"
 

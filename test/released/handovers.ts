@@ -2,7 +2,7 @@
 import { describe, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
 import { timeout_ms } from "../cluster/wait.ts"
-import { withPostgres } from "../postgres/servers.ts"
+import { withPostgres } from "../adapters/postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 import { type Database, makeDatabase } from "./banks.ts"
 import { importWithRelease, latest, type Release } from "./version.ts"

@@ -18,7 +18,7 @@ import {
   waitUntil
 } from "../cluster/harness.ts"
 import { named } from "../cluster/load.ts"
-import { startServers, withEtcd } from "../etcd/servers.ts"
+import { startServers, withEtcd } from "../adapters/etcd/servers.ts"
 import { needing } from "../support/needs.ts"
 import { callWithoutFail } from "./calls.ts"
 import type { Commands } from "./teller.ts"

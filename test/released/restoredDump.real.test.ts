@@ -3,7 +3,7 @@
 import { afterAll, expect } from "@effect/vitest"
 import { Effect } from "effect"
 import { survivors, timeout_ms } from "../cluster/harness.ts"
-import { restoredDump, startServer, withPostgres } from "../postgres/servers.ts"
+import { restoredDump, startServer, withPostgres } from "../adapters/postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 import { boxOf } from "./boxModel.ts"
 import { depotsOn } from "./depots.ts"

@@ -3,9 +3,9 @@
 // killed once, beside a node of the other.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { survivors, timeout_ms } from "../cluster/harness.ts"
-import { withEtcd } from "../etcd/servers.ts"
+import { withEtcd } from "../adapters/etcd/servers.ts"
 import { needing } from "../support/needs.ts"
-import { withPostgres } from "../postgres/servers.ts"
+import { withPostgres } from "../adapters/postgres/servers.ts"
 import { replaceNodes } from "./rolling.ts"
 import type { Backend } from "./shops.ts"
 import { latest } from "./version.ts"

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { join } from "node:path"
 import { same, seeEachOther, start, type TestNode } from "../cluster/harness.ts"
-import { startServers } from "../etcd/servers.ts"
+import { startServers } from "../adapters/etcd/servers.ts"
 import { becomes, makeDatabase } from "./banks.ts"
 import type { Version } from "./mixed.ts"
 import type { Commands } from "./shop.ts"

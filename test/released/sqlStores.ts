@@ -5,9 +5,9 @@ import { Buffer } from "node:buffer"
 import type * as Postgres from "@sworm/sworm/postgres"
 import type * as WebSocketTransport from "@sworm/sworm/websocket"
 import { type TestNode, timeout_ms } from "../cluster/harness.ts"
-import { startServer, withPostgres } from "../postgres/servers.ts"
+import { startServer, withPostgres } from "../adapters/postgres/servers.ts"
 import { needing } from "../support/needs.ts"
-import { sworm } from "../observe/command.ts"
+import { sworm } from "../adapters/observe/command.ts"
 import {
   type Account,
   ask,

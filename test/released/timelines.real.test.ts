@@ -3,9 +3,9 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { DurableDeferred } from "effect/workflow"
-import { KEY, Notes, untilResult, workflowOf } from "../workflow/support.ts"
-import { timeline } from "../workflow/timelines.ts"
-import { Cluster, type Library } from "../workflow/world.ts"
+import { KEY, Notes, untilResult, workflowOf } from "../adapters/workflow/support.ts"
+import { timeline } from "../adapters/workflow/timelines.ts"
+import { Cluster, type Library } from "../adapters/workflow/world.ts"
 import { importReleased, latest, type Release } from "./version.ts"
 
 const Flow = workflowOf("Flow")

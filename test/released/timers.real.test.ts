@@ -3,7 +3,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
 import { survivors, timeout_ms } from "../cluster/harness.ts"
-import { withPostgres } from "../postgres/servers.ts"
+import { withPostgres } from "../adapters/postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 import type { Version } from "./mixed.ts"
 import { type Backend, haveBegun, linesOf, makeShops } from "./shops.ts"

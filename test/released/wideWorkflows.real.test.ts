@@ -1,9 +1,9 @@
 // Nightly only.
 // Executions that wait for more clocks, children and jobs than a state lists reach their end across versions. In virtual time.
 import { assert, describe, it } from "@effect/vitest"
-import { Notes, untilResult } from "../workflow/support.ts"
-import { kinds, layerWide, Wide } from "../workflow/wide.ts"
-import { Cluster, type Library } from "../workflow/world.ts"
+import { Notes, untilResult } from "../adapters/workflow/support.ts"
+import { kinds, layerWide, Wide } from "../adapters/workflow/wide.ts"
+import { Cluster, type Library } from "../adapters/workflow/world.ts"
 import { importReleased, latest, releasesSince } from "./version.ts"
 
 const COUNT = 24

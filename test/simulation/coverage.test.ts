@@ -4,7 +4,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
-import * as knownOptions from "../../src/util/knownOptions.ts"
+import * as knownOptions from "../../src/util/options/knownOptions.ts"
 
 const codeOf = (path: string): string =>
   readFileSync(new URL(path, import.meta.url), "utf8").replace(/\/\*[^]*?\*\/|\/\/ .*/g, "")

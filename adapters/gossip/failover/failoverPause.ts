@@ -6,7 +6,7 @@
  */
 import type { EngineEvents, Members } from "../../../src/membership/backend.ts"
 import { isGone, type MemberRecord } from "../../../src/protocol/rules/members.ts"
-import type { After } from "../../../src/util/alarms.ts"
+import type { After } from "../../../src/util/time/alarms.ts"
 
 export interface FailoverPauseParts extends Pick<EngineEvents, "onCaughtUp" | "thoughtDead"> {
   readonly members: () => Members

@@ -5,7 +5,7 @@
  * copy. All members therefore first exchange what they have of the dead node's section, which takes one round trip.
  */
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
-import type { After } from "../../../src/util/alarms.ts"
+import type { After } from "../../../src/util/time/alarms.ts"
 import type { Replication } from "../replication/replication.ts"
 
 /**

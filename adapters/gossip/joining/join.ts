@@ -4,8 +4,8 @@
  */
 import { Clock, Effect, Latch } from "effect"
 import { compareText } from "../../../src/protocol/rules/ids.ts"
-import { monotonicMs } from "../../../src/util/clocks.ts"
 import { info, warn } from "../../../src/util/log.ts"
+import { monotonicMs } from "../../../src/util/time/clocks.ts"
 import type { GossipMembers } from "../membership/members.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "../replication/replication.ts"

@@ -5,9 +5,9 @@
 import { Clock, Effect } from "effect"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import type { Transport } from "../../../src/Transport.ts"
-import { later } from "../../../src/util/alarms.ts"
-import { monotonicMs } from "../../../src/util/clocks.ts"
-import { cleanupIntervalMs, type Ticker } from "../../../src/util/ticker.ts"
+import { later } from "../../../src/util/time/alarms.ts"
+import { monotonicMs } from "../../../src/util/time/clocks.ts"
+import { cleanupIntervalMs, type Ticker } from "../../../src/util/time/ticker.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "./replication.ts"
 

@@ -3,7 +3,7 @@
  * event loop after each, so that the node can handle calls while it catches up. Later messages from the same peer wait
  * behind the parts, as if the network had delayed them.
  */
-import type { After } from "../../../src/util/alarms.ts"
+import type { After } from "../../../src/util/time/alarms.ts"
 
 /**
  * The size of the parts in which a node sends its full state. The sender needs about a millisecond for each part, and

@@ -3,8 +3,8 @@
  * share one retry loop, and no waiter times out while the transfer makes progress.
  */
 import { Effect, Exit } from "effect"
-import { type After, type Alarm, Alarms } from "../../../src/util/alarms.ts"
 import { Unavailable } from "../../../src/SwormError.ts"
+import { type After, type Alarm, Alarms } from "../../../src/util/time/alarms.ts"
 
 export interface WaitTarget {
   /** The name of the operation, for error messages. */

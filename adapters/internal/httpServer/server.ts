@@ -1,7 +1,7 @@
 /**
  * Implements Effect's `HttpServer` on `node:http`, which all three runtimes support. It serves the routes of `web` and
  * `observe`. `@effect/platform-node` is not used, since it requires a newer Node than Sworm does.
- * `test/web/contract.real.portable.test.ts` compares the two servers.
+ * `test/adapters/web/contract.real.portable.test.ts` compares the two servers.
  */
 import { Effect, type Scope } from "effect"
 import { HttpServer, HttpServerResponse } from "effect/http"
@@ -10,7 +10,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net"
 import type { Duplex } from "node:stream"
 import type { TransportError } from "../../../src/SwormError.ts"
-import { withShutdownClock } from "../../../src/util/shutdownClock.ts"
+import { withShutdownClock } from "../../../src/util/time/shutdownClock.ts"
 import type { Address } from "../../websocket/address.ts"
 import { openPort } from "../../websocket/openPort.ts"
 import { ActiveRequests } from "./activeRequests.ts"

@@ -7,7 +7,7 @@ import type { MemberChange } from "../../Membership.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { bootOf, nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { type Announcement, isGone, type MemberRecord } from "../../protocol/rules/members.ts"
-import { publish } from "../../util/publish.ts"
+import { publish } from "../../util/concurrency/publish.ts"
 import type { EngineEvents, Members as Contract, View } from "../backend.ts"
 import { MemberViews, publicMember } from "../memberViews.ts"
 

@@ -3,15 +3,15 @@
  * its `nameKey`.
  */
 import { Effect, Exit } from "effect"
+import type { Alarms } from "../../util/time/alarms.ts"
 import type { NotKept } from "../backend.ts"
 import type { Commits } from "./commits.ts"
 import { decodeState, encodeState, type KeyLayout } from "./keyLayout.ts"
 import type { KeyLookups } from "./keyLookups.ts"
 import { deletingMoveState } from "./nameRules.ts"
 import { leaseLost, type PendingStoreChanges } from "./pendingStoreChanges.ts"
-import type { Compare, Step } from "./sharedStore.ts"
 import { withProgressTimeout } from "./progressTimeout.ts"
-import type { Alarms } from "../../util/alarms.ts"
+import type { Compare, Step } from "./sharedStore.ts"
 
 const STORE_TIMEOUT_MS = 5000
 

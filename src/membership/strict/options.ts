@@ -1,7 +1,7 @@
 /** The options of a strict backend. */
 import { Duration } from "effect"
+import { always, atLeast, type Rules } from "../../util/options/numericOptions.ts"
 import { type EngineOptions, engineRules } from "../options.ts"
-import { always, atLeast, type Rules } from "../../util/numericOptions.ts"
 
 /** The options of a strict backend (PostgreSQL or etcd). They omit the engine options that apply only to gossip. */
 export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn" | "stopWithin" | "settleTimeout"> {

@@ -3,8 +3,8 @@
  * other requests, however slowly, a queued request gets its turn eventually.
  */
 import { Effect } from "effect"
-import type { Alarms } from "../../util/alarms.ts"
-import { runAbortable } from "../../util/timeLimit.ts"
+import type { Alarms } from "../../util/time/alarms.ts"
+import { runAbortable } from "../../util/time/timeLimit.ts"
 
 /** The limit of the whole wait, even if the store keeps making progress, as a multiple of `limitMs`. */
 const MAX_TIMEOUT_MULTIPLE = 6

@@ -6,6 +6,7 @@
  * store rejects the write. The entry then reverts to its last accepted value, and the process stops.
  */
 import { Effect } from "effect"
+import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import {
   type Claim,
   type Held,
@@ -14,22 +15,21 @@ import {
   supersedes,
   type Tombstone
 } from "../../protocol/rules/claims.ts"
-import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 import { Unavailable } from "../../SwormError.ts"
-import type { Sections as Contract } from "../backend.ts"
-import { decodeEntry, encodeEntry, encodeVersion, type KeyLayout } from "./keyLayout.ts"
-import type { KeyValue, Step } from "./sharedStore.ts"
-import type { Commits } from "./commits.ts"
-import { awaitWithProgressTimeout } from "./progressTimeout.ts"
-import { deletingMoveState, type NameRequest } from "./nameRules.ts"
-import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
+import type { Alarms } from "../../util/time/alarms.ts"
+import type { Sections as Contract } from "../backend.ts"
+import type { Commits } from "./commits.ts"
 import { firstEpochOf } from "./epochs.ts"
-import type { Alarms } from "../../util/alarms.ts"
+import { decodeEntry, encodeEntry, encodeVersion, type KeyLayout } from "./keyLayout.ts"
+import { deletingMoveState, type NameRequest } from "./nameRules.ts"
+import { awaitWithProgressTimeout } from "./progressTimeout.ts"
+import type { KeyValue, Step } from "./sharedStore.ts"
 import type { StoreMirror } from "./storeMirror.ts"
+import { Waiters } from "./waiters.ts"
 
 const STORED_TIMEOUT_MS = 5000
 

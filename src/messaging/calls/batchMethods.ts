@@ -3,10 +3,10 @@ import { Effect, Exit, Option } from "effect"
 import type * as Process from "../../Process.ts"
 import type { EnsureOutcome, Registry, UntilLiving } from "../../Registry.ts"
 import type { StartRequest, Supervisor } from "../../Supervisor.ts"
-import { InvalidInput, type ProcessRef, type RegisterError } from "../../SwormError.ts"
 import type { Outcome, RegisterOptions, ToRegister } from "../../SwormClient.ts"
-import { holderOf } from "../../util/holderOf.ts"
-import { inSlices, mapInSlices } from "../../util/timeSlicing.ts"
+import { InvalidInput, type ProcessRef, type RegisterError } from "../../SwormError.ts"
+import { inSlices, mapInSlices } from "../../util/pacing/timeSlicing.ts"
+import { holderOf } from "./holderOf.ts"
 
 export interface BatchOperationParts {
   readonly sworm: string

@@ -2,7 +2,7 @@
 import { Context, Effect, type Exit } from "effect"
 import type { Callee } from "../../Dispatch.ts"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
-import { isCompleted } from "../../util/exits.ts"
+import { isCompleted } from "../../util/effect/exits.ts"
 import type { CallEffect } from "./localCall.ts"
 
 /** Whether messages to processes of the same node have spans, too. */

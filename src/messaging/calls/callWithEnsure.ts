@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
-import { isUndeliveredCallError, notRun } from "../../process/notRunErrors.ts"
+import { isUndeliveredCallError, notRun } from "../../process/messages/notRunErrors.ts"
 import type { CallError } from "../../SwormError.ts"
 import type { CallEffect } from "./localCall.ts"
 

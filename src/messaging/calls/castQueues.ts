@@ -4,8 +4,8 @@
  */
 import { Deferred, Effect, Exit, Latch } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { keyOf } from "../../util/keyOf.ts"
-import { repeatWhile } from "../../util/pollingLoops.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
+import { repeatWhile } from "../../util/time/pollingLoops.ts"
 import type { Caller } from "./caller.ts"
 import type { Location } from "./locator.ts"
 import type { RoutingParts } from "./routingParts.ts"

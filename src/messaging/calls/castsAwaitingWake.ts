@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { DEFAULT_TIMEOUT_MS } from "../../Dispatch.ts"
-import { keyOf } from "../../util/keyOf.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import type { Locator } from "./locator.ts"
 
 /** The maximum number of casts that wait on this node. */

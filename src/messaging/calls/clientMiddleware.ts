@@ -3,13 +3,13 @@ import { Effect, Exit, Layer, Scope } from "effect"
 import { RpcClient, RpcMessage, RpcMiddleware } from "effect/rpc"
 import type { CallOptions } from "../../Dispatch.ts"
 import { labelOf, type Message } from "../../model/hosted/hostedSworm.ts"
-import { errorForCaller } from "../../process/notRunErrors.ts"
+import { errorForCaller } from "../../process/messages/notRunErrors.ts"
+import { asMayHaveRun } from "../../protocol/rules/mayHaveRun.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { clientMiddlewareOf, type SendRequest } from "../../util/effectInternals.ts"
-import { Probe } from "../../util/internalsProbe.ts"
+import { clientMiddlewareOf, type SendRequest } from "../../util/effect/effectInternals.ts"
+import { Probe } from "../../util/effect/internalsProbe.ts"
 import { warn } from "../../util/log.ts"
-import { asMayHaveRun } from "../../util/mayHaveRun.ts"
 
 type CallFunction = (payload: unknown) => Effect.Effect<unknown, unknown>
 

@@ -4,7 +4,7 @@ import { CANCEL } from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { Peer, Transport } from "../../Transport.ts"
-import { RateLimit } from "../../util/rateLimit.ts"
+import { RateLimit } from "../../util/time/rateLimit.ts"
 
 const DIAL_EVERY_MS = 100
 /** No call has the number 0, so every release ignores this frame. */

@@ -5,7 +5,7 @@
  */
 import { Effect, Metric } from "effect"
 import { type LogSubject, warn, withLogSubject } from "../../util/log.ts"
-import { repeatWhile } from "../../util/pollingLoops.ts"
+import { repeatWhile } from "../../util/time/pollingLoops.ts"
 
 export const dropped = Metric.counter("sworm_casts_dropped", {
   description: "Casts that were dropped, because their process could not be located or could not take them"

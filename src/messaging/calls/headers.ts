@@ -6,9 +6,9 @@ import { Fiber } from "effect"
 import type { Headers } from "effect/http"
 import { RpcClient } from "effect/rpc"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
-import type { Forwarded, SpanId } from "../../protocol/wire/callFrames.ts"
-import { encodeSpan } from "../../process/tracing.ts"
+import { encodeSpan } from "../../process/load/tracing.ts"
 import type { OpenCalls } from "../../protocol/rules/openCalls.ts"
+import type { Forwarded, SpanId } from "../../protocol/wire/callFrames.ts"
 
 /** Returns the headers of the running fiber, if the message has middleware that may read them. */
 export const currentHeaders = ({ middleware }: Message): Headers.Headers | undefined =>

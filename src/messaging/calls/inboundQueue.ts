@@ -2,9 +2,9 @@
  * Queues the messages of other nodes while this node is busy, so that the node's pacer can run them later. A call and
  * all its duplicates share one entry in the queue.
  */
-import { CALL } from "../../protocol/wire/callFrames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import type { Pacer } from "../../util/pacer.ts"
+import { CALL } from "../../protocol/wire/callFrames.ts"
+import type { Pacer } from "../../util/pacing/pacer.ts"
 
 type CallFrame = ReadonlyArray<unknown>
 

@@ -1,6 +1,6 @@
 /** Payloads of calls and casts, as frames carry them. */
 import { Exit } from "effect"
-import { notRun } from "../../process/notRunErrors.ts"
+import { notRun } from "../../process/messages/notRunErrors.ts"
 import { exceedsFrame } from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"

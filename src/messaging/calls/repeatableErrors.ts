@@ -1,8 +1,8 @@
 /**
  * Marks the errors of calls that have an idempotency key as safe to retry, even if the outcome of the call is unknown.
  */
+import { HALF_DONE_DETAIL } from "../../process/messages/envelope.ts"
 import { CallError, Repeatable, StoreUnavailable } from "../../SwormError.ts"
-import { HALF_DONE_DETAIL } from "../../process/envelope.ts"
 import { isDirectInstanceOf } from "../../util/registeredClasses.ts"
 
 /** A `StoreUnavailable` that is also an instance of `Repeatable`. */

@@ -1,11 +1,11 @@
 /** Responses to calls, as frames carry them. */
 import { Exit } from "effect"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
-import { msgpack } from "../../protocol/wire/codec.ts"
 import * as Frame from "../../protocol/wire/callFrames.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
 import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded, StoreUnavailable } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { errorOf } from "../../util/exits.ts"
+import { errorOf } from "../../util/effect/exits.ts"
 
 /**
  * Encodes a response frame. A value that passed its schema may still fail to encode, for example if it contains a cycle

@@ -1,9 +1,9 @@
 /** The parts that the sending and the receiving side of calls and casts share. */
-import type { LoadMonitor } from "../../process/loadMonitor.ts"
+import type { LoadMonitor } from "../../process/load/loadMonitor.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Transport } from "../../Transport.ts"
-import type { After } from "../../util/alarms.ts"
+import type { After } from "../../util/time/alarms.ts"
 import type { Locator } from "./locator.ts"
 
 export interface RoutingParts {

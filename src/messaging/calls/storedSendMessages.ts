@@ -4,11 +4,11 @@
  */
 import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
-import type { Envelope } from "../../process/envelope.ts"
+import type { Envelope } from "../../process/messages/envelope.ts"
 import type { Receipt, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
-import { deliveryFormat, receiptFormat, rejectionFormat } from "../../protocol/wire/sends.ts"
 import { count, fields, flag, mapped, maybe, text, type ValueOf, type WireFormat } from "../../protocol/wire/formats.ts"
-import { catchAsFailure } from "../../util/exits.ts"
+import { deliveryFormat, receiptFormat, rejectionFormat } from "../../protocol/wire/sends.ts"
+import { catchAsFailure } from "../../util/effect/exits.ts"
 
 /** Asks a sending process whether it has finished all its sends to the process `to`, up to the send with this id. */
 export interface DoneQuery extends SendId {

@@ -1,7 +1,7 @@
 /** Explains why a test hangs: on Effect's `TestClock`, no sleep or timeout ends until the test moves the clock. */
 import { type Clock, Effect } from "effect"
+import { isTestClock } from "../../util/time/clocks.ts"
 import { type ConvertResult, mapClient } from "./mapClient.ts"
-import { isTestClock } from "../../util/clocks.ts"
 
 /**
  * How long a call may wait, in real time, before the warning about a stopped `TestClock`. The time is below the 5

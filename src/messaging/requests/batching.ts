@@ -4,8 +4,8 @@
  * request.
  */
 import { Effect, Exit } from "effect"
-import { beginEach } from "../../util/beginEach.ts"
-import { mapInSlices } from "../../util/timeSlicing.ts"
+import { beginEach } from "../../util/pacing/beginEach.ts"
+import { mapInSlices } from "../../util/pacing/timeSlicing.ts"
 import type { NoResponse, Requests } from "./requests.ts"
 import type { RequestKind } from "./table.ts"
 

@@ -2,10 +2,10 @@
 import type { Context, Effect, Exit, Schema, SchemaAST, Stream } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { Placement } from "../../Placement.ts"
-import type { RestartLimit } from "../../protocol/rules/restartWindow.ts"
-import type { EnterContext } from "../../util/asyncContext.ts"
 import type * as Process from "../../Process.ts"
+import type { RestartLimit } from "../../protocol/rules/restartWindow.ts"
 import type { Declared } from "../../Sends.ts"
+import type { EnterContext } from "../../util/effect/asyncContext.ts"
 import type { PreconditionCheck } from "./selfInternals.ts"
 
 /** Converts values to plain data and back. A failure is a string that describes what doesn't match the schema. */

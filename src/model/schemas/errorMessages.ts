@@ -1,6 +1,6 @@
 /** Turns schema errors into readable messages that say what was expected, and in which field. */
 import { Exit, SchemaIssue } from "effect"
-import { errorOf } from "../../util/exits.ts"
+import { errorOf } from "../../util/effect/exits.ts"
 import type { Message, PlainConversion } from "../hosted/hostedSworm.ts"
 
 export type Path = ReadonlyArray<PropertyKey>

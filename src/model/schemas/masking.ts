@@ -9,12 +9,11 @@ import { type Exit, Function, Option, Redacted, Result, Schema, SchemaAST } from
 import { isLog, type LogValue } from "../../protocol/rules/logs.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
+import { REDACTED_SCHEMA_ID } from "../../util/effect/effectInternals.ts"
+import { Probe } from "../../util/effect/internalsProbe.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { Probe } from "../../util/internalsProbe.ts"
 import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { showPath } from "./errorMessages.ts"
-import { collectUnknownFields, schemasAtKey, withUnknownFields } from "./unknownFields.ts"
-import { codecAfterReading } from "./versionedCodec.ts"
 import {
   escapeKey,
   isObject,
@@ -25,7 +24,8 @@ import {
   toTaggedJson,
   unescapeKey
 } from "./taggedJson.ts"
-import { REDACTED_SCHEMA_ID } from "../../util/effectInternals.ts"
+import { collectUnknownFields, schemasAtKey, withUnknownFields } from "./unknownFields.ts"
+import { codecAfterReading } from "./versionedCodec.ts"
 
 const REDACTED_KEY = "~redacted"
 const LOG_PLACEHOLDER_KEY = "~log"

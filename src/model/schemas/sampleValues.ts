@@ -1,7 +1,7 @@
 /** Sample values of schemas, as plain data. */
 import { Exit, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
-import { catchAsFailure } from "../../util/exits.ts"
+import { catchAsFailure } from "../../util/effect/exits.ts"
 
 /** The maximum number of samples for each schema node. */
 const MAX_SAMPLES = 24

@@ -1,7 +1,7 @@
 /** Describes the encoded form of a schema as plain data, so that nodes can compare their schemas. */
 import { Schema, SchemaAST } from "effect"
 import { type Field, hashOf, type Shape, unknown } from "../../protocol/rules/schemaShapes.ts"
-import { Probe } from "../../util/internalsProbe.ts"
+import { Probe } from "../../util/effect/internalsProbe.ts"
 
 /** A schema with more AST nodes than this is sent to other nodes only as a hash. */
 const MAX_PARTS = 300

@@ -5,14 +5,14 @@
  * changing it first takes it out of cold storage.
  */
 import { Context } from "effect"
-import type { ColdKey, ColdName } from "../../protocol/table/coldNames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { keyOf } from "../../util/keyOf.ts"
-import { SLICE_SIZE } from "../../util/timeSlicing.ts"
+import type { Replica } from "../../protocol/rules/replica.ts"
+import type { ColdKey, ColdName } from "../../protocol/table/coldNames.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
+import { SLICE_SIZE } from "../../util/pacing/timeSlicing.ts"
 import { ChangedNames } from "./changedNames.ts"
 import { NameSlot } from "./nameSlot.ts"
 import { ColdNameHolder, RecentHolders } from "./recentHolders.ts"
-import type { Replica } from "../../protocol/rules/replica.ts"
 
 /** Names that have not changed for this long go to cold storage. */
 export const CoolAfterMs: Context.Reference<number> = Context.Reference("sworm/CoolAfterMs", {

@@ -3,10 +3,12 @@
  * sworm.
  */
 import { Effect, Option } from "effect"
+import type { Location } from "../../messaging/calls/locator.ts"
 import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../../protocol/rules/claims.ts"
 import { isStillFailed } from "../../protocol/rules/garbageCollection.ts"
 import { compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Arrivals } from "../../protocol/rules/mergePacked.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import {
   type HostOffer,
   type MetaEntry,
@@ -16,10 +18,9 @@ import {
   type PermanentFailureEntry
 } from "../../protocol/wire/wire.ts"
 import type { Entry, RegistryChange } from "../../Registry.ts"
-import type { Location } from "../../messaging/calls/locator.ts"
 import type { ProcessRef } from "../../SwormError.ts"
+import type { Topic } from "../../util/concurrency/topic.ts"
 import type { LateBound } from "../../util/lateBound.ts"
-import type { Topic } from "../../util/topic.ts"
 import { ColdStorageManager, type ColdStorageOptions, OWN_CLAIMS_FRACTION } from "./coldStorageManager.ts"
 import { History, type HistoryOptions } from "./history.ts"
 import { entryOf, isSameInstance, NameSlot } from "./nameSlot.ts"
@@ -29,7 +30,6 @@ import { ReplicatedRecords } from "./replicatedRecords.ts"
 import { SortedNameCache } from "./sortedNameCache.ts"
 import { aliasesOf, groupsOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
-import { keyOf } from "../../util/keyOf.ts"
 
 const EMPTY_VIEW: NameView = {
   claims: [],

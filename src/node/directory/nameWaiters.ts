@@ -1,5 +1,5 @@
 /** Callbacks that wait for the next change of a name's registry entries. */
-import { keyOf } from "../../util/keyOf.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 
 export class NameWaiters {
   readonly #waiters = new Map<string, Set<() => void>>()

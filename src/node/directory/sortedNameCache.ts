@@ -6,7 +6,7 @@
 import { SortedKeys } from "../../model/rows/sortedKeys.ts"
 import type { StoredQuery } from "../../Registry.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { SLICE_SIZE } from "../../util/timeSlicing.ts"
+import { SLICE_SIZE } from "../../util/pacing/timeSlicing.ts"
 
 /**
  * Reads the names of a sworm or a group in any order. The reader may pause, and the names that are added to

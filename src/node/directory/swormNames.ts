@@ -1,14 +1,14 @@
 /** The index of one sworm: its names, aliases, groups and hosts, and how many names each node has. */
+import { HASH_SEED } from "../../process/hashSeed.ts"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Arrivals } from "../../protocol/rules/mergePacked.ts"
 import { LargeMap } from "../../protocol/table/largeMap.ts"
-import { HASH_SEED } from "../../util/hashSeed.ts"
 import type { HostOffer } from "../../protocol/wire/wire.ts"
+import { addCount } from "../../util/addCount.ts"
 import { BloomFilter } from "./bloomFilter.ts"
 import type { NameSlot } from "./nameSlot.ts"
 import type { NameWaiters } from "./nameWaiters.ts"
-import { addCount } from "../../util/addCount.ts"
 
 const NONE: ReadonlyArray<string> = []
 /** No Bloom filter is built for more names than this, since building it would take more than a few ms. */

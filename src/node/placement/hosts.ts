@@ -1,13 +1,13 @@
 /** The members that host a sworm, as placement sees them, with their loads. */
+import type { Members, View } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
 import type { Candidate } from "../../Placement.ts"
+import type { LocalProcesses } from "../../process/localProcesses.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
-import type { LocalProcesses } from "../../process/localProcesses.ts"
-import type { Directory } from "../directory/directory.ts"
-import type { Members, View } from "../../membership/backend.ts"
-import { keyOf } from "../../util/keyOf.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import { addCount } from "../../util/addCount.ts"
+import type { Directory } from "../directory/directory.ts"
 
 /** The most host lists that are cached. There is one list for each sworm and type. */
 const MAX_CACHED_LISTS = 1000

@@ -4,14 +4,14 @@
  */
 import type { Hosted } from "../../model/hosted/hostedSworm.ts"
 import type { Candidate, PlacementContext } from "../../Placement.ts"
-import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { withSendsSuffix } from "../../protocol/rules/claimExtras.ts"
+import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
+import { pickWithoutQuorum } from "../../protocol/rules/pickWithoutQuorum.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
-import { pickWithoutQuorum } from "../../util/pickWithoutQuorum.ts"
+import type { LogSubject } from "../../util/log.ts"
 import type { Directory } from "../directory/directory.ts"
 import type { Host, HostsOfSworm } from "./hosts.ts"
 import type { Quorum, QuorumParts } from "./quorum.ts"
-import type { LogSubject } from "../../util/log.ts"
 
 const NO_NODES: ReadonlyArray<string> = []
 

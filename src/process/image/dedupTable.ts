@@ -7,9 +7,9 @@
 import type { CallTable, MovedCall } from "../../protocol/rules/calls.ts"
 import type { CastProgress } from "../../protocol/rules/casts.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import { CALL_ERROR, STREAM } from "../../protocol/wire/callFrames.ts"
 import { asArray, asCount, asSection, asText } from "../../protocol/wire/decoders.ts"
-import { keyOf } from "../../util/keyOf.ts"
 
 /** The members of a process that are needed to install its deduplication table. */
 interface ProcessWithSnapshots {

@@ -9,19 +9,22 @@
  */
 import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../../model/hosted/hostedSworm.ts"
-import { type ClockReading, ResponseCache } from "../../protocol/rules/responseCache.ts"
-import { msgpack } from "../../protocol/wire/codec.ts"
-import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
-import type { Spec } from "../../protocol/rules/claims.ts"
-import type { SendLedger } from "../../protocol/rules/sends.ts"
-import { ledgerFormat } from "../../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
+import type { Spec } from "../../protocol/rules/claims.ts"
+import { type ClockReading, ResponseCache } from "../../protocol/rules/responseCache.ts"
+import type { SendLedger } from "../../protocol/rules/sends.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
 import { concatBytes } from "../../protocol/wire/concatBytes.ts"
 import { asArray, asFlag, asTexts } from "../../protocol/wire/decoders.ts"
+import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
 import { ownTimers } from "../../protocol/wire/quarantine.ts"
-import { catchAsFailure } from "../../util/exits.ts"
+import { ledgerFormat } from "../../protocol/wire/sends.ts"
+import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
+import { describe } from "../../util/describe.ts"
+import { catchAsFailure } from "../../util/effect/exits.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 import type { Attachments, Image, TimerState } from "./image.ts"
 import {
   type AttachedBytes,
@@ -33,9 +36,6 @@ import {
   withAttachments,
   withRecentResponses
 } from "./packedState.ts"
-import { orUndefined } from "../../util/orUndefined.ts"
-import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
-import { describe } from "../../util/describe.ts"
 
 // ---- the state
 

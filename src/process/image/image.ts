@@ -1,14 +1,14 @@
 /**
  * The _image_ of a process is all data that its next instance needs, and that a turn changes atomically. Moves,
- * failovers, conflicts and stores decide when an image is transferred. Only `../processImage.ts` changes an image. The
+ * failovers, conflicts and stores decide when an image is transferred. Only `../state/processImage.ts` changes an image. The
  * files in this folder merge (`merge.ts`) and encode (`formats.ts`) images, and transfer their deduplication tables
  * (`dedupTable.ts`).
  */
+import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
+import type { PendingWrite } from "../../protocol/rules/collections.ts"
 import type { ResponseCache } from "../../protocol/rules/responseCache.ts"
 import type { SendLedger } from "../../protocol/rules/sends.ts"
 import { type TimerList, withNextTicks, withoutWakeTimer } from "../../protocol/rules/timers.ts"
-import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
-import type { PendingWrite } from "../../protocol/rules/collections.ts"
 
 /** What the code of a process has scheduled: its timers and its `stop`. */
 export interface TimerState {

@@ -1,8 +1,8 @@
 /** The alarms for the timers of this node's processes. An alarm rings once, and its process then sets the next one. */
 import { Clock, Effect, type Scope } from "effect"
-import { afterInScope, type Alarm, Alarms } from "../../util/alarms.ts"
-import { isTestClock, wallMs } from "../../util/clocks.ts"
-import { type Pacer, unpaced } from "../../util/pacer.ts"
+import { type Pacer, unpaced } from "../../util/pacing/pacer.ts"
+import { afterInScope, type Alarm, Alarms } from "../../util/time/alarms.ts"
+import { isTestClock, wallMs } from "../../util/time/clocks.ts"
 import type { LocalProcess } from "../localProcess.ts"
 import { describeTimerAhead, MAX_SKEW_MS } from "./cron.ts"
 

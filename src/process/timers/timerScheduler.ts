@@ -11,16 +11,16 @@ import type { Timer } from "../../protocol/rules/claims.ts"
 import * as List from "../../protocol/rules/timers.ts"
 import { CallError, StoreUnavailable } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { type Envelope, HALF_DONE_DETAIL, NO_CHAIN } from "../envelope.ts"
-import { cannotForward } from "../explicitCommits.ts"
 import { timerStateOfClaim } from "../image/image.ts"
-import type { IncomingMove } from "../incomingMove.ts"
-import { mailboxLimit } from "../mailboxLimits.ts"
+import type { IncomingMove } from "../lifecycle/incomingMove.ts"
+import type { Probation } from "../lifecycle/probation.ts"
+import { warnOfDroppedFields } from "../messages/droppedFieldWarning.ts"
+import { type Envelope, HALF_DONE_DETAIL, NO_CHAIN } from "../messages/envelope.ts"
+import { cannotForward } from "../messages/explicitCommits.ts"
+import { mailboxLimit } from "../messages/mailboxLimits.ts"
 import type { OwnerOf } from "../owner.ts"
-import { warnOfDroppedFields } from "../droppedFieldWarning.ts"
-import type { Probation } from "../probation.ts"
 import type { ProcessBase } from "../processBase.ts"
-import type { Writer } from "../processImage.ts"
+import type { Writer } from "../state/processImage.ts"
 import { nextRunMs, withSharedRun } from "./cron.ts"
 import * as Retries from "./retries.ts"
 
@@ -56,7 +56,7 @@ export interface TimedProcess<P> extends ProcessBase {
 }
 
 /**
- * Sets, fires and consumes the timers of one process. The subclasses in `../atomic.ts` and `../nonAtomic.ts` add what
+ * Sets, fires and consumes the timers of one process. The subclasses in `../state/atomic.ts` and `../state/nonAtomic.ts` add what
  * depends on whether each turn is stored.
  */
 export abstract class TimerScheduler<P extends TimedProcess<P>> {

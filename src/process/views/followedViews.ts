@@ -17,17 +17,17 @@ import { Channel, Deferred, Effect, Exit, Fiber, type Schema, Scope, Stream } fr
 import { RpcClient } from "effect/rpc"
 import type { Callee, Following } from "../../Dispatch.ts"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
+import { shareUnchanged } from "../../model/schemas/structuralSharing.ts"
+import { applyFrame, type ViewFrame } from "../../model/schemas/viewFrame.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { errorOf } from "../../util/exits.ts"
-import { keyOf } from "../../util/keyOf.ts"
+import { errorOf } from "../../util/effect/exits.ts"
+import { later } from "../../util/time/alarms.ts"
 import type { AnyView } from "../../View.ts"
-import { applyFrame, type ViewFrame } from "../../model/schemas/viewFrame.ts"
 import { LatestValue, type ViewPull } from "./latestValue.ts"
 import { codecOf } from "./viewCodecs.ts"
 import { MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
-import { shareUnchanged } from "../../model/schemas/structuralSharing.ts"
-import { later } from "../../util/alarms.ts"
 
 /** How many followers one node may have. */
 const MAX_FOLLOWERS = 65_536

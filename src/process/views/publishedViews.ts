@@ -3,11 +3,11 @@
  * for all readers. The readers are the following nodes, each of which has one stream for all of its followers.
  */
 import { Effect, Exit, type Schema, Stream } from "effect"
+import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
 import type { StateView, StopReason } from "../../Process.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import type { OnEnd } from "../../util/openStream.ts"
-import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
+import type { OnEnd } from "../../util/effect/openStream.ts"
 import { LatestValue } from "./latestValue.ts"
 import { codecOf, encodeView } from "./viewCodecs.ts"
 

@@ -1,9 +1,9 @@
 /** Defines call times as nodes exchange them, and as the JSON routes `/times` and `/nodes` show them. */
-import type { CallTotals, RecentCallTotals } from "../../process/callLatency.ts"
 import type { SentTimes } from "../../messaging/requests/messages/reports.ts"
-import { CALL_PHASES, type PhaseTimes } from "../../process/callStatistics.ts"
+import type { CallTotals, RecentCallTotals } from "../../process/load/callLatency.ts"
+import { CALL_PHASES, type PhaseTimes } from "../../process/load/callStatistics.ts"
 
-export { CALL_PHASES, type PhaseTimes, zeroPhaseTimes } from "../../process/callStatistics.ts"
+export { CALL_PHASES, type PhaseTimes, zeroPhaseTimes } from "../../process/load/callStatistics.ts"
 
 /** The times of the calls with one message, or to one process. All times are averages in ms, except `longestMs`. */
 export interface CallTimes {

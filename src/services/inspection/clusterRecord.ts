@@ -4,12 +4,12 @@
  * members, so a visitor gets no data.
  */
 import { Effect } from "effect"
-import { isRoutine, type LoggedEvent } from "../../node/eventLog.ts"
-import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
-import { Method } from "../../messaging/requests/table.ts"
 import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
+import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
-import { RECORDED_MINUTES, type RecordedMessage } from "../../process/callStatistics.ts"
+import { isRoutine, type LoggedEvent } from "../../node/eventLog.ts"
+import { RECORDED_MINUTES, type RecordedMessage } from "../../process/load/callStatistics.ts"
+import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { MAX_POINTS, type MetricsPoint, type MetricsRecorder, SAMPLE_INTERVAL_MS } from "./metricsRecorder.ts"
 
 export type { LoggedEvent, MetricsPoint, RecordedMessage }

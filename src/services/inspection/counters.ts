@@ -3,7 +3,7 @@ import type { Metric } from "effect"
 import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
 import { refused } from "../../messaging/transport/visitorRejections.ts"
 import { eventCounters } from "../../node/eventReporter.ts"
-import { overloaded } from "../../process/loadMonitor.ts"
+import { overloaded } from "../../process/load/loadMonitor.ts"
 import { notReplicated } from "../../storage/snapshots/replication.ts"
 import { resolvedConflicts } from "../../supervisor/conflictMerger.ts"
 

@@ -1,10 +1,10 @@
 /** Searches the names of all sworms. Better matches come first, and equally good matches are in alphabetical order. */
 import { Effect } from "effect"
+import type { Directory } from "../../node/directory/directory.ts"
 import { entryOf, type NameSlot } from "../../node/directory/nameSlot.ts"
 import type { Entry } from "../../Registry.ts"
-import type { Directory } from "../../node/directory/directory.ts"
 import { compareNames } from "../../util/compareNames.ts"
-import { inSlices } from "../../util/timeSlicing.ts"
+import { inSlices } from "../../util/pacing/timeSlicing.ts"
 
 export interface FoundNames {
   readonly names: ReadonlyArray<Entry>

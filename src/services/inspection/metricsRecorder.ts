@@ -3,10 +3,10 @@
  * are recorded elsewhere. Nothing is sent until another node requests the data points.
  */
 import { type Context, Effect, Latch, Metric } from "effect"
-import type { Core } from "../../node/core.ts"
-import { RECORDED_MINUTES, type RecordedMessage } from "../../process/callStatistics.ts"
-import { usage } from "../../util/environment.ts"
 import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
+import type { Core } from "../../node/core.ts"
+import { RECORDED_MINUTES, type RecordedMessage } from "../../process/load/callStatistics.ts"
+import { usage } from "../../util/environment.ts"
 
 export const SAMPLE_INTERVAL_MS = 5000
 export const MAX_POINTS: number = (RECORDED_MINUTES * 60_000) / SAMPLE_INTERVAL_MS

@@ -4,8 +4,8 @@
  */
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { sentMs, type StoredSend } from "../../protocol/rules/sends.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import type { SendsOfProcess, StoredSends } from "../../storage/sends/storedSends.ts"
-import { keyOf } from "../../util/keyOf.ts"
 import type { Inspection } from "./inspectOnHost.ts"
 
 /** At most this many sends, and this many senders, are listed for one process. */

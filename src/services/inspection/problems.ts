@@ -1,21 +1,21 @@
 /**
  * Collects the problems of one node that need an operator. `sworm doctor` and `sworm status` show them from any node.
  */
+import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
 import { labelOf } from "../../model/hosted/hostedSworm.ts"
-import { describeLostQuorum, type LostQuorum } from "../../protocol/rules/lostQuorum.ts"
-import type { Envelope } from "../../process/envelope.ts"
+import type { Envelope } from "../../process/messages/envelope.ts"
+import { timerAheadOf } from "../../process/timers/queue.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
+import { describeLostQuorum, type LostQuorum } from "../../protocol/rules/lostQuorum.ts"
 import { describeProjection, describeSharedTable, describeUnknownRows } from "../../protocol/rules/projections.ts"
 import { whyBehind } from "../../storage/projections/status.ts"
 import { storeOutageReason } from "../../supervisor/undecodableNames.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
-import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
-import { currentMistakes } from "../../util/setupMistakes.ts"
-import { overdueSends } from "./pendingSends.ts"
+import { currentMistakes } from "../../util/options/setupMistakes.ts"
 import { foldWarnings } from "./foldedWarnings.ts"
-import { timerAheadOf } from "../../process/timers/queue.ts"
 import { awaitedMembers } from "./forgetMember.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
+import { overdueSends } from "./pendingSends.ts"
 
 /** How long a logged warning is shown. */
 const WARNING_TTL_MS = 10 * 60_000

@@ -3,11 +3,11 @@
  * timers that were held back fire again.
  */
 import { Effect, Exit } from "effect"
-import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { Method } from "../../messaging/requests/table.ts"
+import type { Failed } from "../../process/messages/envelope.ts"
+import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { NotRegistered, Unavailable } from "../../SwormError.ts"
 import { explain } from "./explain.ts"
-import type { Failed } from "../../process/envelope.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
 
 const REQUEST_TIMEOUT_MS = 5000

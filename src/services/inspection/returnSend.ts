@@ -5,9 +5,9 @@
 import { Effect, Exit } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
+import type { ReturnOutcome } from "../../process/lifecycle/probation.ts"
 import { RETURN_WITHIN_MS } from "../../supervisor/probations.ts"
 import { Unavailable } from "../../SwormError.ts"
-import type { ReturnOutcome } from "../../process/probation.ts"
 
 const REQUEST_TIMEOUT_MS = RETURN_WITHIN_MS + 5000
 

@@ -1,12 +1,13 @@
 /**
  * Defines the order of a commit: what is written where before a snapshot counts as stored. Usually only the row has to
- * be written, and the other steps return immediately, so that the commit needs no fiber (`util/fiberless.ts`).
+ * be written, and the other steps return immediately, so that the commit needs no fiber (`util/effect/fiberless.ts`).
  */
 import { Effect } from "effect"
 import type { LogParts } from "../../model/hosted/selfInternals.ts"
 import type { Core } from "../../node/core.ts"
 import { encodeDedup } from "../../process/image/dedupTable.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import type { SnapshotQueue } from "../../process/state/snapshotQueue.ts"
 import {
   type CommitOutcome,
   FAILED,
@@ -14,14 +15,14 @@ import {
   type StorageOwner,
   STORED,
   type TakenSnapshot
-} from "../../process/storage.ts"
-import type { SectionId } from "../../protocol/rules/ids.ts"
-import type { SnapshotQueue } from "../../process/snapshotQueue.ts"
+} from "../../process/state/storage.ts"
+import type { MovedCall } from "../../protocol/rules/calls.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
 import { isInUse } from "../../protocol/rules/sends.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
-import { isTransactional } from "../../protocol/rules/lives.ts"
-import * as Fiberless from "../../util/fiberless.ts"
+import * as Fiberless from "../../util/effect/fiberless.ts"
 import type { DurableParts } from "../names/wiring.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
 import { callerWatermarksOfProcess } from "../snapshots/finalSnapshots.ts"
@@ -30,7 +31,6 @@ import type { SnapshotParts } from "../snapshots/wiring.ts"
 import { RecordWriter, type RejectedInstances } from "./recordWriter.ts"
 import { logPartsOfStore } from "./rowItems.ts"
 import { type RowOutcome, RowWriter } from "./rowWriter.ts"
-import type { MovedCall } from "../../protocol/rules/calls.ts"
 
 const EMPTY_STATE = new Uint8Array()
 const NONE: ReadonlyArray<never> = []

@@ -3,20 +3,20 @@
  * its state, or merge. The choice is the `resolution` of `protocol/rules/rows.ts`.
  */
 import { collectionsOf } from "../../model/hosted/declaredCollections.ts"
-import { type PackedState, unpackState } from "../../process/image/packedState.ts"
-import { hasFinalStop } from "../../process/image/formats.ts"
 import type { Core } from "../../node/core.ts"
+import { hasFinalStop } from "../../process/image/formats.ts"
+import { type PackedState, unpackState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
+import type { ProcessSnapshots } from "../../process/state/processSnapshots.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { type InstanceFacts, type ProcessRow, sharesRegistration } from "../../protocol/rules/rows.ts"
 import { includesState } from "../../protocol/rules/snapshots.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { areSame } from "../../protocol/wire/patches.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 import { hasHolderStopped } from "../snapshots/formerHolders.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
-import { orUndefined } from "../../util/orUndefined.ts"
 
 /**
  * Whether a stored row only repeats the state from which an instance with periodic snapshots has started. That happens

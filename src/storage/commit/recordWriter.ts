@@ -5,7 +5,6 @@
  * claim afterwards.
  */
 import { Effect, Exit } from "effect"
-import type { LentRecord } from "../names/nameWriter.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import {
@@ -16,14 +15,15 @@ import {
   SUPERSEDED,
   type TakenSnapshot,
   WAKE_AFTER_STOP_MS
-} from "../../process/storage.ts"
+} from "../../process/state/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt, isUnstored, LOST_REPLICAS } from "../../protocol/rules/durableNames.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { isInUse } from "../../protocol/rules/sends.ts"
 import { areSameTimers, type TimerList } from "../../protocol/rules/timers.ts"
-import { isTransactional } from "../../protocol/rules/lives.ts"
+import type { LentRecord } from "../names/nameWriter.ts"
 import type { DurableParts } from "../names/wiring.ts"
 import type { SnapshotParts } from "../snapshots/wiring.ts"
 import { changesRecordDueTime, storesTimersInRow } from "./rowTimers.ts"

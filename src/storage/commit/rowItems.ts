@@ -4,21 +4,13 @@
  */
 import { Effect } from "effect"
 import { type LogParts, typesWithLogs } from "../../model/hosted/selfInternals.ts"
-import { SnapshotStoreError } from "../../SwormError.ts"
+import { queryAfter } from "../../model/rows/pages.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
+import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
 import type { Image } from "../../process/image/image.ts"
 import { bytesOf, type PackedState, packWithReferences } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { RowBase } from "../../model/rows/rowCursor.ts"
-import type { TakenSnapshot } from "../../process/storage.ts"
-import { fullParts, logsInState, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
-import type { ProcessRow } from "../../protocol/rules/rows.ts"
-import { queryAfter } from "../../model/rows/pages.ts"
-import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
-import type { ResponseBlock } from "../../protocol/rules/responseCache.ts"
-import type { RowChange, RowStore } from "../snapshots/rowStore.ts"
-import { sweepResponses } from "../snapshots/housekeeping.ts"
-import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedResponses.ts"
-import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import type { TakenSnapshot } from "../../process/state/storage.ts"
 import {
   entryPrefix,
   type Generations,
@@ -28,6 +20,14 @@ import {
   pendingItems,
   withoutExpired
 } from "../../protocol/rules/collections.ts"
+import { fullParts, logsInState, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
+import type { ResponseBlock } from "../../protocol/rules/responseCache.ts"
+import type { ProcessRow } from "../../protocol/rules/rows.ts"
+import { SnapshotStoreError } from "../../SwormError.ts"
+import { sweepResponses } from "../snapshots/housekeeping.ts"
+import type { RowChange, RowStore } from "../snapshots/rowStore.ts"
+import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedResponses.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 
 export interface SplitImage extends Pick<RowChange, "items" | "parts" | "unused"> {
   readonly state: Uint8Array

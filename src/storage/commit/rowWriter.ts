@@ -4,13 +4,13 @@
  * is rejected.
  */
 import { type Cause, Effect, Equal, Exit } from "effect"
-import type { LentRecord } from "../names/nameWriter.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { RowBase } from "../../model/rows/rowCursor.ts"
-import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
+import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/state/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
+import { endedRegistrationsOfRecord } from "../../protocol/rules/durableNames.ts"
 import { areDifferentLives, haveRegistrationsEnded, isTransactional } from "../../protocol/rules/lives.ts"
 import {
   amendedRow,
@@ -31,11 +31,12 @@ import {
   verdictOn
 } from "../../protocol/rules/rows.ts"
 import { mergedStatesOverRow, type Snapshot } from "../../protocol/rules/snapshots.ts"
-import { endedRegistrationsOfRecord } from "../../protocol/rules/durableNames.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
-import { isSuccessExit } from "../../util/exits.ts"
-import * as Fiberless from "../../util/fiberless.ts"
+import { isSuccessExit } from "../../util/effect/exits.ts"
+import * as Fiberless from "../../util/effect/fiberless.ts"
+import type { LentRecord } from "../names/nameWriter.ts"
 import type { DurableParts } from "../names/wiring.ts"
+import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 import { writeDeletion } from "../snapshots/rowDeletion.ts"
 import type { Committed, RowChange, RowStore } from "../snapshots/rowStore.ts"
 import { orMissing, type StoreRequestFailure } from "../snapshots/storeRequests.ts"
@@ -44,7 +45,6 @@ import { resolutionOf } from "./conflictResolution.ts"
 import { dropAfterLostWrites, handleOlderRow, wouldMismatchEntries } from "./lostWrites.ts"
 import type { RecordWriter, RejectedInstances } from "./recordWriter.ts"
 import { type SplitImage, splitImage, withdrawBlocks } from "./rowItems.ts"
-import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
 /** The maximum number of rejections before a commit fails. */
 const MAX_REJECTIONS = 6

@@ -10,7 +10,7 @@ import type { Core } from "../../node/core.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { polling } from "../../util/pollingLoops.ts"
+import { polling } from "../../util/time/pollingLoops.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { WakeLimiter } from "./wakeLimiter.ts"
 

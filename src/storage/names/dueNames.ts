@@ -9,6 +9,8 @@
  * that fails. Until then the name is pending, and is retried independently of the cursor.
  */
 import { Effect } from "effect"
+import type { Core } from "../../node/core.ts"
+import { describeTimerAhead, MAX_SKEW_MS } from "../../process/timers/cron.ts"
 import {
   DELETION_RETENTION_MS,
   deletionOf,
@@ -16,13 +18,11 @@ import {
   RESUME_DUE_MS,
   RESUME_RESCAN_INTERVAL_MS
 } from "../../protocol/rules/durableNames.ts"
-import type { Core } from "../../node/core.ts"
+import type { RowDeletion } from "../../protocol/rules/rows.ts"
 import type { WakeOutcome } from "../../Registry.ts"
-import { repeatWhile } from "../../util/pollingLoops.ts"
+import { repeatWhile } from "../../util/time/pollingLoops.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { HostClocks } from "./hostClocks.ts"
-import type { RowDeletion } from "../../protocol/rules/rows.ts"
-import { describeTimerAhead, MAX_SKEW_MS } from "../../process/timers/cron.ts"
 import type { WakeLimiter } from "./wakeLimiter.ts"
 import type { Waker } from "./waker.ts"
 

@@ -8,15 +8,15 @@
  * adopted names.
  */
 import { Effect, Option, Schedule, Stream } from "effect"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
-import type { Core } from "../../node/core.ts"
 import type { DurableEntry, GroupMembers, StoredQuery } from "../../Registry.ts"
-import { Method } from "../../messaging/requests/table.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
-import { polling } from "../../util/pollingLoops.ts"
+import { polling } from "../../util/time/pollingLoops.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { StoreHosts } from "./storeHosts.ts"
 import type { Waker } from "./waker.ts"

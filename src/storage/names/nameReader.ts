@@ -1,11 +1,11 @@
 /** Reads the records of durable names. Concurrent reads are combined into batches. */
 import { Deferred, Effect, Exit } from "effect"
-import type { StoredName } from "../../NameStore.ts"
 import type { StartLookup, StoredParts } from "../../model/rows/transactions.ts"
-import { inGroups } from "../../util/timeSlicing.ts"
+import type { StoredName } from "../../NameStore.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
+import { inGroups } from "../../util/pacing/timeSlicing.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 
 const MAX_BATCH = 1000
 

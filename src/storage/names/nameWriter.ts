@@ -11,16 +11,16 @@
  * - Another instance of the process has a higher claim, or the registration has ended elsewhere: `refused` is called.
  */
 import { Deferred, Effect, Exit } from "effect"
+import type { StoredName, WrittenName } from "../../NameStore.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
 import * as Rules from "../../protocol/rules/durableNames.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
-import { extrasOf } from "../../protocol/rules/claimExtras.ts"
-import type { StoredName, WrittenName } from "../../NameStore.ts"
-import { keyOf } from "../../util/keyOf.ts"
-import { repeatWhile } from "../../util/pollingLoops.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
+import { areSameItems } from "../../util/areSameItems.ts"
+import { repeatWhile } from "../../util/time/pollingLoops.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
-import type { Claim } from "../../protocol/rules/claims.ts"
-import { areSameItems } from "../../util/areSameItems.ts"
 
 const MAX_BATCH = 1000
 const RETRY_MIN_MS = 50

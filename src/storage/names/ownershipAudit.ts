@@ -15,11 +15,11 @@ import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { applyWrite, dueApartFromResuming, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
-import { repeatWhile } from "../../util/pollingLoops.ts"
-import { inGroups } from "../../util/timeSlicing.ts"
+import { inGroups } from "../../util/pacing/timeSlicing.ts"
+import { repeatWhile } from "../../util/time/pollingLoops.ts"
+import { isClusterWhole } from "../snapshots/formerHolders.ts"
 import { AFTER_RESUMING } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
-import { isClusterWhole } from "../snapshots/formerHolders.ts"
 
 export const AUDIT_MS = 30_000
 const ROUNDS_PER_FULL_AUDIT = 12

@@ -6,7 +6,7 @@
  * process is purged. So such records aren't cached, and all others expire long before a purge could happen.
  */
 import type { StoredName } from "../../NameStore.ts"
-import { keyOf } from "../../util/keyOf.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 
 const MAX_AGE_MS = 60 * 60_000
 /** The maximum number of records in each of the cache's two generations. */

@@ -17,18 +17,18 @@
  * - if its state is in no store.
  */
 import { Effect, Iterable } from "effect"
-import { expireResponses } from "../../process/idempotentCalls.ts"
+import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { expireResponses } from "../../process/messages/idempotentCalls.ts"
+import { STORED, SUPERSEDED } from "../../process/state/storage.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt } from "../../protocol/rules/durableNames.ts"
 import { isEvidenceNeeded } from "../../protocol/rules/quarantine.ts"
 import { earliestMs } from "../../protocol/rules/timers.ts"
-import type { LocalProcess } from "../../process/localProcess.ts"
-import type { Core } from "../../node/core.ts"
-import type { DurableNames } from "./durableNames.ts"
-import { STORED, SUPERSEDED } from "../../process/storage.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
-import { polling } from "../../util/pollingLoops.ts"
+import { polling } from "../../util/time/pollingLoops.ts"
 import type { SnapshotParts } from "../snapshots/wiring.ts"
+import type { DurableNames } from "./durableNames.ts"
 import { doAllSupportSleeping } from "./sleepSupport.ts"
 
 const POLL_MS = 250

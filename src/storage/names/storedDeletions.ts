@@ -3,21 +3,21 @@
  * doesn't host the sworm sends a request to a host.
  */
 import { Effect, Exit, Schedule } from "effect"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
 import { CHANGE_TIMEOUT_MS, tryQuickRequest } from "../../node/retries.ts"
 import { asTombstoneEntries } from "../../protocol/rules/claims.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../../protocol/rules/ids.ts"
-import { nameKey } from "../../protocol/wire/wire.ts"
-import type { Core } from "../../node/core.ts"
-import { Method } from "../../messaging/requests/table.ts"
-import { Unavailable } from "../../SwormError.ts"
-import type { DurableNames } from "./durableNames.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { sharesRegistration } from "../../protocol/rules/rows.ts"
-import { inGroups } from "../../util/timeSlicing.ts"
+import { nameKey } from "../../protocol/wire/wire.ts"
+import { Unavailable } from "../../SwormError.ts"
+import { inGroups } from "../../util/pacing/timeSlicing.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 import { erase } from "../snapshots/rowDeletion.ts"
 import { orMissing } from "../snapshots/storeRequests.ts"
 import type { SnapshotParts } from "../snapshots/wiring.ts"
+import type { DurableNames } from "./durableNames.ts"
 
 /** A name, with the ids of its registrations that have been deleted. */
 export type DeletedName = readonly [name: string, registrations: ReadonlyArray<RegistrationId>]

@@ -9,8 +9,8 @@
 import { Effect, Function } from "effect"
 import type { CoreParts } from "../../node/coreParts.ts"
 import type { SendAddress } from "../../protocol/rules/sends.ts"
+import { StallSemaphore } from "../../util/concurrency/stallSemaphore.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { StallSemaphore } from "../../util/stallSemaphore.ts"
 
 /** The number of permits for each sworm while the store is congested. */
 const PERMITS_DURING_CONGESTION = 4

@@ -9,9 +9,9 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { nestingOf } from "../../protocol/wire/depthLimit.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { catchAsFailure } from "../../util/exits.ts"
-import * as Known from "../../util/knownOptions.ts"
-import { reportOptions } from "../../util/setupMistakes.ts"
+import { catchAsFailure } from "../../util/effect/exits.ts"
+import * as Known from "../../util/options/knownOptions.ts"
+import { reportOptions } from "../../util/options/setupMistakes.ts"
 
 export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array, unknown> => {
   const encoded = codec.encode(value)

@@ -3,10 +3,10 @@
  * process: a returned send must have changed nothing, and a redelivered send must not use up the restart limit.
  */
 import { Effect, Exit } from "effect"
-import type { LocalProcess } from "../../process/localProcess.ts"
-import type { Turn } from "../../process/processImage.ts"
-import { type CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
 import type { Savepoint } from "../../process/image/formats.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Turn } from "../../process/state/processImage.ts"
+import { type CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
 
 type StepExit = Exit.Exit<unknown, unknown>
 

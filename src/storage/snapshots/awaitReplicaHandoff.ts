@@ -2,12 +2,12 @@
  * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds.
  */
 import { Effect, Schedule } from "effect"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
-import type { Core } from "../../node/core.ts"
-import { keyOf } from "../../util/keyOf.ts"
-import { Method } from "../../messaging/requests/table.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 
 const TIMEOUT_MS = 2000
 /** The failure detector or the lease decides on a silent node within this time, with the timings of `Setup`. */

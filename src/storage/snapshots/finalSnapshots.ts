@@ -6,7 +6,7 @@ import { type CallerWatermarks, encodeDedup } from "../../process/image/dedupTab
 import { decodeAttachments, packImage } from "../../process/image/formats.ts"
 import { bytesOf, type PackedState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
+import type { ProcessSnapshots } from "../../process/state/processSnapshots.ts"
 import type { CallTable } from "../../protocol/rules/calls.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { currentMoment } from "../../protocol/rules/responseCache.ts"

@@ -1,17 +1,17 @@
 /** Holds the snapshots that other nodes have replicated to this node, and drops those that are no longer needed. */
 import { Effect } from "effect"
+import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
 import type { NameSlot } from "../../node/directory/nameSlot.ts"
-import type { Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import type { Held } from "../../protocol/rules/claims.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { includesState, isNewer, type Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../../protocol/wire/patches.ts"
-import type { Core } from "../../node/core.ts"
-import { keyOf } from "../../util/keyOf.ts"
-import { Method } from "../../messaging/requests/table.ts"
-import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
-import { makeRescan } from "../../util/timeSlicing.ts"
+import { makeRescan } from "../../util/pacing/timeSlicing.ts"
 import { hasHolderStopped } from "./formerHolders.ts"
 
 /**

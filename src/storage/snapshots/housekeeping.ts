@@ -3,14 +3,14 @@
  * the directory that preserves a process's collections when a node of an earlier release rewrites its row.
  */
 import type { RowBase } from "../../model/rows/rowCursor.ts"
+import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
 import { DELETION_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
 import type { ProcessRow, RowHead } from "../../protocol/rules/rows.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asArray } from "../../protocol/wire/decoders.ts"
 import { decodeGenerations } from "../../protocol/wire/rows.ts"
-import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
-import { keyOf } from "../../util/keyOf.ts"
 import type { NamedProcess } from "./storedResponses.ts"
 
 /** The name of the queue for cleanup tasks that any node can run. */

@@ -4,20 +4,20 @@
  * (`stateRestorer.ts`), even if the members have changed since (failure history H23 in protocol.md).
  */
 import { Effect, Exit, Metric } from "effect"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
+import type { Host } from "../../node/placement/hosts.ts"
 import type { Candidate } from "../../Placement.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/state/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
-import type { LocalProcess } from "../../process/localProcess.ts"
-import { Method } from "../../messaging/requests/table.ts"
-import type { Core } from "../../node/core.ts"
-import type { Host } from "../../node/placement/hosts.ts"
-import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
-import { makeRescan } from "../../util/timeSlicing.ts"
+import { areSameItems } from "../../util/areSameItems.ts"
+import { makeRescan } from "../../util/pacing/timeSlicing.ts"
 import { prepareSending, REPLICA_TIMEOUT_MS, SnapshotSender, type SnapshotSending } from "./snapshotSender.ts"
 import type { StoreSharing } from "./storeSharing.ts"
-import { areSameItems } from "../../util/areSameItems.ts"
 
 const sentCounter = Metric.counter("sworm_snapshots_sent", {
   description: "Snapshots that this node has sent to other nodes"

@@ -8,11 +8,19 @@
  * | neither | the same, with a read in place of the condition. Another instance can write in between |
  */
 import { Effect, Exit, Latch, Queue } from "effect"
-import type { WrittenName } from "../../NameStore.ts"
-import type { SnapshotStore } from "../../SnapshotStore.ts"
-import { unpackState, withBlocksInlined } from "../../process/image/packedState.ts"
-import type { Core } from "../../node/core.ts"
+import { PageCache } from "../../model/rows/pageCache.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
+import {
+  ITEMS,
+  type ItemWrite,
+  type RangeEntry,
+  type StoredParts,
+  type Transactions,
+  transactionsOf
+} from "../../model/rows/transactions.ts"
+import type { WrittenName } from "../../NameStore.ts"
+import type { Core } from "../../node/core.ts"
+import { unpackState, withBlocksInlined } from "../../process/image/packedState.ts"
 import { union } from "../../protocol/rules/claims.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { logsInState, storedPartsOf } from "../../protocol/rules/logs.ts"
@@ -27,26 +35,18 @@ import {
   type RowHead
 } from "../../protocol/rules/rows.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import { decodeRow, encodeRow } from "../../protocol/wire/rows.ts"
-import {
-  ITEMS,
-  type ItemWrite,
-  type RangeEntry,
-  type StoredParts,
-  type Transactions,
-  transactionsOf
-} from "../../model/rows/transactions.ts"
-import * as Fiberless from "../../util/fiberless.ts"
-import { keyOf } from "../../util/keyOf.ts"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
+import { Signal } from "../../util/concurrency/signal.ts"
+import * as Fiberless from "../../util/effect/fiberless.ts"
 import { LateBound } from "../../util/lateBound.ts"
-import { Signal } from "../../util/signal.ts"
-import { type DescribedOperation, orMissing, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
-import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
-import { withGrace } from "../../util/timeLimit.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
-import { PageCache } from "../../model/rows/pageCache.ts"
+import { withGrace } from "../../util/time/timeLimit.ts"
+import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { indexWrites } from "./indexEntries.ts"
 import { blockKey, blockRefsInState, decodeBlock, type NamedProcess } from "./storedResponses.ts"
+import { type DescribedOperation, orMissing, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
 
 /**
  * The maximum number of attempts to load a process's row if other nodes replace its blocks of remembered responses

@@ -3,15 +3,15 @@
  * has that snapshot and supports patches.
  */
 import { Effect } from "effect"
-import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import type { Snapshot } from "../../protocol/rules/snapshots.ts"
-import type { LocalProcess } from "../../process/localProcess.ts"
-import { bytesOf, diffOf } from "../../process/image/packedState.ts"
+import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
 import type { NoResponse, Requests } from "../../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
-import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
-import type { TakenSnapshot } from "../../process/storage.ts"
-import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
+import { bytesOf, diffOf } from "../../process/image/packedState.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { TakenSnapshot } from "../../process/state/storage.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { Snapshot } from "../../protocol/rules/snapshots.ts"
+import { KeyedSemaphore } from "../../util/concurrency/keyedSemaphore.ts"
 
 const MIB = 1024 * 1024
 /** How long to wait for a replica's response. */

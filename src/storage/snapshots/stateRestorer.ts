@@ -3,28 +3,20 @@
  * network partition, several instances may have acknowledged calls, so their states are merged.
  */
 import { Deferred, Effect, Exit } from "effect"
+import type { Acquired } from "../../membership/backend.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
+import type { Core } from "../../node/core.ts"
 import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import { applyDedup, type DedupTable } from "../../process/image/dedupTable.ts"
-import { type Held, registrationsOf, type Spec, union } from "../../protocol/rules/claims.ts"
-import { extrasOf } from "../../protocol/rules/claimExtras.ts"
-import type { ClaimId, SectionId } from "../../protocol/rules/ids.ts"
-import {
-  finalClaimOf,
-  lineages,
-  type Snapshot,
-  withMergedStates,
-  withStoredSnapshotFirst
-} from "../../protocol/rules/snapshots.ts"
-import { type InstanceImage, mergeImages } from "../../process/image/merge.ts"
-import { Unavailable } from "../../SwormError.ts"
-import type { Core } from "../../node/core.ts"
-import { reportDropped } from "./droppedStates.ts"
-import { outdatesMove, snapshotOfMove } from "./finalSnapshots.ts"
-import type { Acquired } from "../../membership/backend.ts"
 import type { InheritedState } from "../../process/image/image.ts"
+import { type InstanceImage, mergeImages } from "../../process/image/merge.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { RowBase } from "../../model/rows/rowCursor.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import { type Held, registrationsOf, type Spec, union } from "../../protocol/rules/claims.ts"
+import { NO_GENERATIONS } from "../../protocol/rules/collections.ts"
+import type { ClaimId, SectionId } from "../../protocol/rules/ids.ts"
+import { highestLifeNumber, isTransactional } from "../../protocol/rules/lives.ts"
 import { currentMoment } from "../../protocol/rules/responseCache.ts"
 import {
   type ClaimDetails,
@@ -35,18 +27,24 @@ import {
   type RowHead,
   sharesRegistration
 } from "../../protocol/rules/rows.ts"
+import {
+  finalClaimOf,
+  lineages,
+  type Snapshot,
+  withMergedStates,
+  withStoredSnapshotFirst
+} from "../../protocol/rules/snapshots.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
+import { Unavailable } from "../../SwormError.ts"
+import { awaitShared } from "../../util/concurrency/awaitShared.ts"
+import { ReadAhead } from "../../util/concurrency/readAhead.ts"
 import { backUpUndecodable } from "./backUpUndecodable.ts"
 import { DedupPruner } from "./dedupPruner.ts"
+import { reportDropped } from "./droppedStates.ts"
+import { outdatesMove, snapshotOfMove } from "./finalSnapshots.ts"
 import { isClusterWhole } from "./formerHolders.ts"
-import type { LoadedRow, RowStore } from "./rowStore.ts"
-import type { StoreRequestFailure } from "./storeRequests.ts"
-import type { StoreSharing } from "./storeSharing.ts"
-import { awaitShared } from "../../util/awaitShared.ts"
-import { ReadAhead } from "../../util/readAhead.ts"
-import { NO_GENERATIONS } from "../../protocol/rules/collections.ts"
-import { highestLifeNumber, isTransactional } from "../../protocol/rules/lives.ts"
 import { erase } from "./rowDeletion.ts"
+import type { LoadedRow, RowStore } from "./rowStore.ts"
 import {
   decodeInstanceImage,
   type Gathered,
@@ -57,6 +55,8 @@ import {
   type Snapshots,
   type UndecodableSnapshot
 } from "./snapshotCollector.ts"
+import type { StoreRequestFailure } from "./storeRequests.ts"
+import type { StoreSharing } from "./storeSharing.ts"
 
 /** A restored state with its metadata. */
 export interface RestoredState extends InheritedState {

@@ -8,7 +8,7 @@ import { Effect, Semaphore } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { info } from "../../util/log.ts"
-import { isTestClock } from "../../util/clocks.ts"
+import { isTestClock } from "../../util/time/clocks.ts"
 import { twoBackendsMessage, undefinedOnFailure } from "./requireOneBackend.ts"
 import { encodeHeartbeat, EXPIRY_MS, HEARTBEAT_KEY, heartbeatAge, readHeartbeat, RENEW_MS } from "./storeHeartbeat.ts"
 

@@ -1,12 +1,12 @@
 /** Requests to the snapshot store, with a time limit. Their failures are logged here. */
 import { Cause, Effect, Exit } from "effect"
 import { AdaptiveTimeout, type TimedOperation } from "../../node/adaptiveTimeout.ts"
+import type { Core } from "../../node/core.ts"
+import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
-import type { Core } from "../../node/core.ts"
 import { describe } from "../../util/describe.ts"
-import type { ProcessRow } from "../../protocol/rules/rows.ts"
-import * as Fiberless from "../../util/fiberless.ts"
+import * as Fiberless from "../../util/effect/fiberless.ts"
 import type { LogSubject } from "../../util/log.ts"
 import { StoreGuard } from "./storeGuard.ts"
 

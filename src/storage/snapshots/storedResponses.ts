@@ -12,9 +12,9 @@
 import { responseBlockReferences } from "../../process/image/packedState.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import type { ResponseBlock } from "../../protocol/rules/responseCache.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asArray, asBytes, asCount, asText } from "../../protocol/wire/decoders.ts"
-import { keyOf } from "../../util/keyOf.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 
 export type NamedProcess = Pick<ProcessRef, "name" | "sworm">

@@ -3,16 +3,16 @@
  * history in each run and on every runtime.
  */
 import { Cause, Context, Effect, Exit, Layer, Scope } from "effect"
+import { ComparesSettings } from "../../process/definition/settings.ts"
 import { mix32 } from "../../protocol/rules/hash.ts"
 import { seededRandom } from "../../protocol/rules/random.ts"
-import { ComparesSettings } from "../../process/settings.ts"
-import { reportOptions } from "../../util/setupMistakes.ts"
+import * as Known from "../../util/options/knownOptions.ts"
+import { reportOptions } from "../../util/options/setupMistakes.ts"
 import * as VirtualNetwork from "../../VirtualNetwork.ts"
 import { Machine } from "./Machine.ts"
 import { type NodeStores, Stores } from "./Stores.ts"
 import { Timeline } from "./Timeline.ts"
 import { Trace } from "./Trace.ts"
-import * as Known from "../../util/knownOptions.ts"
 
 /** The seed of a `World`, the layer of its nodes, and its network and stores. */
 export interface WorldOptions<A, E> {

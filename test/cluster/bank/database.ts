@@ -3,7 +3,7 @@ import { Effect, type Scope } from "effect"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { startServer } from "../../postgres/servers.ts"
+import { startServer } from "../../adapters/postgres/servers.ts"
 import { lockSqlite } from "../sqliteLock.ts"
 import type { Setup } from "./commands.ts"
 

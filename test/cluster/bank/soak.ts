@@ -3,7 +3,7 @@
 import { Cause, Effect, Exit } from "effect"
 import process from "node:process"
 import { parseArgs } from "node:util"
-import { withPostgres } from "../../postgres/servers.ts"
+import { withPostgres } from "../../adapters/postgres/servers.ts"
 import { runBank } from "./bank.ts"
 import { setups } from "./commands.ts"
 import { judge } from "./judge.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { diceOf } from "../../linearizability/support.ts"
-import { startServer } from "../../postgres/servers.ts"
+import { startServer } from "../../adapters/postgres/servers.ts"
 import type { Journal } from "../bank/journal.ts"
 import { Clients, settled } from "./clients.ts"
 import { faultCount, faultEveryMs, type Run, type Sample, SAMPLE_EVERY_MS } from "./judge.ts"

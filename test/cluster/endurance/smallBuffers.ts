@@ -16,7 +16,7 @@ const capacity = (file: string, constant: string, usual: string, small: string):
 })
 
 export const SMALL_BUFFERS: ReadonlyArray<Edit> = [
-  capacity("src/process/callStatistics.ts", "RECORDED_MINUTES", "60", "10"),
+  capacity("src/process/load/callStatistics.ts", "RECORDED_MINUTES", "60", "10"),
   capacity("src/node/eventLog.ts", "MAX_ENTRIES", "300", "30"),
   capacity("src/node/directory/processEventLog.ts", "HISTORY_SIZE", "2048", "64"),
   capacity("src/model/rows/pageCache.ts", "MAX_BYTES", "2 * 1024 * 1024", "16 * 1024"),

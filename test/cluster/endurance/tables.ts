@@ -1,5 +1,5 @@
 /** Reads the database of the endurance run directly, without asking a node. */
-import { psql } from "../../postgres/servers.ts"
+import { psql } from "../../adapters/postgres/servers.ts"
 import type { Tally } from "./tally.ts"
 
 const run = (url: string, sql: string): string => {

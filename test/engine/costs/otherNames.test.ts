@@ -3,15 +3,15 @@ import { assert, describe, it, vi } from "@effect/vitest"
 import { PendingCalls } from "../../../src/messaging/calls/pendingCalls.ts"
 import { PageCache } from "../../../src/model/rows/pageCache.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
-import { Passivation } from "../../../src/process/passivation.ts"
+import { Passivation } from "../../../src/process/lifecycle/passivation.ts"
 import { TimerQueue } from "../../../src/process/timers/queue.ts"
 import { CastNumbers } from "../../../src/protocol/rules/casts.ts"
 import { NO_EXTRAS } from "../../../src/protocol/rules/claimExtras.ts"
 import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { NO_HEAD } from "../../../src/protocol/rules/rows.ts"
 import { Leases } from "../../../src/registry/leases.ts"
-import { Alarms } from "../../../src/util/alarms.ts"
-import { RateLimit } from "../../../src/util/rateLimit.ts"
+import { Alarms } from "../../../src/util/time/alarms.ts"
+import { RateLimit } from "../../../src/util/time/rateLimit.ts"
 
 /** Counts the steps of iterators and generators. Adding a deleted key to a `Map` again costs V8 up to a step for each entry. */
 const stepsOf = (work: () => void): number => {

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Activity, Workflow } from "effect/workflow"
 import * as Workflows from "@sworm/sworm/workflow"
-import { layerInstantHash } from "../../workflow/support.ts"
+import { layerInstantHash } from "../../adapters/workflow/support.ts"
 import { backends, namesOf, openMeters, Sleeper } from "./meters.ts"
 
 const TRIP_MS = 20

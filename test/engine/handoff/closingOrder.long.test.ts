@@ -8,7 +8,7 @@ import { Activity, DurableQueue, Workflow } from "effect/workflow"
 import { Membership, Memory, Process, Sends, Sworm } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
 import { makeWorld } from "../../support/world.ts"
-import { KEY, layerInstantHash, workflowOf } from "../../workflow/support.ts"
+import { KEY, layerInstantHash, workflowOf } from "../../adapters/workflow/support.ts"
 import { steer } from "../support.ts"
 
 const CHARGE_MS = 2000

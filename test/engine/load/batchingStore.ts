@@ -1,6 +1,6 @@
 /** A model of a store with group commit, whose writes are answered in batches, behind the admission control of one node. */
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { StoreQueue } from "../../../src/util/storeQueue.ts"
+import { StoreQueue } from "../../../src/util/pacing/storeQueue.ts"
 
 const CALL_TIMEOUT_MS = 20_000
 const WRITERS = 3

@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { type Suspect, SuspectQueue } from "../../../src/supervisor/suspectQueue.ts"
-import { Backlog } from "../../../src/util/backlog.ts"
-import { StallSemaphore } from "../../../src/util/stallSemaphore.ts"
+import { Backlog } from "../../../src/util/pacing/backlog.ts"
+import { StallSemaphore } from "../../../src/util/concurrency/stallSemaphore.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 it.each([

@@ -1,7 +1,7 @@
 // Which deliveries a quarantine holds back.
 import { assert, it } from "@effect/vitest"
-import type { Envelope } from "../../../src/process/envelope.ts"
-import { attemptOfSend } from "../../../src/process/probation.ts"
+import type { Envelope } from "../../../src/process/messages/envelope.ts"
+import { attemptOfSend } from "../../../src/process/lifecycle/probation.ts"
 import { EMPTY_LEDGER, withRecord } from "../../../src/protocol/rules/sends.ts"
 
 it.each([

@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { Activity, Workflow } from "effect/workflow"
-import { Cluster } from "../../workflow/world.ts"
+import { Cluster } from "../../adapters/workflow/world.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import {
   addStored,

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch } from "effect"
 import { AdaptiveTimeout } from "../../../src/node/adaptiveTimeout.ts"
-import { Timings } from "../../../src/process/callLatency.ts"
-import { StoreQueue, type StoreRequestKind } from "../../../src/util/storeQueue.ts"
+import { Timings } from "../../../src/process/load/callLatency.ts"
+import { StoreQueue, type StoreRequestKind } from "../../../src/util/pacing/storeQueue.ts"
 import { idleLoadMonitor } from "../idleLoadMonitor.ts"
 import { BatchingStore } from "./batchingStore.ts"
 

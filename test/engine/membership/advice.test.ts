@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, Logger, Option } from "effect"
 import { Membership, Memory, Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
-import { makeRebuildWarning } from "../../../src/util/rebuildWarning.ts"
+import { makeRebuildWarning } from "../../../src/util/options/rebuildWarning.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 const Cup = Process.make("Cup", { protocol: [] })

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Memory, Placement, Process, Registry, Supervisor } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import type { Hosted } from "../../../src/model/hosted/hostedSworm.ts"
-import { compileType } from "../../../src/process/compileType.ts"
+import { compileType } from "../../../src/process/definition/compileType.ts"
 import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 

@@ -6,7 +6,7 @@ import { Membership, Placement, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { lastWarnings } from "../../../src/util/log.ts"
-import { harnessOn } from "../../etcd/nodes.ts"
+import { harnessOn } from "../../adapters/etcd/nodes.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { type App, type NodeSettings, startNode, until } from "../support.ts"
 

@@ -2,7 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { callWithEnsure } from "../../../src/messaging/calls/callWithEnsure.ts"
-import { notRun } from "../../../src/process/notRunErrors.ts"
+import { notRun } from "../../../src/process/messages/notRunErrors.ts"
 import { stub, timeParts } from "../../support/stubs.ts"
 
 const stopped = Effect.fail(notRun("p", "Stopped", ""))

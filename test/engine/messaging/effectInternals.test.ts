@@ -1,13 +1,13 @@
 // The uses of Effect's step counter, and their fallbacks for an Effect whose scheduler does not read it.
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Fiber, Scheduler } from "effect"
-import * as counted from "../../../src/util/effectInternals.ts"
+import * as counted from "../../../src/util/effect/effectInternals.ts"
 
 type Internals = typeof counted
 
 /** Loads the file once more, and runs its probe while Effect's schedulers decide by `shouldYield`. */
 const loadWith = async (query: string, shouldYield: () => boolean): Promise<Internals> => {
-  const internals: Internals = await import(`../../../src/util/effectInternals.ts?${query}`)
+  const internals: Internals = await import(`../../../src/util/effect/effectInternals.ts?${query}`)
   const { prototype } = Scheduler.MixedScheduler
   const before = prototype.shouldYield
   prototype.shouldYield = shouldYield

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { InboundQueue } from "../../../src/messaging/calls/inboundQueue.ts"
 import { CALL, CAST } from "../../../src/protocol/wire/callFrames.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
-import { Pacer, UNMEASURED } from "../../../src/util/pacer.ts"
+import { Pacer, UNMEASURED } from "../../../src/util/pacing/pacer.ts"
 
 const measured = (pacer: Pacer, work: () => unknown): void => {
   const beganMs = pacer.begin()

@@ -8,7 +8,7 @@ import { CALL_ERROR } from "../../../src/protocol/wire/callFrames.ts"
 import { plainCodec } from "../../../src/model/schemas/plainCodec.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
 import type { LocalProcesses } from "../../../src/process/localProcesses.ts"
-import type { Envelope } from "../../../src/process/envelope.ts"
+import type { Envelope } from "../../../src/process/messages/envelope.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { idleLoadMonitor } from "../idleLoadMonitor.ts"
 

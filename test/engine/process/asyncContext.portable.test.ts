@@ -4,7 +4,7 @@ import { Effect, Fiber, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { Collection, Handoff, Process, Sends, Sworm } from "@sworm/sworm"
-import { captureContext } from "../../../src/util/asyncContext.ts"
+import { captureContext } from "../../../src/util/effect/asyncContext.ts"
 import { steer } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Memory, Node, Process, Sworm, View } from "@sworm/sworm"
 import * as Gossip from "../../../adapters/gossip/mod.ts"
 import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
-import { loggingTo } from "../../setup/support.ts"
+import { loggingTo } from "../../adapters/setup/support.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 const protocol = [

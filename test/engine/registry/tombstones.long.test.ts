@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Registry } from "@sworm/sworm"
 import { Effect } from "effect"
-import { SLICE_SIZE } from "../../../src/util/timeSlicing.ts"
+import { SLICE_SIZE } from "../../../src/util/pacing/timeSlicing.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 

@@ -8,7 +8,7 @@ import { Memory, Placement, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import type { EngineOptions } from "../../../src/membership/options.ts"
-import { atLeast, check, interval, type NumericKey, time, timer } from "../../../src/util/numericOptions.ts"
+import { atLeast, check, interval, type NumericKey, time, timer } from "../../../src/util/options/numericOptions.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 /** Builds a layer; returns its log, and whether it failed. */

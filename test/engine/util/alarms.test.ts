@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import { afterInScope, type Alarm, Alarms } from "../../../src/util/alarms.ts"
+import { afterInScope, type Alarm, Alarms } from "../../../src/util/time/alarms.ts"
 import { makeSetClock } from "../setClock.ts"
 
 describe("the engine's internal timers (alarms)", () => {

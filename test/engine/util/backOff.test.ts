@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Random } from "effect"
-import { backOffMs } from "../../../src/util/backOff.ts"
+import { backOffMs } from "../../../src/util/time/backOff.ts"
 import { stub } from "../../support/stubs.ts"
 
 it.each([[0, 25, 50], [1, 50, 100], [5, 800, 1600], [6, 1000, 2000], [5000, 1000, 2000]])(

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { BlockedTime } from "../../../src/util/blockedTime.ts"
+import { BlockedTime } from "../../../src/util/pacing/blockedTime.ts"
 
 it("a timer that is over 16 ms late counts as blocked time, and runs only during measurements", () => {
   let nowMs = 0

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber } from "effect"
-import { CommitLock } from "../../../src/process/commitLock.ts"
-import * as Fiberless from "../../../src/util/fiberless.ts"
+import { CommitLock } from "../../../src/process/state/commitLock.ts"
+import * as Fiberless from "../../../src/util/effect/fiberless.ts"
 
 /** A request that the test answers. */
 const makeRequest = () => {

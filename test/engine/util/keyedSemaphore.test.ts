@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { KeyedSemaphore } from "../../../src/util/keyedSemaphore.ts"
+import { KeyedSemaphore } from "../../../src/util/concurrency/keyedSemaphore.ts"
 import { timeParts } from "../../support/stubs.ts"
 
 it.effect("each key has its own permits, and is dropped after its last user", () =>

@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Clock, Effect, Logger } from "effect"
 import { StoreFailures } from "../../../src/node/storeFailures.ts"
 import { forkLogInScope, throttledWarnings } from "../../../src/util/log.ts"
-import { StoreQueue } from "../../../src/util/storeQueue.ts"
+import { StoreQueue } from "../../../src/util/pacing/storeQueue.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 /** Creates rate-limited warnings whose scope has closed. */

@@ -1,5 +1,11 @@
 import { expect, it } from "@effect/vitest"
-import { addLatency, addSparse, makeLatencies, percentile, toSparse } from "../../../src/util/latencyHistogram.ts"
+import {
+  addLatency,
+  addSparse,
+  makeLatencies,
+  percentile,
+  toSparse
+} from "../../../src/util/pacing/latencyHistogram.ts"
 
 it.each([0.001, 0.3, 1, 1.03, 77, 90_000])("a percentile of %d ms is wrong by at most 19 percent", (ms) => {
   const latencies = makeLatencies()

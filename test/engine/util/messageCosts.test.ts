@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { MessageCosts } from "../../../src/util/messageCosts.ts"
+import { MessageCosts } from "../../../src/util/pacing/messageCosts.ts"
 
 it("a kind's weight is relative to the mean, and recent messages count more", () => {
   const costs = new MessageCosts()

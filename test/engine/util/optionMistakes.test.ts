@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { mistakesIn } from "../../../src/util/optionMistakes.ts"
+import { mistakesIn } from "../../../src/util/options/optionMistakes.ts"
 
 const shape = { size: {}, mode: { words: ["fast", false], fields: { every: {} } } }
 

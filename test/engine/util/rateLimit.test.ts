@@ -1,6 +1,6 @@
 // Rate limits of log lines, separate for each subject.
 import { assert, describe, it } from "vitest"
-import { RateLimit } from "../../../src/util/rateLimit.ts"
+import { RateLimit } from "../../../src/util/time/rateLimit.ts"
 
 describe("a rate limit", () => {
   it("lets each kind of event pass once per period, and can be checked without being used up", () => {

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { ReadAhead } from "../../../src/util/readAhead.ts"
+import { ReadAhead } from "../../../src/util/concurrency/readAhead.ts"
 import { times } from "../../support/stubs.ts"
 
 it.each([[999, "value"], [1000, undefined]])(

@@ -1,6 +1,6 @@
 // When the scheduler for Deno pauses for I/O: on an event loop that the test turns by hand.
 import { assert, describe, it } from "@effect/vitest"
-import { MAX_BUSY_MS, TaskQueue } from "../../../src/util/scheduler.ts"
+import { MAX_BUSY_MS, TaskQueue } from "../../../src/util/pacing/scheduler.ts"
 
 class Loop {
   nowMs = 0

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { cleanupIntervalMs, makeTicker } from "../../../src/util/ticker.ts"
+import { cleanupIntervalMs, makeTicker } from "../../../src/util/time/ticker.ts"
 import { timeParts, times } from "../../support/stubs.ts"
 
 it.effect("ticks pause ten seconds after the last work, and resume at their regular times", () =>

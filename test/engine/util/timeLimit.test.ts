@@ -2,9 +2,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import { afterInScope, Alarms } from "../../../src/util/alarms.ts"
-import { monotonicMs } from "../../../src/util/clocks.ts"
-import { keepAlarmsRunning, within } from "../../../src/util/timeLimit.ts"
+import { afterInScope, Alarms } from "../../../src/util/time/alarms.ts"
+import { monotonicMs } from "../../../src/util/time/clocks.ts"
+import { keepAlarmsRunning, within } from "../../../src/util/time/timeLimit.ts"
 
 const LATE = Effect.succeed("late")
 

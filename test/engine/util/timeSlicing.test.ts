@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import { inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/timeSlicing.ts"
+import { inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/pacing/timeSlicing.ts"
 
 const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
 

@@ -1,7 +1,7 @@
 // Events are created only if there are listeners, and no listener misses one.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Stream } from "effect"
-import { Topic } from "../../../src/util/topic.ts"
+import { Topic } from "../../../src/util/concurrency/topic.ts"
 
 describe("a publish-subscribe topic", () => {
   it.effect("has subscribers while a stream of it runs, and delivers what is published meanwhile", () =>

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { WorkLane } from "../../../src/util/workLane.ts"
+import { WorkLane } from "../../../src/util/pacing/workLane.ts"
 import { times } from "../../support/stubs.ts"
 
 it("jobs run in order across time slices, and only the first job begins the lane's wait", () => {

@@ -7,7 +7,7 @@ import * as Setup from "@sworm/sworm/setup"
 import type * as Sql from "@sworm/sworm/sql"
 import { timeout_ms, waitUntil } from "../../cluster/harness.ts"
 import { indexed, onceBuilt, withoutIndex } from "../../engine/storage/indexes/twins.ts"
-import { newFile } from "../../setup/support.ts"
+import { newFile } from "../../adapters/setup/support.ts"
 import { importReleased, type Release, releasesSince } from "../version.ts"
 
 /** Returns the program of `twins.ts` on a release. Each `run` starts a node, and stops it afterwards. */

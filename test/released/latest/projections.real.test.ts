@@ -5,15 +5,15 @@ import { readFileSync } from "node:fs"
 import * as today from "@sworm/sworm"
 import type * as Backend from "@sworm/sworm/backend"
 import * as Rows from "../../../src/model/rows/transactions.ts"
-import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "../../projection/billing.ts"
-import { type Library, open } from "../../projection/cluster.ts"
+import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "../../adapters/projection/billing.ts"
+import { type Library, open } from "../../adapters/projection/cluster.ts"
 import { importWithRelease, latest } from "../version.ts"
 
 const same = assert.deepStrictEqual
 const { add, end, writingTo } = billing
 
 const SOURCES = {
-  "billing.ts": readFileSync(new URL("../../projection/billing.ts", import.meta.url), "utf8"),
+  "billing.ts": readFileSync(new URL("../../adapters/projection/billing.ts", import.meta.url), "utf8"),
   "library.ts": 'export * from "@sworm/sworm"',
   "backend.ts": 'export * from "@sworm/sworm/backend"',
   "rows.ts": 'export * from "./node_modules/@sworm/sworm/src/model/rows/transactions.js"'

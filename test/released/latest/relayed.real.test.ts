@@ -7,7 +7,7 @@ import { NoResponse } from "../../../src/messaging/requests/requests.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { OlderNodes, type OlderNodesParts } from "../../../src/node/olderNodes.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
-import { forkInScope } from "../../../src/util/forkInScope.ts"
+import { forkInScope } from "../../../src/util/effect/forkInScope.ts"
 import type { Version } from "../mixed.ts"
 import { importReleased, latest, releasesSince } from "../version.ts"
 

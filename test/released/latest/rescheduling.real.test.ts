@@ -3,8 +3,17 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, DateTime, Effect, Layer } from "effect"
 import { SwormError } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../../engine/support.ts"
-import { allHandled, good, idsUpTo, inbox, openCluster, reschedule, send, stateOf } from "../../inbox/cluster.ts"
-import { releasedProgram } from "../../inbox/releasedProgram.ts"
+import {
+  allHandled,
+  good,
+  idsUpTo,
+  inbox,
+  openCluster,
+  reschedule,
+  send,
+  stateOf
+} from "../../adapters/inbox/cluster.ts"
+import { releasedProgram } from "../../adapters/inbox/releasedProgram.ts"
 import { becomes } from "../banks.ts"
 import { describeHandovers } from "../handovers.ts"
 import * as today from "../usage.ts"

@@ -2,7 +2,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Effect } from "effect"
 import { survivors, timeout_ms } from "../../cluster/harness.ts"
-import { withPostgres } from "../../postgres/servers.ts"
+import { withPostgres } from "../../adapters/postgres/servers.ts"
 import { needing } from "../../support/needs.ts"
 import { failureOf } from "../banks.ts"
 import { boxOf } from "../boxModel.ts"

@@ -9,7 +9,7 @@ import { join } from "node:path"
 import { run } from "../../../scripts/run.ts"
 import { asOneFile, isAlive, note, same, survivors, timeout_ms } from "../../cluster/harness.ts"
 import { waitUntil } from "../../cluster/wait.ts"
-import { startServers, withEtcd } from "../../etcd/servers.ts"
+import { startServers, withEtcd } from "../../adapters/etcd/servers.ts"
 import { needing } from "../../support/needs.ts"
 import { type Release, releases, sourcesOf, unpack } from "../version.ts"
 

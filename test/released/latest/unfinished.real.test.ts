@@ -1,9 +1,9 @@
 // Work that a released version has stored reaches its end on this one, after its node was killed.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { survivors, timeout_ms } from "../../cluster/harness.ts"
-import { withEtcd } from "../../etcd/servers.ts"
+import { withEtcd } from "../../adapters/etcd/servers.ts"
 import { needing } from "../../support/needs.ts"
-import { withPostgres } from "../../postgres/servers.ts"
+import { withPostgres } from "../../adapters/postgres/servers.ts"
 import { finishesWorkOf } from "../unfinished.ts"
 import { releasesSince } from "../version.ts"
 

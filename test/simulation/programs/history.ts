@@ -1,7 +1,7 @@
 /** Everything that the code of a program has done and seen, on all nodes. One counter of ticks orders all of it. */
 import { Cause, type Exit } from "effect"
 import { type Process, type Registry, type Supervisor, SwormError } from "@sworm/sworm"
-import type { StopCause } from "../../../src/process/status.ts"
+import type { StopCause } from "../../../src/process/lifecycle/status.ts"
 import { type FaultKind, isOneOf, type Operation, type Program } from "./program.ts"
 
 export const TURNS = ["call", "cast", "timer", "send", "returned", "commit"] as const

@@ -1,5 +1,5 @@
 /** One seed of `npm run sim -- --programs`: its counts for the table, and the report of a failure. */
-import { STOP_PLANS } from "../../../src/process/status.ts"
+import { STOP_PLANS } from "../../../src/process/lifecycle/status.ts"
 import type { Count } from "../tally.ts"
 import { generate } from "./generate.ts"
 import { traceOf } from "./history.ts"

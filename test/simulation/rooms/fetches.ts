@@ -4,7 +4,7 @@
  */
 import { Effect, Stream } from "effect"
 import { HttpServerRequest, type HttpServerResponse } from "effect/http"
-import { overriding } from "../../web/virtual/upgradable.ts"
+import { overriding } from "../../adapters/web/virtual/upgradable.ts"
 import { Wire, type WireEnds } from "./wire.ts"
 
 const PROBE_TIMEOUT_MS = 10_000

@@ -4,7 +4,7 @@ import { HttpServerRequest } from "effect/http"
 import { Socket } from "effect/socket"
 import type { WebSocketLike } from "../../../adapters/remote/webSocket.ts"
 import type { DirectWriter } from "../../../adapters/web/sockets.ts"
-import { upgradable } from "../../web/virtual/upgradable.ts"
+import { upgradable } from "../../adapters/web/virtual/upgradable.ts"
 import { Wire, type WireEnds } from "./wire.ts"
 
 const HANDSHAKE = new Request("http://server.test/")

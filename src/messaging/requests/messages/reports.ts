@@ -2,10 +2,9 @@
  * The formats of the requests that the dashboard and the `sworm` command use. Each field is explained here, or at the
  * type that presents the field.
  */
-import type { PhaseTimes } from "../../../process/callStatistics.ts"
+import type { PhaseTimes } from "../../../process/load/callStatistics.ts"
 import { type HistoryReport, MAX_HISTORY_ENTRIES } from "../../../protocol/rules/history.ts"
 import { asArray, asMillis } from "../../../protocol/wire/decoders.ts"
-import type { Child } from "../../../Supervisor.ts"
 import {
   count,
   fields,
@@ -24,6 +23,7 @@ import {
   type ValueOf,
   type WireFormat
 } from "../../../protocol/wire/formats.ts"
+import type { Child } from "../../../Supervisor.ts"
 import { nameFields } from "./registration.ts"
 
 export const drainProgress = fields({

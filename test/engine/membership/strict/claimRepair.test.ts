@@ -27,7 +27,7 @@ import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { claim, entry, prepared, released, tombstone } from "../../../protocol/support.ts"
 import { makeDeadlines } from "./deadlines.ts"
-import { Alarms } from "../../../../src/util/alarms.ts"
+import { Alarms } from "../../../../src/util/time/alarms.ts"
 
 const layout = new KeyLayout("test/")
 const SELF = sectionId("a", 1)

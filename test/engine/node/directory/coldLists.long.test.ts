@@ -2,7 +2,7 @@
 // Lists of a sworm whose new names go straight to cold storage, as on a node that has millions.
 import { assert, it } from "@effect/vitest"
 import { Stream } from "effect"
-import { SLICE_SIZE } from "../../../../src/util/timeSlicing.ts"
+import { SLICE_SIZE } from "../../../../src/util/pacing/timeSlicing.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, TIMEOUT_MS } from "../../support.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 

@@ -9,8 +9,8 @@ import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { nameKey } from "../../../../src/protocol/wire/wire.ts"
 import type { RegistryChange, StoredQuery } from "../../../../src/Registry.ts"
 import { LateBound } from "../../../../src/util/lateBound.ts"
-import { SLICE_SIZE } from "../../../../src/util/timeSlicing.ts"
-import { Topic } from "../../../../src/util/topic.ts"
+import { SLICE_SIZE } from "../../../../src/util/pacing/timeSlicing.ts"
+import { Topic } from "../../../../src/util/concurrency/topic.ts"
 
 const SECTION = "1/a"
 

@@ -5,7 +5,7 @@ import { Effect, Exit, Option, Stream } from "effect"
 import { Supervisor } from "@sworm/sworm"
 import { heapInUse, oldSpaceLimit } from "../../../../adapters/websocket/memoryUsage.ts"
 import { MemoryLimit } from "../../../../src/node/memoryLimit.ts"
-import type { MemoryUse } from "../../../../src/util/memory.ts"
+import type { MemoryUse } from "../../../../src/util/pacing/memory.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../../support.ts"
 

@@ -6,7 +6,7 @@ import type { Hosted } from "../../../../src/model/hosted/hostedSworm.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.ts"
 import type { FinalStates } from "../../../../src/storage/snapshots/finalStates.ts"
-import { SLICE_SIZE } from "../../../../src/util/timeSlicing.ts"
+import { SLICE_SIZE } from "../../../../src/util/pacing/timeSlicing.ts"
 
 describe("the minority side of a partition, with many processes,", () => {
   it.effect("doesn't regain its quorum until each of its processes has begun to close", () =>

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Ref, Schema, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { currentMistakes } from "../../../../src/util/setupMistakes.ts"
+import { currentMistakes } from "../../../../src/util/options/setupMistakes.ts"
 import { durableWorld } from "./world.ts"
 
 const IDLE_MS = 5000

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Stream } from "effect"
 import { Handoff } from "@sworm/sworm"
-import { currentMistakes } from "../../../../src/util/setupMistakes.ts"
+import { currentMistakes } from "../../../../src/util/options/setupMistakes.ts"
 import { ACTIONS, makeProgram, type Program, Subject, TIMER_MS } from "./program.ts"
 import { type DurableWorld, durableWorld } from "./world.ts"
 

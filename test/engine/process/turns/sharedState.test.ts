@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema, SchemaGetter } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import { currentMistakes } from "../../../../src/util/setupMistakes.ts"
+import { currentMistakes } from "../../../../src/util/options/setupMistakes.ts"
 
 const Items = Schema.mutable(Schema.Array(Schema.String))
 

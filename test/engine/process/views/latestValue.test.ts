@@ -5,8 +5,8 @@ import { TestClock } from "effect/testing"
 import { Process, SwormError, View } from "@sworm/sworm"
 import { LatestValue } from "../../../../src/process/views/latestValue.ts"
 import { PublishedViews } from "../../../../src/process/views/publishedViews.ts"
-import { monotonicMs } from "../../../../src/util/clocks.ts"
-import { openStream } from "../../../../src/util/openStream.ts"
+import { monotonicMs } from "../../../../src/util/time/clocks.ts"
+import { openStream } from "../../../../src/util/effect/openStream.ts"
 import { applyFrame, type ViewFrame } from "../../../../src/model/schemas/viewFrame.ts"
 
 /** Begins to read frames into a list. */

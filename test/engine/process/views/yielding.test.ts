@@ -5,7 +5,7 @@ import { Process, View } from "@sworm/sworm"
 import { FollowedViews } from "../../../../src/process/views/followedViews.ts"
 import { LatestValue } from "../../../../src/process/views/latestValue.ts"
 import { PublishedViews } from "../../../../src/process/views/publishedViews.ts"
-import { openStream } from "../../../../src/util/openStream.ts"
+import { openStream } from "../../../../src/util/effect/openStream.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 
 const Game = Process.make("Game", { state: Schema.Int, protocol: [] })

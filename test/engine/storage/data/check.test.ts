@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, States, Sworm } from "@sworm/sworm"
-import { loggingTo } from "../../../setup/support.ts"
+import { loggingTo } from "../../../adapters/setup/support.ts"
 import { GROUPED, openDepot, upTo } from "./shelves.ts"
 
 const same = assert.deepStrictEqual

@@ -4,7 +4,7 @@ import { Effect, Layer, Schedule } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
-import * as Known from "../../../../src/util/knownOptions.ts"
+import * as Known from "../../../../src/util/options/knownOptions.ts"
 import { account, accounting } from "../../../support/account.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 

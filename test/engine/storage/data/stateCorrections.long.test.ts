@@ -1,5 +1,5 @@
 // Nightly only.
-// Corrections of names in each condition. `test/observe/states.io.test.ts` has the commands.
+// Corrections of names in each condition. `test/adapters/observe/states.io.test.ts` has the commands.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref, Schema } from "effect"
 import { Membership, type Process, Supervisor } from "@sworm/sworm"

@@ -7,7 +7,7 @@ import { RecentRecords } from "../../../../src/storage/names/recentRecords.ts"
 import { StoreAccess } from "../../../../src/storage/names/storeAccess.ts"
 import type { Claim } from "../../../../src/protocol/rules/claims.ts"
 import type { NameWrite } from "../../../../src/protocol/rules/durableNames.ts"
-import { Timings } from "../../../../src/process/callLatency.ts"
+import { Timings } from "../../../../src/process/load/callLatency.ts"
 import { idleLoadMonitor } from "../../idleLoadMonitor.ts"
 
 const claimAt = (epoch: number, holder: string): Claim => ({

@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { StoreQueue } from "../../../../src/util/storeQueue.ts"
+import { StoreQueue } from "../../../../src/util/pacing/storeQueue.ts"
 import { makeWorld } from "../../../support/world.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 

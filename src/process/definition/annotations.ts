@@ -1,0 +1,73 @@
+/** Annotations of messages: Sworm's own, and those of effect/cluster. */
+import { Context, type Effect, PrimaryKey } from "effect"
+// An import from the index would add all of effect/cluster to a program.
+import * as ClusterSchema from "effect/cluster/ClusterSchema"
+import { Rpc, RpcSchema } from "effect/rpc"
+import type { HiddenMessageNames, PreconditionCheck } from "../../model/hosted/selfInternals.ts"
+import { Hidden, KeyPerCaller, Precondition, Reads, SamePayload } from "../../Process.ts"
+import { Probe } from "../../util/effect/internalsProbe.ts"
+
+/** The annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
+const ignoredAnnotations = [
+  [
+    "Persisted",
+    `processes with snapshot: "eachCall" store what a call has changed, and self.send stores a message with that`
+  ],
+  ["WithTransaction", "a FencedStore keeps writes of an outdated copy out of a database"],
+  ["InterruptOnTermination", "messages that wait move along with their process"],
+  ["ShardGroup", "the option placement decides where processes run"],
+  ["Dynamic", "declare a message for each case"]
+] as const
+
+/** Whether the message is declared as read-only, with `Process.Reads`. */
+export const isRead = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, Reads)
+
+/** Whether the handler runs to its end when its caller gives up (`ClusterSchema.Uninterruptible`). */
+export const isUninterruptible = ({ annotations }: Rpc.AnyWithProps): boolean =>
+  ClusterSchema.isUninterruptibleForServer(annotations)
+
+/** Whether the payload has a primary key. */
+const hasPrimaryKey = ({ payloadSchema }: Rpc.AnyWithProps): boolean =>
+  PrimaryKey.symbol in ((payloadSchema as { readonly prototype?: object }).prototype ?? {})
+
+/** Tests that `hasPrimaryKey` finds the option `primaryKey` of `Rpc.make`. */
+export const primaryKeyProbe: Probe = /* @__PURE__ */ new Probe(() =>
+  hasPrimaryKey(Rpc.make("Probe", { payload: {}, primaryKey: () => "key" }))
+)
+
+/** Whether the message has an idempotency key, so that its handler runs only once for each key. */
+export const isKeyed = (rpc: Rpc.AnyWithProps): boolean =>
+  hasPrimaryKey(rpc) && !isRead(rpc) && !RpcSchema.isStreamSchema(rpc.successSchema)
+
+/** Returns the effect that identifies the caller, if the message has the annotation `Process.KeyPerCaller`. */
+export const callerIdentityEffect = (
+  { annotations }: Rpc.AnyWithProps
+): Effect.Effect<string, never, unknown> | undefined => Context.get(annotations, KeyPerCaller)
+
+/** Whether an idempotency key may be reused only with the same payload (`Process.SamePayload`). */
+export const needsSamePayload = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, SamePayload)
+
+/** Returns the check of the annotation `Process.Precondition`, if the message has one. */
+export const preconditionOf = ({ annotations }: Rpc.AnyWithProps): PreconditionCheck | undefined =>
+  Context.get(annotations, Precondition)
+
+/** Returns the names of the annotation `Process.Hidden`, if the message has one. */
+export const hiddenNamesOf = ({ annotations }: Rpc.AnyWithProps): HiddenMessageNames | undefined =>
+  Context.get(annotations, Hidden)
+
+const NEEDS_KEY =
+  "has no effect: it needs a message with a primaryKey that is not read-only and does not return a stream"
+
+/** Describes the parts of a declaration that have no effect, one line each. */
+export const ineffectiveDeclarations = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
+  ...ignoredAnnotations.flatMap(([name, alternative]) =>
+    Context.getOrUndefined<never, unknown, never>(rpc.annotations, ClusterSchema[name])
+      ? [`its annotation ${name} has no effect here: ${alternative}`]
+      : []
+  ),
+  ...hasPrimaryKey(rpc) && RpcSchema.isStreamSchema(rpc.successSchema)
+    ? ["its primaryKey has no effect, since its answer is a stream: each call is executed"]
+    : [],
+  ...callerIdentityEffect(rpc) !== undefined && !isKeyed(rpc) ? [`its annotation KeyPerCaller ${NEEDS_KEY}`] : [],
+  ...needsSamePayload(rpc) && !isKeyed(rpc) ? [`its annotation SamePayload ${NEEDS_KEY}`] : []
+]

@@ -1,0 +1,150 @@
+/** Checks the options of processes, and merges those of a registration, its process type and the sworm. */
+import { Duration } from "effect"
+import type { ResolvedProcessOptions, SnapshotPlan } from "../../model/hosted/hostedSworm.ts"
+import type * as Process from "../../Process.ts"
+import type { SpecOptions } from "../../protocol/rules/claims.ts"
+import { RESPONSE_RETENTION_MS } from "../../protocol/rules/responseCache.ts"
+import { InvalidInput } from "../../SwormError.ts"
+import { always, atLeast, check, interval, type Rules, time } from "../../util/options/numericOptions.ts"
+import { millisOfOption } from "../../util/time/durations.ts"
+
+type RestartLimitOption = NonNullable<Process.ProcessOptions["restartLimit"]>
+
+const rules: Rules<Process.TypeOptions> = {
+  startTimeout: time(),
+  mailboxCapacity: atLeast(0),
+  shutdownTimeout: { ...time(), words: ["brutal", "infinite"] },
+  idleTimeout: time(),
+  // With an infinite time, a process that has no room for more responses would reject new keys for ever.
+  rememberKeys: {
+    ...interval(),
+    allowed: 'a finite time above 0, like "1 hour"',
+    accepts: (value) => value > 0 && value < Infinity
+  }
+}
+const limitRules: Rules<RestartLimitOption> = { max: atLeast(0), within: time() }
+const snapshotRules: Rules<Process.SnapshotOptions> = {
+  every: { ...time(), words: ["call"], fallbackText: "10 ms" },
+  replicas: {
+    ...atLeast(0, always),
+    allowed: "a whole number of at least 0",
+    accepts: (value) => Number.isInteger(value) && value >= 0
+  }
+}
+
+/**
+ * Drops invalid options, with a warning for each. `subject` names the process type or sworm in the warnings. Throws if
+ * `snapshot.replicas` is invalid, since a default could lose states.
+ */
+export const checkOptions = (
+  subject: string,
+  options: Process.TypeOptions
+): { readonly options: Process.TypeOptions; readonly warnings: ReadonlyArray<string> } => {
+  const { restartLimit, snapshot } = options
+  if (snapshot !== undefined && snapshot !== "eachCall" && snapshot?.every === undefined) {
+    const detail = `${JSON.stringify(snapshot)} is not allowed: give "eachCall", or { every: "5 seconds" }`
+    throw new InvalidInput({ what: `option snapshot of ${subject}`, detail })
+  }
+  const checkedOptions = check(subject, options, rules)
+  const checkedLimit = check(subject, restartLimit ?? {}, limitRules, "restartLimit.")
+  const checkedSnapshot = check(subject, typeof snapshot === "object" ? snapshot : {}, snapshotRules, "snapshot.")
+  if (checkedSnapshot.fatalError !== undefined) throw checkedSnapshot.fatalError
+  const groupCommitWarnings = typeof snapshot === "object" && snapshot.groupCommit === true && snapshot.every !== "call"
+    ? [
+      `Option snapshot.groupCommit of ${subject} has no effect, since no call waits for a write. Give every: "call", or leave it out`
+    ]
+    : []
+  return {
+    options: {
+      ...checkedOptions.options,
+      restartLimit: checkedLimit.warnings.length === 0 ? restartLimit : undefined,
+      snapshot: checkedSnapshot.warnings.length === 0 ? snapshot : { ...checkedSnapshot.options, every: 10 }
+    },
+    warnings: [
+      ...checkedOptions.warnings,
+      ...checkedLimit.warnings,
+      ...checkedSnapshot.warnings,
+      ...groupCommitWarnings
+    ]
+  }
+}
+
+/** The options that no process type or registration can override. A move must not delete a durable state. */
+export const enforcedOptions = (durable: boolean | undefined): Pick<Process.ProcessOptions, "handoff"> =>
+  durable === true ? { handoff: true } : {}
+
+/** Merges options and adds the defaults. Where an option is given several times, the first value is used. */
+export const resolveOptions = (...optionsByPriority: ReadonlyArray<Process.TypeOptions>): ResolvedProcessOptions => {
+  const layers = optionsByPriority.map((options) => checkOptions("", options).options)
+  const pick = <K extends keyof Process.TypeOptions>(key: K): Process.TypeOptions[K] =>
+    layers.find((layer) => layer[key] !== undefined)?.[key]
+  const limit = pick("restartLimit")
+  return {
+    restart: pick("restart") ?? "transient",
+    restartLimit: { max: limit?.max ?? 3, withinMs: Duration.toMillis(limit?.within ?? "5 seconds") },
+    backoff: pick("backoff"),
+    startTimeoutMs: Duration.toMillis(pick("startTimeout") ?? "30 seconds"),
+    mailboxCapacity: pick("mailboxCapacity") ?? 1024,
+    handoff: pick("handoff") ?? true,
+    shutdownTimeoutMs: shutdownMillis(pick("shutdownTimeout") ?? "5 seconds"),
+    idleTimeoutMs: optionalMillis("idleTimeout", pick("idleTimeout")),
+    reentrant: pick("reentrant") ?? false,
+    rememberKeysMs: optionalMillis("rememberKeys", pick("rememberKeys")) ?? RESPONSE_RETENTION_MS,
+    snapshot: snapshotPlan(pick("snapshot"))
+  }
+}
+
+const snapshotPlan = (snapshot: Process.ProcessOptions["snapshot"]): SnapshotPlan | undefined => {
+  if (snapshot === undefined) return undefined
+  if (snapshot === "eachCall") return { everyMs: 0, replicas: 1 }
+  const { every, replicas = 1 } = snapshot
+  // A shorter interval would cost as much as a snapshot for each call, without its guarantee.
+  const everyMs = every === "call" ? 0 : Math.max(10, Duration.toMillis(Duration.fromInputUnsafe(every)))
+  return {
+    everyMs,
+    replicas,
+    hasOwnReplicas: snapshot.replicas !== undefined,
+    groupCommit: snapshot.groupCommit === true
+  }
+}
+
+const shutdownMillis = (timeout: NonNullable<Process.ProcessOptions["shutdownTimeout"]>): number =>
+  timeout === "brutal" ? 0 : timeout === "infinite" ? Infinity : millisOfOption("shutdownTimeout", timeout)
+
+const optionalMillis = (option: string, input: Duration.Input | undefined): number | undefined =>
+  input === undefined ? undefined : millisOfOption(option, input)
+
+/** Encodes the options of one registration for its spec, which other nodes read; `undefined` if there are none. */
+export const specOptions = (options: Process.ProcessOptions): SpecOptions | undefined => {
+  if (Object.keys(options).length === 0) return undefined
+  const { handoff, idleTimeout, mailboxCapacity, restartLimit, shutdownTimeout, startTimeout } = options
+  const overrides: SpecOptions = {
+    restartLimit: restartLimit === undefined
+      ? undefined
+      : { max: restartLimit.max, withinMs: millisOfOption("restartLimit.within", restartLimit.within) },
+    startTimeoutMs: optionalMillis("startTimeout", startTimeout),
+    shutdownTimeoutMs: shutdownTimeout === undefined ? undefined : shutdownMillis(shutdownTimeout),
+    idleTimeoutMs: optionalMillis("idleTimeout", idleTimeout),
+    mailboxCapacity,
+    handoff
+  }
+  return Object.values(overrides).some((value) => value !== undefined) ? overrides : undefined
+}
+
+/** Applies the options of one registration to those of its type. */
+export const optionsForRegistration = (
+  options: ResolvedProcessOptions,
+  overrides: SpecOptions | undefined,
+  durable: boolean | undefined
+): ResolvedProcessOptions => {
+  if (overrides === undefined) return options
+  return {
+    ...options,
+    restartLimit: overrides.restartLimit ?? options.restartLimit,
+    startTimeoutMs: overrides.startTimeoutMs ?? options.startTimeoutMs,
+    shutdownTimeoutMs: overrides.shutdownTimeoutMs ?? options.shutdownTimeoutMs,
+    idleTimeoutMs: overrides.idleTimeoutMs ?? options.idleTimeoutMs,
+    mailboxCapacity: overrides.mailboxCapacity ?? options.mailboxCapacity,
+    handoff: enforcedOptions(durable).handoff ?? overrides.handoff ?? options.handoff
+  }
+}

@@ -1,0 +1,157 @@
+// A stored state is removed only after the store of its name has accepted the end, and `stop` answers only then.
+import { assert, describe } from "@effect/vitest"
+import { Context, Deferred, type Duration, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
+import { Rpc } from "effect/rpc"
+import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import * as Etcd from "@sworm/sworm/etcd"
+import { memoryHarness } from "../../conformance/suite.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
+import { harnessOn } from "./nodes.ts"
+import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../../src/protocol/wire/rows.ts"
+
+const Till = Process.make("Till", {
+  state: Schema.Int,
+  snapshot: "eachCall",
+  protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Close")]
+})
+class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], names: "durable" }) {}
+
+/** Nodes whose store of names can be taken away, while their store of snapshots stays. */
+const setUp = Effect.fnUntraced(function* (
+  backend: "etcd" | "gossip",
+  stop: Effect.Effect<void> = Effect.void,
+  { lease, sleepingNames }: { readonly lease?: Duration.Input; readonly sleepingNames?: boolean } = {}
+) {
+  const etcd = yield* Etcd.EtcdMemory.make
+  const harness = yield* backend === "etcd"
+    ? harnessOn((name) => etcd.client({ name }), { sleepingNames })
+    : memoryHarness()
+  const { fenced, ...unfenced } = SnapshotStore.makeMemory()
+  // with conditional writes, an expiry is in the row before its process closes
+  const snapshots = lease === undefined ? { ...unfenced, fenced } : unfenced
+  const names = NameStore.makeMemory()
+  const cut = new Set<string>()
+  const failure = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
+  const TillLayer = Tills.toLayer(Till, {
+    init: () => Effect.succeed(0),
+    handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (sum) => sum + 1), Close: (_, self) => self.stop },
+    stop: () => stop
+  })
+  const start = Effect.fnUntraced(function* (id: string) {
+    const write: NameStore.NameStore["write"] = (all) => Effect.suspend(() => cut.has(id) ? failure : names.write(all))
+    const stores = Layer.mergeAll(
+      Layer.succeed(SnapshotStore.SnapshotStore)({
+        ...snapshots,
+        remove: (...at) => Effect.delay(snapshots.remove(...at), 300)
+      }),
+      Layer.succeed(NameStore.NameStore)({ ...names, write })
+    )
+    const node = yield* harness.start({ id, seeds: [], stores })
+    const app = Tills.layer.pipe(Layer.provide(TillLayer), Layer.provide(Layer.succeedContext(node.services)))
+    const tills = Context.get(yield* Layer.build(Layer.fresh(app)), Tills)
+    return { tills, till: tills.client(Till, "till", { timeout: "20 seconds" }), kill: node.kill! }
+  })
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  const a = yield* Scope.provide(start("a"), scope)
+  yield* a.tills.register("till", Till, {}, { lease })
+  yield* a.till.Add()
+  return {
+    a,
+    start,
+    leave: Scope.close(scope, Exit.void),
+    hasState: Effect.map(
+      snapshots.get("Tills", "till"),
+      (stored) => stored !== undefined && !isEmptyRow(decodeRow(stored))
+    ),
+    cutOff: (isCut: boolean) =>
+      Effect.andThen(
+        Effect.sync(() => isCut ? cut.add("a") : cut.delete("a")),
+        etcd.fault(isCut ? "unreachable" : undefined, { client: "a" })
+      )
+  }
+})
+
+describe.each(["etcd", "gossip"] as const)("on %s, a durable process that is being deleted", (backend) => {
+  itVirtual("keeps its state if its node is lost before the deletion is stored", () =>
+    Effect.gen(function* () {
+      const { a, cutOff, start } = yield* setUp(backend)
+      yield* cutOff(true)
+      yield* Effect.forkChild(a.tills.unregister("till"))
+      yield* Effect.sleep("1 second")
+      yield* a.kill
+      assert.strictEqual(yield* (yield* start("b")).till.Add(), 2)
+    }))
+
+  itVirtual("loses its state when the deletion is stored after a long outage", () =>
+    Effect.gen(function* () {
+      const { a, cutOff, hasState } = yield* setUp(backend)
+      yield* cutOff(true)
+      yield* Effect.forkChild(a.tills.unregister("till"))
+      yield* Effect.sleep("12 seconds")
+      assert.isTrue(yield* hasState)
+      yield* cutOff(false)
+      yield* Effect.sleep("6 seconds")
+      assert.isFalse(yield* hasState)
+    }))
+
+  itVirtual("loses its state if its node leaves right after the deletion", () =>
+    Effect.gen(function* () {
+      const { a, hasState, leave } = yield* setUp(backend)
+      yield* a.tills.unregister("till")
+      yield* leave
+      assert.isFalse(yield* hasState)
+    }))
+
+  itVirtual("loses its state if its node leaves right after a stop", () =>
+    Effect.gen(function* () {
+      const { a, hasState, leave } = yield* setUp(backend)
+      yield* a.till.Close()
+      yield* leave
+      assert.isFalse(yield* hasState)
+    }))
+
+  itVirtual("does not confirm a stop that is not stored", () =>
+    Effect.gen(function* () {
+      const { a, cutOff } = yield* setUp(backend)
+      yield* cutOff(true)
+      const { reason } = yield* Effect.flip(a.till.Close())
+      // On gossip, the process is still retrying its commit when the call times out.
+      assert.strictEqual(reason, backend === "etcd" ? "OutcomeUnknown" : "Timeout")
+      yield* cutOff(false)
+    }))
+
+  itVirtual(
+    "confirms a stop while its slow `stop` hook still runs, and starts again only after the hook",
+    () =>
+      Effect.gen(function* () {
+        let isOver = false
+        const { a } = yield* setUp(backend, Effect.map(Effect.sleep("4 seconds"), () => void (isOver = true)))
+        yield* a.till.Close()
+        assert.isFalse(isOver)
+        yield* a.tills.ensure(Till, "till", {}, { timeout: "20 seconds" }).Add()
+        assert.isTrue(isOver)
+      })
+  )
+})
+
+describe.each([false, true])("with sleepingNames: %s, an expiry that etcd never got", (sleepingNames) => {
+  itVirtual("does not end the lease that the next owner renews", () =>
+    Effect.gen(function* () {
+      const closing = yield* Deferred.make<void>()
+      const stop = Effect.andThen(Deferred.succeed(closing, undefined), Effect.sleep("1 second"))
+      const { a, cutOff, start } = yield* setUp("etcd", stop, { lease: "10 seconds", sleepingNames })
+      yield* Deferred.await(closing)
+      yield* cutOff(true)
+      const b = yield* start("b")
+      assert.strictEqual(yield* b.till.Add(), 2)
+      yield* cutOff(false)
+      for (let sum = 3; sum < 20; sum++) {
+        yield* Effect.delay(b.tills.renew("till"), "1 second")
+        assert.strictEqual(yield* b.till.Add(), sum)
+      }
+      assert.strictEqual(yield* a.till.Add(), 20)
+      yield* Effect.all([a.kill, b.kill])
+      assert.strictEqual(yield* (yield* start("c")).till.Add(), 21)
+    }))
+})

@@ -1,0 +1,89 @@
+// `stored` lists the same names on a strict backend as on gossip, from the registry and from a store beside it.
+import { assert, describe } from "@effect/vitest"
+import { Effect, Layer, Stream } from "effect"
+import { Memory, Registry } from "@sworm/sworm"
+import { ColdStorageThreshold, CoolAfterMs } from "../../../src/node/directory/coldStorageManager.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
+import { Hall, Hosting, inOrder, Lot, Lots, namesOf, onEtcd, partsOf } from "./storedFixtures.ts"
+
+const backends = {
+  gossip: Effect.map(Layer.build(Layer.fresh(Layer.provideMerge(Hosting, Memory.layerTest))), partsOf),
+  "a strict backend": Effect.flatMap(onEtcd, (start) => start("a")),
+  "a strict backend with cold names": Effect.flatMap(onEtcd, (start) => start("a")).pipe(
+    Effect.provideService(ColdStorageThreshold, 0),
+    Effect.provideService(CoolAfterMs, 0)
+  )
+}
+
+for (const [title, backend] of Object.entries(backends)) {
+  describe(`the list of stored names on ${title}`, () => {
+    itVirtual("is sorted by UTF-8, and supports pages, filters and counts", () =>
+      Effect.gen(function* () {
+        const { lots, stored } = yield* backend
+        // UTF-16 has another order for the last two
+        const names = ["vase", "lot/2", "lot/10", "Lot", "lot/\u{1f511}", "lot/\uff5e"]
+        for (const [at, name] of names.entries()) {
+          yield* lots.register(name, Lot, {}, { metadata: { price: BigInt(at) } })
+        }
+        yield* lots.register("hall", Hall, {})
+        for (const name of ["vase", "lot/2", "lot/10"]) yield* lots.join("open", name)
+        yield* lots.leave("open", "lot/10")
+        yield* lots.alias("urn", "vase")
+        yield* lots.adopt("socket")
+        for (const name of ["a", "b", "c"]) {
+          yield* Effect.andThen(lots.register(name, Lot, {}), lots.unregister(name))
+        }
+        yield* Effect.sleep("3 seconds")
+
+        const all = inOrder([...names, "hall"])
+        assert.deepStrictEqual(yield* namesOf(lots.stored()), all)
+        assert.deepStrictEqual(yield* namesOf(lots.stored({ prefix: "lot/" })), all.slice(2, 6))
+        assert.deepStrictEqual(yield* Stream.runCollect(lots.stored({ group: "open", prefix: "v" })), [
+          {
+            name: "vase",
+            type: "Lot",
+            metadata: { price: 0n },
+            groups: ["open"],
+            names: ["vase", "urn"],
+            isAsleep: false
+          }
+        ])
+        for (let at = 0; at <= all.length; at++) {
+          const page = yield* stored.page("Lots", { after: all[at - 1], limit: 2 })
+          assert.deepStrictEqual(page.map(({ name }) => name), all.slice(at, at + 2))
+        }
+        assert.deepStrictEqual([...(yield* stored.members("Lots", "open", true)).names].sort(), ["lot/2", "vase"])
+
+        const where = ({ metadata }: Registry.DurableEntry<{ readonly price: bigint } | undefined>) =>
+          metadata?.price === 1n || metadata?.price === 3n
+        assert.deepStrictEqual(yield* namesOf(lots.stored({ where })), ["Lot", "lot/2"])
+        assert.deepStrictEqual(yield* namesOf(lots.stored({ type: "Hall" })), ["hall"])
+        assert.deepStrictEqual(
+          yield* Effect.forEach(
+            [undefined, { group: "open" }, { group: "open", where }, { type: "None" }],
+            lots.countStored
+          ),
+          [7, 2, 1, 0]
+        )
+      }))
+  })
+}
+
+describe("on a strict backend", () => {
+  itVirtual(
+    "names that wait for a node are listed, and counting them fails on a node without a lease",
+    () =>
+      Effect.gen(function* () {
+        const start = yield* onEtcd
+        const [host, caller] = [yield* start("a"), yield* start("b", Lots.layerClient)]
+        for (const name of ["vase", "lamp"]) yield* host.lots.register(name, Lot, {})
+        yield* host.lots.join("open", "vase")
+        yield* Effect.andThen(host.kill, Effect.sleep("10 seconds"))
+        const listed = yield* Stream.runCollect(caller.lots.stored())
+        assert.deepStrictEqual(listed.map(({ isAsleep, name }) => [name, isAsleep]), [["lamp", true], ["vase", true]])
+        assert.deepStrictEqual(yield* namesOf(caller.lots.stored({ group: "open" })), ["vase"])
+        assert.include((yield* Effect.flip(host.lots.countStored())).message, "has no lease")
+        assert.include((yield* Effect.flip(caller.stored.page("Ltos"))).message, "no node that keeps")
+      })
+  )
+})

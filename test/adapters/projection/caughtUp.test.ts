@@ -1,0 +1,33 @@
+/** Tests that `caughtUp` succeeds for a table that is up to date, whatever has happened to its writer. */
+import { Effect } from "effect"
+import { it } from "vitest"
+import { TestCluster } from "@sworm/sworm/testing"
+import { TIMEOUT_MS } from "../../engine/support.ts"
+import { MemoryTable, projectedProgram } from "./billing.ts"
+
+it.each(["a", "b"])("`caughtUp` succeeds if a partition has had two writers, and %s is killed", (killed) => {
+  const { add, caughtUp, writingTo } = projectedProgram(undefined, { version: 1 })
+  return TestCluster.run(writingTo(new MemoryTable()), { nodes: ["a"] }, function* (cluster) {
+    yield* cluster.on("a", Effect.andThen(add("one"), caughtUp))
+    // Nodes that start together have the same boot, by which the store identifies the writer.
+    yield* cluster.add("b")
+    yield* cluster.advance("10 seconds")
+    yield* cluster.partition(["a"], ["b"])
+    yield* cluster.advance("30 seconds")
+    yield* cluster.kill(killed)
+    yield* cluster.on(cluster.nodes[0]!, caughtUp)
+  })
+}, TIMEOUT_MS)
+
+it("`caughtUp` succeeds for a new projection that leaves out all processes, while more keep being registered", () => {
+  const { add, caughtUp, writingTo } = projectedProgram(() => undefined)
+  const table = new MemoryTable()
+  table.before = () => Effect.sleep(300)
+  return TestCluster.run(writingTo(table), { backend: "postgres", nodes: ["a"] }, function* (cluster) {
+    let count = 0
+    const register = cluster.on("a", Effect.suspend(() => add(`n${count++}`)))
+    yield* register
+    yield* Effect.forkScoped(Effect.forever(Effect.delay(register, 200)))
+    yield* cluster.on("a", caughtUp)
+  })
+}, TIMEOUT_MS)

@@ -1,0 +1,57 @@
+// The checks of `Room.from` and `Remote.expose`, and the hash of secrets.
+import { Effect, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { createHash } from "node:crypto"
+import process from "node:process"
+import { assert, it, vi } from "vitest"
+import { Process } from "@sworm/sworm"
+import * as Remote from "@sworm/sworm/remote"
+import * as Room from "@sworm/sworm/room"
+import * as Web from "@sworm/sworm/web"
+import { sha256 } from "../../../adapters/room/sha256.ts"
+import { allowAll, Auth, makeChat } from "./chat.ts"
+
+const plain = () => Process.make("Plain", { state: Schema.Int, protocol: [Rpc.make("leave")] })
+const required = { join: Rpc.make("Join"), event: Schema.String }
+
+it.each([
+  [{ grace: 10 }, "at least 1 second"],
+  [{ maxConnections: 0 }, "an integer above 0, not 0"],
+  [{ maxReplayEvents: 5001 }, "from 1 to 5000"],
+  [{ maxConections: 1 }, "no such option"],
+  [{ signal: {} }, "give a schema"],
+  [{ presence: Schema.String }, "give a Schema.Struct"]
+])(
+  "Room.from rejects %o",
+  (options, text) => assert.throws(() => Room.from(plain(), { ...required, ...options as object }), text)
+)
+
+it("Room.from requires an owner if `join` has middleware", () => {
+  // @ts-expect-error The owner is missing.
+  assert.throws(() => Room.from(plain(), { ...required, join: Rpc.make("Join").middleware(Auth) }), "option owner")
+})
+
+it("the type of Room.handlers requires `connect` if a connection has data", () => {
+  // @ts-expect-error The hook connect is missing.
+  assert.property(Room.handlers(makeChat().Chat, { snapshot: () => Effect.succeed(0) }), "~Join")
+})
+
+it("exposing fails for a room's internal or reserved tag, and for `room: true` on a type that is not a room", () => {
+  const { Chat, Chats } = makeChat()
+  assert.throws(() => Remote.expose(Chat, ["~Join"]), '"~Join" is internal to rooms')
+  assert.throws(
+    () => Remote.expose(Room.from(plain(), required), ["leave"], { room: true }),
+    'exposed as "leave" already'
+  )
+  const exposed = Remote.expose(plain(), [], { room: true })
+  assert.throws(() => Web.served(Chats, exposed as never, { allow: allowAll } as never), "the result of Room.from")
+})
+
+it("connection hashes are the same with and without getBuiltinModule", async () => {
+  const expected = createHash("sha256").update("é").digest("hex")
+  assert.strictEqual(Effect.runSync(sha256("é")), expected)
+  const missing = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined)
+  const withWebCrypto = sha256("é")
+  missing.mockRestore()
+  assert.strictEqual(await Effect.runPromise(withWebCrypto), expected)
+})

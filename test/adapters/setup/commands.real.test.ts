@@ -1,0 +1,61 @@
+// Nightly only.
+// The commands, with the settings that a program with `Setup` has.
+import { expect } from "@effect/vitest"
+import { Effect } from "effect"
+import { writeFileSync } from "node:fs"
+import { dirname, join } from "node:path"
+import { timeout_ms, waitUntil } from "../../cluster/harness.ts"
+import { sworm } from "../observe/command.ts"
+import { swormRun } from "../observe/running.ts"
+import { needing, onNode } from "../../support/needs.ts"
+import { newFile } from "./support.ts"
+
+const tests = needing(onNode)
+const url = "postgres://shop:hunter2@127.0.0.1:1/shop"
+
+tests.live("`backup` and `copy` don't print a password if given a URL as a file", () =>
+  Effect.gen(function* () {
+    const file = yield* newFile
+    writeFileSync(file, "")
+    for (const args of [["backup", url, file], ["backup", file, url], ["copy", encodeURIComponent(url), url]]) {
+      const { err } = yield* sworm("", args)
+      expect(err).not.toContain("hunter2")
+      expect(err).toMatch(/use pg_dump|Give the file/)
+    }
+  }), timeout_ms)
+
+const program = `
+import { Effect } from "${import.meta.resolve("effect")}"
+import { env } from "${new URL("../../../adapters/discovery/addressLists.ts", import.meta.url)}"
+const { SWORM_LISTEN, SWORM_PEERS } = process.env
+console.log("listen", SWORM_LISTEN, "peers", SWORM_PEERS, "found", ...await Effect.runPromise(env("SWORM_PEERS").look), "end")`
+
+/** What a program gets from `sworm run`. Nothing loads its `.env`, and it opens no port. */
+const givenBy = Effect.fnUntraced(function* (env: Record<string, string>, envFile = "") {
+  const cwd = dirname(yield* newFile)
+  writeFileSync(join(cwd, "main.mjs"), program)
+  writeFileSync(join(cwd, ".env"), envFile)
+  const { said } = yield* swormRun(["main.mjs", "--nodes", "1", "--port", "4300"], "node", { cwd, env })
+  yield* waitUntil("it has printed", Effect.sync(() => said().includes(" end")))
+  return said()
+}, Effect.scoped)
+
+for (const [saved, start] of [["without", ""], ["with", "\uFEFF"]]) {
+  tests.live(
+    `the nodes of sworm run find each other beside the peers of a .env ${saved} a byte order mark`,
+    () =>
+      Effect.gen(function* () {
+        const given = yield* givenBy({}, `${start}SWORM_PEERS=127.0.0.1:1\r\n`)
+        expect(given).toContain("peers undefined found 127.0.0.1:4300 end")
+      }),
+    timeout_ms
+  )
+}
+
+for (const [SWORM_LISTEN, listen, peer] of [["::1", "[::1]", "[::1]"], [":4100", "0.0.0.0", "127.0.0.1"]] as const) {
+  tests.live(`sworm run reads SWORM_LISTEN=${SWORM_LISTEN} as the transport does`, () =>
+    Effect.gen(function* () {
+      const given = yield* givenBy({ DATABASE_URL: url, SWORM_SECRET: "s", SWORM_LISTEN })
+      expect(given).toContain(`listen ${listen}:4300 peers ${peer}:4300 found ${peer}:4300 end`)
+    }), timeout_ms)
+}

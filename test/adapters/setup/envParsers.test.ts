@@ -1,0 +1,132 @@
+// Values as people and other tools write them.
+import { expect, it, vi } from "@effect/vitest"
+import { defaultAddress } from "../../../adapters/observe/server.ts"
+import { ConfigProvider, Duration, Effect } from "effect"
+import { parseAddress } from "../../../adapters/postgres/address.ts"
+import { config } from "../../../adapters/setup/config.ts"
+import { locationOf } from "../../../adapters/sql/location.ts"
+import { loggingTo } from "./support.ts"
+
+const read = (env: Record<string, string>, lines: Array<string> = []) =>
+  Effect.runPromise(
+    Effect.provide(config.parse(ConfigProvider.fromEnv({ env: { DATABASE_URL: "a.db", ...env } })), loggingTo(lines))
+  )
+
+it.each([
+  ["file:./dev.db", "./dev.db"],
+  ["file:dev.db?connection_limit=1", "dev.db"],
+  ["FILE:///var/my%20shop/a.db\r\n", "/var/my shop/a.db"],
+  ["file://localhost/var/a.db", "/var/a.db"],
+  ["file:///C:/shop/a.db", "C:/shop/a.db"],
+  ["sqlite:a.db?mode=rwc", "a.db"],
+  ["sqlite://data/a.db", "data/a.db"],
+  ["sqlite:///./a.db", "./a.db"],
+  ["sqlite:///var/a.db", "/var/a.db"],
+  ["sqlite3:////a.db", "/a.db"],
+  ...["database", "data/shopdatabase", "todo.db", "100%.db", "C:\\shop\\a.db", "app/[id]/a.db"].map((
+    path
+  ) => [path, path])
+])("the database %j is the file %j", (text, file) => expect(locationOf(text)).toMatchObject({ _tag: "Sqlite", file }))
+
+it.each(["sqlite::memory:", "sqlite://:memory:", "sqlite:///:memory:", "file::memory:"])(
+  "the database %j is not a file",
+  (text) => expect(locationOf(text)).toEqual({ _tag: "Memory" })
+)
+
+const url = "postgres://shop:hunter2@db.example/shop1"
+const faults = {
+  placeholder: [
+    "%DATABASE_URL%",
+    "{{ .Values.db }}",
+    "<your-url>",
+    "/data/${DB}",
+    "file:$(DB)",
+    "DATABASE_URL",
+    "changeme"
+  ],
+  encoded: [btoa(url), btoa(`${url}\n`), btoa(btoa(url)), encodeURIComponent(url), btoa(url).replace(/.{20}/, "$&\n")],
+  "begins at the root": ["sqlite:///a.db"],
+  mode: ["file:a.db?mode=ro", "file:a?mode=memory"],
+  "no path": ["sqlite://"]
+}
+for (const [detail, texts] of Object.entries(faults)) {
+  it.each(texts)(
+    `the database %j is rejected: ${detail}`,
+    (text) => expect(locationOf(text)).toEqual({ _tag: "Fault", detail: expect.stringContaining(detail) })
+  )
+}
+
+it.each(["sslmode=no-verify", "sslmode=Require", "ssl=True"])(
+  "%s requires TLS",
+  (query) => expect(parseAddress(`${url}?${query}`)).toMatchObject({ sslmode: "require", ignored: [] })
+)
+
+it.each<[string, string, object]>([
+  ...["30s", "30 S", " 30 sec\r", "30 seconds", "0.5m", "30000ms", "0m30s", "30000000 micros"].map((
+    text
+  ): [string, string, object] => ["SWORM_LEASE_TTL", text, {
+    leaseTtl: expect.toSatisfy((ttl) => Duration.toMillis(ttl) === 30_000)
+  }]),
+  ["SWORM_SHUTDOWN_TIMEOUT", "1m 30s", { shutdownTimeout: Duration.seconds(90) }],
+  ["SWORM_CORDONED", "True", { cordoned: true }],
+  ["SWORM_CORDONED", "OFF ", { cordoned: false }],
+  ["SWORM_MAX_MEMORY_BYTES", "512Mi", { maxMemoryBytes: 2 ** 29 }],
+  ["SWORM_MAX_MEMORY_BYTES", "1.5 GB", { maxMemoryBytes: 1.5e9 }],
+  ["SWORM_MAX_MEMORY_BYTES", "2e+09", { maxMemoryBytes: 2e9 }],
+  ["SWORM_PEERS", "a:1, b:2;c:3,\n", { peers: ["a:1", "b:2", "c:3"] }],
+  ["SWORM_ETCD", "http://a:1 http://b:2", { etcd: ["http://a:1", "http://b:2"] }],
+  ["SWORM_LABELS", "zone = a, disk=ssd", { labels: { zone: "a", disk: "ssd" } }],
+  ["SWORM_EXPECT", "3", { expect: 3 }],
+  ["SWORM_EXPECT", "Existing", { expect: "existing" }],
+  ["SWORM_CLUSTER", "shop\r", { cluster: "shop" }],
+  ["SWORM_PEERS", "", { peers: undefined }],
+  ["SWORM_SCHEMA", " ", { schema: undefined }]
+])("the config reads %s=%j", async (name, text, options) => expect(await read({ [name]: text })).toMatchObject(options))
+
+it.each([
+  ["SWORM_CALL_TIMEOUT", "30", "unit"],
+  ["SWORM_CALL_TIMEOUT", "1,5s", "unit"],
+  ["SWORM_CORDONED", "maybe", "true or false"],
+  ["SWORM_CORDONED", "not", "true or false"],
+  ["SWORM_CALL_TIMEOUT", "3 months", "unit"],
+  ...["-1", "5 MX", "Mi"].map((text) => ["SWORM_MAX_MEMORY_BYTES", text, "512Mi"]),
+  ...["1.5", "-1", "existing2"].map((text) => ["SWORM_EXPECT", text, "number of nodes"]),
+  ...["zone", "=a", "zone=a=b", "zone=a,disk"].map((text) => ["SWORM_LABELS", text, "zone=a"])
+])("the config rejects %s=%j", async (name, text, advice) => {
+  const error = await read({ [name]: text }).catch(String)
+  expect(error).toContain(name)
+  expect(error).toContain(advice)
+})
+
+it.for(
+  [
+    ["a:1", "", "a:1"],
+    ["", "b:2", "b:2"],
+    ["a:1", "b:2", "b:2"]
+  ] as const
+)("SWORM_OBSERVE=%j and SWORM_SHOWN_AT=%j serve the dashboard at %s", async (row, { onTestFinished }) => {
+  const [SWORM_OBSERVE, SWORM_SHOWN_AT, listen] = row
+  expect(await read({ SWORM_OBSERVE, SWORM_SHOWN_AT })).toMatchObject({ observe: { listen } })
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.stubEnv("SWORM_OBSERVE", SWORM_OBSERVE).stubEnv("SWORM_SHOWN_AT", SWORM_SHOWN_AT)
+  expect(defaultAddress()).toBe(listen)
+})
+
+it("the config warns of SWORM_STATES without SWORM_OBSERVE or SWORM_TOKEN, and shows no state", async () => {
+  const lines: Array<string> = []
+  expect(await read({ SWORM_STATES: "True" }, lines)).toMatchObject({ observe: false })
+  expect(await read({ SWORM_STATES: "1", SWORM_SHOWN_AT: "a" }, lines)).toMatchObject({ observe: { states: false } })
+  expect(lines.map((line) => line.trim())).toEqual([
+    "Warn SWORM_STATES has no effect without SWORM_OBSERVE and SWORM_TOKEN",
+    "Warn SWORM_STATES has no effect without SWORM_TOKEN"
+  ])
+})
+
+it.each(["\r", " ", ","])(
+  "the config warns of SWORM_PEERS=%j, which chooses gossip as in 0.1.3",
+  async (SWORM_PEERS) => {
+    const lines: Array<string> = []
+    expect(await read({ SWORM_PEERS }, lines)).toMatchObject({ peers: [] })
+    expect(lines.join()).toContain("SWORM_PEERS has no address")
+  }
+)

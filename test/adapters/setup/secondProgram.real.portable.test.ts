@@ -1,0 +1,123 @@
+// Nightly only.
+// Two programs that run nodes on one SQLite file without forming a cluster.
+import { expect, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { spawn } from "node:child_process"
+import { once } from "node:events"
+import { appendFileSync, mkdirSync, readdirSync, symlinkSync } from "node:fs"
+import { dirname } from "node:path"
+import process from "node:process"
+import { fileURLToPath } from "node:url"
+import * as Setup from "../../../adapters/setup/mod.ts"
+import * as Sql from "../../../adapters/sql/mod.ts"
+import { root } from "../../../scripts/run.ts"
+import { currentRuntimeName, findRuntime } from "../../../scripts/runtimes.ts"
+import { until } from "../../examples/server.ts"
+import { needing, onLinux } from "../../support/needs.ts"
+import { Account, Bank, Live } from "./bank.ts"
+import { loggingTo, newFile } from "./support.ts"
+
+const PROGRAM = new URL("depositor.ts", import.meta.url)
+const WARNING = /Another program already runs a node on .*listen and peers/
+const IN_CLUSTER = { listen: "127.0.0.1:0", peers: [] }
+const { live } = needing(onLinux)
+
+/** Starts another program, and waits for its first deposit. */
+const startProgram = Effect.fnUntraced(
+  function* (file: string, script: string = fileURLToPath(PROGRAM), flags: ReadonlyArray<string> = []) {
+    const { argsFor, command } = findRuntime(currentRuntimeName)!
+    const child = spawn(command, argsFor(script, [file]).flatMap((arg) => arg === script ? [...flags, arg] : arg))
+    const exited = once(child, "close")
+    const kill = (signal: string) =>
+      Effect.promise(() => {
+        if ((child.exitCode ?? child.signalCode) === null) process.kill(child.pid!, signal)
+        return exited
+      })
+    // The watcher of Deno outlives a program that handles SIGTERM, and the watcher of Node must pass the signal on.
+    const isDenoWatcher = currentRuntimeName === "deno" && flags.includes("--watch")
+    yield* Effect.addFinalizer(() => kill(isDenoWatcher ? "SIGKILL" : "SIGTERM"))
+    let output = ""
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => output += data)
+    const outputUpTo = (text: string) =>
+      Effect.promise(() => until(text, () => output.includes(text), () => output).then(() => output))
+    return { kill, outputUpTo, output: yield* outputUpTo("balance") }
+  }
+)
+
+/** Starts a node in this program. */
+const startNode = Effect.fnUntraced(function* (database: string, options: Setup.ClusterOptions = {}) {
+  const lines: Array<string> = []
+  const node = Layer.provide(Live, Setup.layer({ database, ...options }))
+  const services = yield* Layer.build(Layer.fresh(Layer.provide(node, loggingTo(lines))))
+  const deposit = Bank.use((bank) => bank.ensure(Account, "ada", {}).Deposit({ cents: 1 }))
+  return { deposit: Effect.provide(deposit, services), log: () => lines.join("\n") }
+})
+
+live("a second program on a file warns and works, and the first one's next write fails", () =>
+  Effect.gen(function* () {
+    const file = yield* newFile
+    const server = yield* startNode(file)
+    yield* server.deposit
+    yield* Sql.backup({ file, copy: `${file}.copy` })
+    symlinkSync(file, `${file}.link`)
+    const { output } = yield* Effect.scoped(startProgram(`${file}.link`))
+    expect(output).toMatch(WARNING)
+    expect(output).toContain("balance 2")
+    expect((yield* Effect.flip(server.deposit)).message).toMatch(/OutcomeUnknown.*another program that uses the same/)
+    expect(server.log()).toContain("Another program has used the same database")
+    expect(server.log()).not.toMatch(WARNING)
+  }))
+
+live("no second program is reported after a kill or close, or beside a store's reader", () =>
+  Effect.gen(function* () {
+    const database = yield* newFile
+    yield* (yield* startProgram(database)).kill("SIGKILL")
+    expect(readdirSync(dirname(database)).sort()).toEqual(["bank.db", "bank.db-lock", "bank.db-shm", "bank.db-wal"])
+    expect((yield* Effect.scoped(startNode(database))).log()).not.toContain("nother program")
+    yield* Layer.build(Setup.layerStore({ database }))
+    expect((yield* startNode(database)).log()).not.toContain("nother program")
+  }))
+
+live("a restart by --watch doesn't warn of a second program", () =>
+  Effect.gen(function* () {
+    const file = yield* newFile
+    const script = `${yield* newFile}.mjs`
+    appendFileSync(script, `import "${PROGRAM}"\n`)
+    const config = currentRuntimeName === "deno" ? ["--config", `${root}/deno.json`] : []
+    const { outputUpTo } = yield* startProgram(file, script, ["--watch", ...config])
+    appendFileSync(script, "// changed\n")
+    expect(yield* outputUpTo("balance 2")).not.toContain("nother program")
+  }))
+
+live("a third program warns of the second after the first has stopped", () =>
+  Effect.gen(function* () {
+    const file = yield* newFile
+    const first = yield* startProgram(file)
+    yield* startNode(file)
+    yield* first.kill("SIGTERM")
+    expect((yield* startProgram(file)).output).toMatch(WARNING)
+  }))
+
+for (
+  const [title, first, second, isWarned] of [
+    ["a node with peers warns beside a standalone node", {}, IN_CLUSTER, true],
+    ["a standalone node warns beside a node with peers", IN_CLUSTER, {}, true],
+    ["two nodes with peers on one file don't warn of a second program", IN_CLUSTER, IN_CLUSTER, false]
+  ] as const
+) {
+  it.live(title, () =>
+    Effect.gen(function* () {
+      const file = yield* newFile
+      yield* startNode(file, first)
+      expect(WARNING.test((yield* startNode(file, second)).log())).toBe(isWarned)
+    }))
+}
+
+it.live("a node that can't open the lock file says so, and works", () =>
+  Effect.gen(function* () {
+    const file = yield* newFile
+    mkdirSync(`${file}-lock`)
+    const { deposit, log } = yield* startNode(file)
+    expect(log()).toMatch(/can't check whether another program.*bank\.db-lock/)
+    expect(yield* deposit).toBe(1)
+  }))

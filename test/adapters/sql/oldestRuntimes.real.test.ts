@@ -1,0 +1,67 @@
+// Nightly only.
+// The SQLite store on the oldest runtimes that the docs name.
+import { execFile } from "node:child_process"
+import { mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import process from "node:process"
+import { promisify } from "node:util"
+import { assert } from "vitest"
+import { root } from "../../../scripts/run.ts"
+import { needing, onLinux, onNode } from "../../support/needs.ts"
+import { folderOfNode, withNode } from "../../support/oldNodes.ts"
+
+const run = promisify(execFile)
+const onX64 = { isMet: process.arch === "x64", otherwise: "needs an x64 processor" }
+const LOCKED_MS = 500
+
+/** Installs a package of a runtime's makers into a folder, and returns the path of its program. */
+const fromNpm = (name: string, version: string, program: string) => async (cwd: string): Promise<string> => {
+  const flags = ["--prefix", cwd, "--ignore-scripts", "--no-audit", "--prefer-offline"]
+  await run("npm", ["install", ...flags, `${name}@${version}`])
+  return join(cwd, "node_modules", name, program)
+}
+
+for (
+  const [name, need, install, ...flags] of [
+    ["Bun 1.2.0", onX64, fromNpm("@oven/bun-linux-x64", "1.2.0", "bin/bun")],
+    ["Deno 2.2.0", onX64, fromNpm("@deno/linux-x64-glibc", "2.2.0", "deno"), "run", "-A"],
+    // This version appends details to the message of a locked database.
+    ["Deno 2.2.15", onX64, fromNpm("@deno/linux-x64-glibc", "2.2.15", "deno"), "run", "-A"],
+    ["Node 22.13.0", withNode("22.13.0"), () => join(folderOfNode("22.13.0"), "node")]
+  ] as const
+) {
+  needing(onNode, onLinux, need).it(
+    `${name} waits for a lock, and keeps due times over a restart`,
+    async ({ onTestFinished }) => {
+      const [{ build }, { DatabaseSync }] = [await import("esbuild"), await import("node:sqlite")]
+      const cwd = mkdtempSync(join(tmpdir(), "sworm-oldest-"))
+      onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
+      const command = await install(cwd)
+      const [file, outfile] = [join(cwd, "store.db"), join(cwd, "program.mjs")]
+      await build({
+        entryPoints: [join(root, "test/adapters/sql/reopener.ts")],
+        outfile,
+        bundle: true,
+        format: "esm",
+        platform: "node"
+      })
+
+      const write = async (key: string, dueMs: number): Promise<string> => {
+        const options = { cwd, timeout: 60_000, env: { ...process.env, DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" } }
+        const running = run(command, [...flags, outfile, file, key, `${dueMs}`], options)
+        const { stdin, stdout } = running.child
+        stdout!.once("data", () => {
+          const other = new DatabaseSync(file)
+          other.exec("BEGIN IMMEDIATE")
+          stdout!.once("data", () => setTimeout(() => other.close(), LOCKED_MS))
+          stdin!.end("\n")
+        })
+        return (await running).stdout
+      }
+      assert.include(await write("a", 1_800_000_000_001), "due 1800000000001.")
+      assert.include(await write("b", 2 ** 32 + 1), "due 4294967297,1800000000001.")
+    },
+    300_000
+  )
+}

@@ -1,0 +1,40 @@
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
+import { LoadMonitor } from "../../../../src/process/load/loadMonitor.ts"
+import { stub, timeParts } from "../../../support/stubs.ts"
+
+const setUp = Effect.map(timeParts, ({ nowMs }) => {
+  const lines: Array<string> = []
+  return {
+    lines,
+    monitor: new LoadMonitor(stub({
+      nowMs,
+      pacer: { end: (beganMs: number) => nowMs() - beganMs },
+      warn: (_: string, text: string) => lines.push(text)
+    }))
+  }
+})
+
+it.effect("a stall of two seconds is blamed once, on the innermost handler", () =>
+  Effect.gen(function* () {
+    const { lines, monitor } = yield* setUp
+    monitor.checkPeriodically(true)
+    yield* TestClock.adjust(3000)
+    for (const [tag, beganMs] of [["Short", 1001], ["Inner", 1000], ["Outer", 0]] as const) {
+      monitor.endMeasurement(beganMs, { sworm: "s", name: "p" }, tag)
+    }
+    expect([monitor.stallEndedMs, lines]).toEqual([3000, [
+      expect.stringContaining(`blocked for 2 s, in the handler "Inner"`)
+    ]])
+  }))
+
+it.effect("a check that is two seconds late is a stall, unless the node was idle", () =>
+  Effect.gen(function* () {
+    const { lines, monitor } = yield* setUp
+    for (const [isActive, pauseMs] of [[false, 10_000], [true, 2499], [true, 2500]] as const) {
+      monitor.checkPeriodically(isActive)
+      yield* TestClock.adjust(pauseMs)
+    }
+    expect([monitor.stallEndedMs, lines.length]).toEqual([14_999, 1])
+  }))
