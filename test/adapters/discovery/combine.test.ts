@@ -52,6 +52,28 @@ describe("[P70] several sources of addresses", () => {
       assert.deepStrictEqual(yield* effect, ["y:1"])
     }))
 
+  it.effect("log each outage and each recovery once", () =>
+    Effect.gen(function* () {
+      const { source, state } = puppet("a")
+      const { effect, lines } = logged((yield* from(source)).addresses)
+      for (const result of ["down", "down", [], [], "down"]) {
+        state.says = result
+        yield* effect
+      }
+      const outage = "a cannot list the nodes: down; it is asked again"
+      assert.deepStrictEqual(lines, [outage, "a lists the nodes again", outage])
+    }))
+
+  it.effect("take at most 10,000 addresses from each source, and survive a source's defect", () =>
+    Effect.gen(function* () {
+      const many = Array.from({ length: 10_001 }, (_, port) => `x:${port}`)
+      const { addresses } = yield* from({ name: "a", look: Effect.succeed(many) }, {
+        name: "b",
+        look: Effect.die("bug")
+      }, puppet("c", "y:1").source)
+      assert.deepStrictEqual((yield* addresses).slice(9999), ["x:9999", "y:1"])
+    }))
+
   it.effect("wait at most 5 seconds for a source that doesn't respond", () =>
     Effect.gen(function* () {
       const silent = puppet("a", "x:1")

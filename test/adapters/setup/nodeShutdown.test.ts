@@ -1,0 +1,31 @@
+import { expect, it } from "@effect/vitest"
+import { Effect, Fiber, FiberSet, Scope } from "effect"
+import { TestClock } from "effect/testing"
+import { makeNodeShutdown } from "../../../adapters/setup/nodeShutdown.ts"
+import { stub } from "../../support/stubs.ts"
+import { forkNow } from "../../support/testClock.ts"
+
+it.effect("Without a server, a closing node rejects new calls, and interrupts running calls after five seconds", () =>
+  Effect.gen(function* () {
+    const shutdown = yield* makeNodeShutdown(Scope.makeUnsafe())
+    const calls = yield* Effect.forEach([4999, 5001], (ms) => FiberSet.run(shutdown.callFibers, Effect.sleep(ms)))
+    const closing = yield* forkNow(shutdown.run)
+    expect(shutdown.accepts(shutdown.callFibers)).toBe(false)
+    yield* TestClock.adjust(5000)
+    yield* Fiber.join(closing)
+    expect(calls.map((call) => call.pollUnsafe()?._tag)).toEqual(["Success", "Failure"])
+  }))
+
+it.effect("Calls are accepted until the servers have drained, and each server drains once", () =>
+  Effect.gen(function* () {
+    const scope = Scope.makeUnsafe()
+    const { accepts, callFibers, forLayers, run } = yield* makeNodeShutdown(scope)
+    const steps: Array<unknown> = []
+    const step = (name: string) => Effect.sync(() => steps.push([name, accepts(callFibers)]))
+    forLayers.servers.add(stub({ giveNotice: step("notice"), finishRequests: step("finish") }))
+    yield* Scope.addFinalizer(scope, Effect.andThen(forLayers.drainIfClosing, step("close")))
+    yield* forLayers.drainIfClosing
+    expect(steps).toEqual([])
+    yield* run
+    expect(steps).toEqual([["notice", true], ["finish", true], ["close", false]])
+  }))

@@ -1,0 +1,51 @@
+import { expect, it } from "@effect/vitest"
+import { Effect, Exit, Scope } from "effect"
+import { makeDeathProofs } from "../../../adapters/websocket/deathProofs.ts"
+import { type AddressInfo, createServer } from "node:net"
+import { describe } from "vitest"
+
+const start = Effect.gen(function* () {
+  const server = yield* Effect.acquireRelease(
+    Effect.sync(() => createServer()),
+    (open) => Effect.sync(() => open.close())
+  )
+  yield* Effect.callback<void>((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void)))
+  const address = { host: "127.0.0.1", port: (server.address() as AddressInfo).port }
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  const node = yield* Scope.provide(makeDeathProofs(address, () => {}), scope)
+  const releasePort = Effect.callback<void>((resume) => void server.close(() => resume(Effect.void)))
+  return {
+    address,
+    scope,
+    releasePort,
+    port: node.describePort()!,
+    observer: yield* makeDeathProofs(undefined, () => {})
+  }
+})
+
+describe("A free port", () => {
+  it.effect("proves a death within the same network namespace, until the node is evicted", () =>
+    Effect.gen(function* () {
+      const { observer, port, releasePort } = yield* start
+      expect(yield* observer.isAbandoned(port)).toBe(false)
+      yield* releasePort
+      expect([yield* observer.isAbandoned(port), yield* observer.isAbandoned(`other${port}`)]).toEqual([true, false])
+      observer.forget(port)
+      expect(yield* observer.isAbandoned(port)).toBe(false)
+    }))
+
+  it.effect("proves nothing after a regular close", () =>
+    Effect.gen(function* () {
+      const { observer, port, releasePort, scope } = yield* start
+      yield* Effect.andThen(Scope.close(scope, Exit.void), releasePort)
+      expect(yield* observer.isAbandoned(port)).toBe(false)
+    }))
+
+  it.effect("proves nothing if two nodes of one program have shared the port", () =>
+    Effect.gen(function* () {
+      const { address, observer, port, releasePort } = yield* start
+      const second = yield* makeDeathProofs(address, () => {})
+      yield* releasePort
+      expect([yield* observer.isAbandoned(port), second.describePort()]).toEqual([false, undefined])
+    }))
+})
