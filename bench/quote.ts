@@ -20,9 +20,11 @@ export const timesAsFast = ({ id, params, range, ratio, rounds, unit, value }: L
   if (ratio === undefined || ratio === 0) return undefined
   // A round with a fixed number of keystrokes is measured by its processor time.
   const roundMs = Number(params["roundMs"] ?? Number(params["keys"]) * value / 1000)
-  if (range === undefined || rounds < PUBLISHED.rounds || !(roundMs >= PUBLISHED.roundMs)) {
-    throw new Error(`The ratio of ${id} needs at least ${PUBLISHED.rounds} rounds of ${PUBLISHED.roundMs} ms`)
-  }
+  const [isEnough, least] = "removal" in params ? [rounds >= PUBLISHED.removals, `${PUBLISHED.removals} rounds`] : [
+    rounds >= PUBLISHED.rounds && roundMs >= PUBLISHED.roundMs,
+    `${PUBLISHED.rounds} rounds of ${PUBLISHED.roundMs} ms`
+  ]
+  if (range === undefined || !isEnough) throw new Error(`The ratio of ${id} needs at least ${least}`)
   const speeds = unit === "ops/s" ? [ratio, ...range] : [1 / ratio, 1 / range[1], 1 / range[0]]
   const [times, lowest, highest] = speeds.map((speed) => speed >= 10 ? speed.toFixed(0) : speed.toPrecision(2))
   return `${times}× (${lowest}–${highest})`
@@ -39,8 +41,13 @@ const titleOf = (name: RuntimeName): string => name[0]!.toUpperCase() + name.sli
 const runtimesOf = ({ versions }: Run): Array<RuntimeName> => runtimeNames.filter((name) => name in versions)
 
 /** A cell for each runtime of a run. A missing figure is an error, since an empty cell would hide a runtime's failure. */
-export const cellsOf = (run: Run, id: string, show: (line: Line) => string | undefined): Array<string> =>
-  runtimesOf(run).map((runtime) => {
+export const cellsOf = (
+  run: Run,
+  id: string,
+  show: (line: Line) => string | undefined,
+  runtimes: ReadonlyArray<RuntimeName> = runtimesOf(run)
+): Array<string> =>
+  runtimes.map((runtime) => {
     const line = run.lines.find((one) => one.id === id && one.runtime === runtime)
     const cell = line === undefined ? undefined : show(line)
     if (cell === undefined) throw new Error(`The stored run has no ${id} on ${runtime}`)
@@ -60,35 +67,31 @@ const table = (head: Cells, rows: ReadonlyArray<Cells>): string =>
   [head, head.map((title) => runtimeNames.map(titleOf).includes(title) ? "---:" : "---"), ...rows]
     .map((cells) => `| ${cells.join(" | ")} |`).join("\n")
 
+const cellOf = (line: Line, beside: Row["beside"], isFurther = false): string | undefined => {
+  const value = amount(line.value, line.unit)
+  if (beside === undefined) return value
+  const times = line.unit === "bytes" ? timesAsLarge(line) : timesAsFast(line)
+  return times === undefined || isFurther ? times : `${value}, ${times}`
+}
+
 /** A figure with several yardsticks has its description and value in the first of its rows only. */
 export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
   table(
     ["", "compared with", ...runtimesOf(run).map(titleOf)],
     rows.map(({ beside, id, what }, index) => {
       const isFurther = rows[index - 1]?.what === what
-      const show = (line: Line): string | undefined => {
-        const value = amount(line.value, line.unit)
-        if (beside === undefined) return value
-        const times = line.unit === "bytes" ? timesAsLarge(line) : timesAsFast(line)
-        return times === undefined || isFurther ? times : `${value}, ${times}`
-      }
-      return [isFurther ? "" : what, beside ?? "", ...cellsOf(run, id, show)]
+      return [isFurther ? "" : what, beside ?? "", ...cellsOf(run, id, (line) => cellOf(line, beside, isFurther))]
     })
   )
 
-/** The README has one runtime, and the factor in a column of its own. */
+/** The README has all runtimes and only one peer, and leaves the ranges to the manual. */
 const readmeTable = (): string =>
   table(
-    ["", "Node", "compared with", "ratio (range)"],
-    readmeRows.map(({ beside, id, run: name, what }) => {
-      const run = loadRun(name)
-      const onNode = { ...run, versions: { node: run.versions.node! } }
-      return [
-        what,
-        ...cellsOf(onNode, id, ({ unit, value }) => amount(value, unit)),
-        ...beside === undefined ? ["", ""] : [beside, ...cellsOf(onNode, id, timesAsFast)]
-      ]
-    })
+    ["", ...runtimeNames.map(titleOf)],
+    readmeRows.map(({ beside, id, run, what }) => [
+      what,
+      ...cellsOf(loadRun(run), id, (line) => cellOf(line, beside)?.replace(/ \(.*\)$/, ""), runtimeNames)
+    ])
   )
 
 /** Figures of PostgreSQL have no rows of their own, since they are those of SQLite. */

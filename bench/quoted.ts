@@ -23,6 +23,17 @@ const rows = (id: string, what: string, ...besides: ReadonlyArray<Beside>): Arra
 const ENTITY = "effect/cluster with an upsert"
 const OBJECTS = "Durable Objects on `workerd`"
 
+const TUNED: Beside = ["", "effect/cluster"]
+
+const coreRows: ReadonlyArray<Row> = [
+  ...rows("core.start", "starts with a first call, 100 callers", TUNED),
+  ...rows("core.call", "calls to another node, 100 callers", TUNED),
+  ...rows("core.handoff", "handoff: a node leaves", TUNED),
+  ...rows("core.failover", "failover: a node is killed", TUNED),
+  ...rows("core.failover.majority", "failover with `keepMajority`"),
+  ...rows("core.failover.postgres", "failover on PostgreSQL: a node freezes")
+]
+
 const referenceRows: ReadonlyArray<Row> = [
   ...rows("stored.postgres.call.100", "stored calls, 100 callers", ["entity", ENTITY], [
     "",
@@ -66,13 +77,11 @@ const comparisonRows: ReadonlyArray<Row> = [
   ),
   ...rows(
     "call.remote.100",
-    "calls to another node, 100 callers",
-    ["effect-cluster", "effect/cluster"],
+    "calls to a single process on another node, 100 callers",
     ["moleculer", "moleculer"],
     ["", "round trips over raw `ws`"]
   ),
-  ...rows("memory.million", "memory of a node with a million processes that are not durable"),
-  ...rows("failover.1k", "1,000 names on three nodes, one is killed: until all answer")
+  ...rows("memory.million", "memory of a node with a million processes that are not durable")
 ]
 
 const roomRows: ReadonlyArray<Row> = [
@@ -114,6 +123,7 @@ const otherRows: ReadonlyArray<Row> = [
 ]
 
 export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; readonly rows: ReadonlyArray<Row> }>> = {
+  core: { heading: "Three nodes with 1,000 processes", rows: coreRows },
   reference: { heading: "One node on PostgreSQL", rows: referenceRows },
   entities: { heading: "Beside entities with stronger guarantees", rows: entityRows },
   wakes: { heading: "Wakes on three nodes with PostgreSQL", rows: wakeRows },
@@ -126,15 +136,9 @@ export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; re
 
 /** The README shows the cases in which the peer is ahead beside those in which Sworm is. */
 export const readmeRows: ReadonlyArray<Row & { readonly run: RunName }> = [
-  ...referenceRows.filter(({ beside }) => beside === ENTITY).map((row) => ({ ...row, run: "reference" as const })),
-  {
-    run: "comparisons",
-    id: "call.remote.100.effect-cluster",
-    what: "calls to another node, 100 callers",
-    beside: "effect/cluster"
-  },
-  { run: "comparisons", id: "failover.1k", what: "failover: 1,000 processes on three nodes, one node is killed" },
-  { run: "others", id: "handoff.leave10k", what: "handoff: 10,000 processes on three nodes, one node leaves" }
+  ...coreRows.map((row) => ({ ...row, run: "core" as const })),
+  { run: "reference", id: "stored.postgres.call.entity", what: "stored calls, one caller", beside: ENTITY },
+  { run: "reference", id: "stored.postgres.first", what: "stored starts with a first call, 20 callers", beside: ENTITY }
 ]
 
 /** The figures that a stored run has to measure. */

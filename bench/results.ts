@@ -7,6 +7,7 @@ import type { Line } from "./measure.ts"
 
 /** `quoted.ts` has the figures of each. */
 export const RUN_NAMES = [
+  "core",
   "reference",
   "entities",
   "wakes",

@@ -296,9 +296,9 @@ describe("the benchmark figures in the docs", () => {
     expect(headlines).toEqual(expect.arrayContaining(figuresOf("reference")))
   })
 
-  it("have at most six rows in the README, and one in which a peer is ahead", () => {
-    expect(readmeRows.length).toBeLessThanOrEqual(6)
-    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\| 0\.\d+× \(/)
+  it("have at most eight rows in the README, and one in which a peer is ahead", () => {
+    expect(readmeRows.length).toBeLessThanOrEqual(8)
+    expect(readQuotes()["README.md"]).toMatch(/, 0\.\d+× \|/)
   })
 
   it("give a figure's value once, and a factor for each of its baselines", () => {
@@ -329,6 +329,12 @@ describe("the benchmark figures in the docs", () => {
     expect(timesAsFast(line({ ratio: 18.4, range: [9.51, 20] }))).toBe("18× (9.5–20)")
     expect(timesAsFast(line({ unit: "us", ratio: 0.333, range: [0.25, 0.5] }))).toBe("3.0× (2.0–4.0)")
     expect(timesAsFast(line({ ratio: 0 }))).toBeUndefined()
+  })
+
+  it("quote the ratio of a failover only from three rounds", () => {
+    const failover = line({ unit: "ms", ratio: 0.1, range: [0.05, 0.2], params: { removal: "kill" } })
+    expect(timesAsFast({ ...failover, rounds: 3 })).toBe("10× (5.0–20)")
+    expect(() => timesAsFast({ ...failover, rounds: 2 })).toThrow("needs at least 3 rounds")
   })
 
   it.each([{ rounds: 4 }, { params: { roundMs: 1999 } }, { params: {} }])(
