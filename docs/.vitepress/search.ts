@@ -24,7 +24,8 @@ const tokenize = (text: string): Array<string> => text.split(/[^\p{L}\p{N}_]+/u)
 /** Drops the filler words of a question, and removes English endings, so that "deleting" finds "delete". */
 const processTerm = (term: string): string | undefined => {
   const word = term.toLowerCase()
-  const fillers = "a an and are be can do does for how i if in is it its my of on or s should t that the to what with"
+  const fillers =
+    "a an and are be can do does for how i if in is it its my of on or s should t that the to use what with"
   if (fillers.split(" ").includes(word)) return undefined
   return word.replace(/(?<=...)ie[sd]$/, "y").replace(/(?<=..[^su])s$/, "").replace(/(?<=....)(ing|ed|e)$/, "")
 }

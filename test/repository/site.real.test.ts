@@ -318,6 +318,8 @@ needing(onNode).describe("the site", () => {
     ["custom backend", "/custom-backend"],
     ["how do I keep state when a node leaves", "/handoff"],
     ["watch nodes join", "/membership"],
+    ["which backend should I use", "/backends"],
+    ["how to write tests", "/testing"],
     ["lifecycle", "/concepts"],
     ["backpressure", "/operate"],
     ["pubsub", "/registry"],
