@@ -35,9 +35,10 @@ export interface DaemonOptions {
    */
   readonly backoff?: Schedule.Schedule<unknown> | undefined
   /**
-   * How long to wait for the interrupted effect and its finalizers when an instance stops. After that time, Sworm logs a
-   * warning, and the next instance may start. `"brutal"` does not wait, and `"infinite"` waits without a limit. Default: 5
-   * seconds, or no limit with `size: "each node"`.
+   * How long to wait for the interrupted effect and its finalizers when an instance stops.
+   *
+   * After that time, Sworm logs a warning, and the next instance may start. `"brutal"` does not wait, and `"infinite"`
+   * waits without a limit. Default: 5 seconds, or no limit with `size: "each node"`.
    */
   readonly shutdownTimeout?: Process.ProcessOptions["shutdownTimeout"]
 }
@@ -53,8 +54,9 @@ export interface Daemon {
 /** The options of `Sworm.daemons`. */
 export interface DaemonsOptions extends DaemonOptions {
   /**
-   * The number of instances, which run on different nodes if there are enough nodes. `"each node"` runs one instance on
-   * every node that has the layer.
+   * The number of instances, which run on different nodes if there are enough nodes.
+   *
+   * `"each node"` runs one instance on every node that has the layer.
    */
   readonly size: number | "each node"
 }

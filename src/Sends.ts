@@ -95,8 +95,9 @@ type KeyOf<Receivers, To> = To extends Receiver<infer _Type, infer Key> ? Key
 /** The options of `self.send`. */
 export interface SendOptions<Args> {
   /**
-   * Registers the receiver with these args if it does not exist. Without this option, a send to an unregistered name is
-   * returned to the sender.
+   * Registers the receiver with these args if it does not exist.
+   *
+   * Without this option, a send to an unregistered name is returned to the sender.
    */
   readonly start?: Args | undefined
 }
@@ -162,8 +163,9 @@ type ReturnedMessage<Type, Key, Message extends Rpc.Any> = Message extends unkno
 /** The part of an implementation that a type with sends needs. */
 export interface Returning<Receivers, Self, R> {
   /**
-   * Handles each undeliverable send once, in a separate turn. If this hook dies, the turn is rolled back and retried
-   * later.
+   * Handles each undeliverable send once, in a separate turn.
+   *
+   * If this hook dies, the turn is rolled back and retried later.
    */
   readonly returned?:
     | ((send: Returned<Receivers>, self: Self & Sender<Receivers>) => Effect.Effect<void, never, R>)

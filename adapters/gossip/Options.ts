@@ -31,8 +31,9 @@ export interface GossipOptions extends EngineOptions {
   /** If a node finds no cluster, how long it waits for other nodes before it forms a new cluster. Default 200 ms. */
   readonly formDelay?: Duration.Input | undefined
   /**
-   * How long a node can be dead before the cluster evicts it and drops its data. An evicted node that returns has to
-   * rejoin. Should be the same on all nodes. Default 24 hours.
+   * How long a node can be dead before the cluster evicts it and drops its data.
+   *
+   * An evicted node that returns has to rejoin. Should be the same on all nodes. Default 24 hours.
    */
   readonly forgetAfter?: Duration.Input | undefined
 }

@@ -12,8 +12,10 @@ export interface StoreClientOptions {
   /** Prefix of the names of Sworm's tables and functions: lower-case letters, digits and `_`. Default `"sworm_"`. */
   readonly tablePrefix?: string | undefined
   /**
-   * The timeout of a database request. It grows by up to 2.5 times while the server is slow. If a write times out,
-   * Sworm queries the database to learn its outcome. Default: a quarter of `leaseTtl`, at most 2 seconds.
+   * The timeout of a database request.
+   *
+   * It grows by up to 2.5 times while the server is slow. If a write times out, Sworm queries the database to learn its
+   * outcome. Default: a quarter of `leaseTtl`, at most 2 seconds.
    */
   readonly requestTimeout?: Duration.Input | undefined
   /**
@@ -31,8 +33,9 @@ export interface ClientBackendOptions extends StoreOptions, StoreClientOptions {
 /** The address of the server, and the settings for connecting to it. */
 export interface PostgresServerOptions {
   /**
-   * The connection URL in libpq's format, such as `postgres://user:password@10.0.0.9/shop?sslmode=require`. If you pass
-   * several URLs, or a URL with several hosts, Sworm connects to the primary.
+   * The connection URL in libpq's format, such as `postgres://user:password@10.0.0.9/shop?sslmode=require`.
+   *
+   * If you pass several URLs, or a URL with several hosts, Sworm connects to the primary.
    */
   readonly url: PostgresAddress | ReadonlyArray<PostgresAddress>
   /**

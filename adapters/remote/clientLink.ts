@@ -27,8 +27,9 @@ export interface ConnectOptions {
    */
   readonly protocol?: "websocket" | "http" | undefined
   /**
-   * Headers to send with each message, such as `{ authorization: "Bearer …" }`. The message's middleware and the
-   * server's `allow` receive them.
+   * Headers to send with each message, such as `{ authorization: "Bearer …" }`.
+   *
+   * The message's middleware and the server's `allow` receive them.
    *
    * An effect may take any time. If it takes longer than `connectTimeout`, the client also runs it again, and uses the
    * first result.

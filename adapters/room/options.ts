@@ -26,8 +26,9 @@ export interface RoomSchemas<
   /** The schema of the room's signals, such as reactions or ticks, which are not stored. Default: no signals. */
   readonly signal?: Signal | undefined
   /**
-   * A struct for the data that `connect` returns, such as a user's name. The data is stored with the connection, and
-   * clients see only the fields that `presence` also has. Default: no data.
+   * A struct for the data that `connect` returns, such as a user's name.
+   *
+   * The data is stored with the connection, and clients see only the fields that `presence` also has. Default: no data.
    */
   readonly connection?: Data | undefined
   /** The versions of the schema `connection`, with their migrations. Default: none. */

@@ -27,9 +27,10 @@ import { makeFileSystem } from "./store.ts"
 /** The options of `Snapshots.layerFileSystem`. */
 export interface FileSystemOptions {
   /**
-   * The directory for snapshots. A missing directory is created with access for the current user only. Several nodes
-   * can share the directory. A process finds its snapshot on a new node only if that node can read the previous node's
-   * files.
+   * The directory for snapshots. A missing directory is created with access for the current user only.
+   *
+   * Several nodes can share the directory. A process finds its snapshot on a new node only if that node can read the
+   * previous node's files.
    */
   readonly directory: string
 }

@@ -31,7 +31,9 @@ export { backup, type BackupContent, type BackupOptions } from "./backup.ts"
 export interface SqliteOptions {
   /**
    * The path of the database file, which must be on a local disk. A missing file and its directory are created with
-   * access for the current user only. All nodes on one machine can share the file.
+   * access for the current user only.
+   *
+   * All nodes on one machine can share the file.
    */
   readonly file: string
 }

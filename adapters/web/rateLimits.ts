@@ -15,9 +15,10 @@ export interface RateLimitOptions {
   /** The maximum number of presence updates per second, which are counted separately from calls. Default 100. */
   readonly presencePerSecond?: number | undefined
   /**
-   * Identifies the client by the headers of a call. All calls with the same key share one limit, over WebSockets and
-   * HTTP. A call for which the function returns `undefined` gets the default. Default: each WebSocket has its own limit,
-   * and HTTP requests have none.
+   * Identifies the client by the headers of a call.
+   *
+   * All calls with the same key share one limit, over WebSockets and HTTP. A call for which the function returns
+   * `undefined` gets the default. Default: each WebSocket has its own limit, and HTTP requests have none.
    */
   readonly key?: ((headers: Headers.Headers) => string | undefined) | undefined
 }

@@ -46,7 +46,9 @@ export interface ServerOptions {
    */
   readonly idleTimeout?: Duration.Input | undefined
   /**
-   * The time within which the server closes the WebSocket of a client that has vanished, and ends that client's streams.
+   * The time within which the server closes the WebSocket of a client that has vanished, and ends that client's
+   * streams.
+   *
    * The server pings a quiet client, which has half of this time to respond. Default 20 seconds.
    */
   readonly silenceTimeout?: Duration.Input | undefined

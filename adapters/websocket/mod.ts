@@ -54,9 +54,10 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
    */
   readonly secret?: Secret | ReadonlyArray<Secret> | undefined
   /**
-   * The kinds of visitors to admit, by name. A visitor is a node with its own secret that can look up and call
-   * processes, but can't run, register, move or delete them. Must be the same on all members. Default: only nodes with
-   * the cluster's secret are admitted.
+   * The kinds of visitors to admit, by name.
+   *
+   * A visitor is a node with its own secret that can look up and call processes, but can't run, register, move or
+   * delete them. Must be the same on all members. Default: only nodes with the cluster's secret are admitted.
    */
   readonly visitors?: Readonly<Record<string, VisitorOptions>> | undefined
   /**

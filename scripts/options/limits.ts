@@ -63,7 +63,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ["permanently failed processes that a node records", count("src/supervisor/permanentFailures.ts", "MAX_RECORDS")],
   ["deletions recorded for one name", count("src/protocol/rules/claimTransitions.ts", "MAX_ENDS")],
   [
-    "changes, events or moves buffered for a slow reader",
+    "registry changes, events or moves buffered for a slow reader",
     `${
       count("src/node/directory/wiring.ts", /Topic\.make<RegistryChange>\((\w+)\)/)
     }; beyond that, the oldest are dropped`
@@ -144,10 +144,6 @@ const ofSends = (): ReadonlyArray<Limit> => [
     `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send is returned`
   ],
   [
-    "the delay between two attempts to deliver a send",
-    `up to ${time("src/storage/sends/sendRouter.ts", "MAX_PAUSE_MS")}`
-  ],
-  [
     "recent senders that a receiver tracks",
     `${count("src/protocol/rules/sends.ts", "MAX_SENDERS")}; additional senders wait`
   ]
@@ -187,14 +183,9 @@ const ofStores = (): ReadonlyArray<Limit> => [
     time("src/protocol/rules/durableNames.ts", "DELETION_RETENTION_MS")
   ],
   [
-    "failovers per node that read the snapshot store",
-    `${count("src/supervisor/takeoverQueue.ts", "PERMITS")} at a time, plus as many for processes with waiting callers`
-  ],
-  [
     "processes that a node wakes for timers and groups",
     `${count("src/storage/names/wakeLimiter.ts", "MAX_CONCURRENT_WAKES")} at a time`
   ],
-  ["names that `stored` reads", `${count("src/storage/names/nameLister.ts", "MAX_PAGE_SIZE")} at a time`],
   ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
 ]
 
@@ -227,7 +218,6 @@ const ofViews = (): ReadonlyArray<Limit> => [
     `${time("adapters/remote/frames.ts", "HEARTBEAT_MS", valueIn("adapters/remote/webSocket.ts", "SILENT_TICKS"))}; ` +
     `a heartbeat comes every ${time("adapters/remote/frames.ts", "HEARTBEAT_MS")}`
   ],
-  ["a part of a large message to a web client", `${count("adapters/web/heartbeats.ts", "PART_LENGTH")} characters`],
   ["the timeout of `allow`", `${time("adapters/web/authorization.ts", "ALLOW_TIMEOUT_MS")}; then \`MailboxFull\``],
   [
     "names in one page of `list`",
@@ -243,7 +233,6 @@ const ofNodes = (): ReadonlyArray<Limit> => [
     `${count("src/services/services.ts", "MAX_LABELS")}, with ` +
     `${count("src/services/services.ts", "MAX_LABEL_CHARACTERS")} characters in all`
   ],
-  ["a message of the handshake", bytes("adapters/websocket/handshake.ts", "MAX_HELLO_BYTES")],
   ["the response of a discovery source", `within ${time("adapters/discovery/combine.ts", "LOOKUP_TIMEOUT_MS")}`],
   [
     "how long a joining node waits for unresponsive members",

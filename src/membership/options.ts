@@ -25,8 +25,10 @@ export interface EngineOptions {
    */
   readonly concurrentMoves?: number | undefined
   /**
-   * The maximum encoded size in bytes of a state that is moved or merged. If the state is larger, the move fails with
-   * `HandoffError` and the process keeps running where it is. Should be the same on all nodes. Default 16 MiB.
+   * The maximum encoded size in bytes of a state that is moved or merged.
+   *
+   * If the state is larger, the move fails with `HandoffError` and the process keeps running where it is. Should be the
+   * same on all nodes. Default 16 MiB.
    *
    * A state that doesn't fit into one frame is sent in chunks. A node buffers up to twice this limit for each peer.
    */
@@ -65,9 +67,10 @@ export interface EngineOptions {
   readonly settleTimeout?: Duration.Input | undefined
   /**
    * How many tombstones of deleted processes the cluster keeps while a node is dead. Tombstones prevent a returning
-   * node from reviving those processes, and each takes about 800 bytes on every node. Above this limit, the cluster
-   * evicts the node that has been dead the longest, and emits `Forgotten`. Should be the same on all nodes. Default
-   * 100,000.
+   * node from reviving those processes, and each takes about 800 bytes on every node.
+   *
+   * Above this limit, the cluster evicts the node that has been dead the longest, and emits `Forgotten`. Should be the
+   * same on all nodes. Default 100,000.
    */
   readonly maxTombs?: number | undefined
   /**
@@ -84,9 +87,10 @@ export interface EngineOptions {
    */
   readonly tombAge?: Duration.Input | undefined
   /**
-   * How long the losing side of a network partition keeps running after its last contact with enough nodes. Applies to
-   * the placements `quorum`, `keepMajority`, `keepOldest` and `downAll`. A higher value tolerates longer stalls, and a
-   * lower value makes failover faster. Must be the same on all nodes. Default 2 seconds.
+   * How long the losing side of a network partition keeps running after its last contact with enough nodes.
+   *
+   * Applies to the placements `quorum`, `keepMajority`, `keepOldest` and `downAll`. A higher value tolerates longer
+   * stalls, and a lower value makes failover faster. Must be the same on all nodes. Default 2 seconds.
    *
    * The processes of a dead node fail over after 1.25 times this duration. With gossip, the default is 4 probe
    * intervals, which is 2 seconds with the `"lan"` preset.
@@ -99,8 +103,10 @@ export interface EngineOptions {
    */
   readonly snapshotBytes?: number | undefined
   /**
-   * The program's memory limit in bytes, measured as in `sworm top`. Above this limit, the node neither starts nor
-   * takes over processes, so `register` uses other nodes or fails with `TooManyProcesses`.
+   * The program's memory limit in bytes, measured as in `sworm top`.
+   *
+   * Above this limit, the node neither starts nor takes over processes, so `register` uses other nodes or fails with
+   * `TooManyProcesses`.
    *
    * The same happens at 85% of the heap limit of Node or Deno (`--max-old-space-size`). `Infinity` disables both
    * checks. Set this option if the runtime has no limit of its own, as on Bun. Requires `Setup` or a socket transport.
@@ -108,8 +114,9 @@ export interface EngineOptions {
    */
   readonly maxMemoryBytes?: number | undefined
   /**
-   * For how long after a membership change a name's new registrar checks with the previous one. The registrar is the
-   * node that serializes the registrations of a name. Default 2 seconds.
+   * For how long after a membership change a name's new registrar checks with the previous one.
+   *
+   * The registrar is the node that serializes the registrations of a name. Default 2 seconds.
    */
   readonly joinGrace?: Duration.Input | undefined
 }

@@ -5,6 +5,7 @@ import { PodDisruptionBudget } from "kubernetes-models/policy/v1"
 import { Service } from "kubernetes-models/v1"
 import { describe, expect, it } from "vitest"
 import { parse } from "yaml"
+import { textOf } from "../../scripts/manual.ts"
 import {
   blocks,
   commands,
@@ -53,10 +54,11 @@ describe("docs/deploy.md", () => {
     for (const image of blocks("dockerfile")) expect(image).toMatch(/^USER [1-9]\d*$/m)
   })
 
-  it("sets the variables of its table in every manifest, with the same addresses", () => {
-    const [table] = /^\| Variable .*?\n\n/ms.exec(page)!
-    const listed = Array.from(table.matchAll(/`([A-Z_]+)`/g), ([, name]) => name!)
-    expect(Object.keys(ofKubernetes).sort()).toEqual([...listed, "SWORM_ADVERTISE"].sort())
+  it("sets the same documented variables in every manifest, with the same addresses", () => {
+    const [table] = /^\| Variable .*?\n\n/ms.exec(textOf("backends"))!
+    expect(Object.keys(ofKubernetes).filter((name) => !table.includes(`\`${name}\``))).toEqual(["HTTP_LISTEN"])
+    expect(page).toContain("`HTTP_LISTEN`")
+    const listed = Object.keys(ofKubernetes).filter((name) => name !== "SWORM_ADVERTISE")
     const expected = {
       ...Object.fromEntries(
         listed.filter((name) => name !== "SWORM_ID").map((name) => [name, ofKubernetes[name] ?? expect.any(String)])

@@ -23,6 +23,7 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
   /**
    * Revokes the lease of a member that is only suspected to be dead: its connection has closed, its port refuses
    * connections, and it has not contacted the store for half a second.
+   *
    * If that member is actually alive behind a rejecting firewall, its reads, side effects and `run` can overlap with
    * those of its successor until the lease would have expired. Durable writes remain fenced. Takes effect only while
    * all members enable it. Default `false`.
