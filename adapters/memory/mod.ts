@@ -115,9 +115,10 @@ export const layer: Layer.Layer<Services> = Layer.unwrap(
 )
 
 /**
- * Provides a single-node cluster for tests. Unlike `layer`, it serializes messages as if each process ran on its own
- * node. A message that can't be sent in a real cluster therefore fails in the test, and a handler can't mutate its
- * caller's objects.
+ * Provides a single-node cluster that, unlike `layer`, serializes messages as if each process ran on its own node. A
+ * message that can't be sent in a real cluster therefore fails, and a handler can't mutate its caller's objects.
+ *
+ * For new tests, use `TestCluster.run` from `@sworm/sworm/testing`.
  *
  * @example
  * ```ts
@@ -144,7 +145,7 @@ export const layer: Layer.Layer<Services> = Layer.unwrap(
  *   Layer.provide(LogLayer),
  *   Layer.provide(Memory.layerTest)
  * )
- * console.log((await Effect.runPromise(Effect.provide(test, App))).reason)
+ * console.log((await Effect.runPromise(Effect.provide(test, App))).code)
  * // prints: Encoding
  * ```
  */
