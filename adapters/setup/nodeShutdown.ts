@@ -12,6 +12,8 @@ const awaitCalls = (calls: Iterable<Fiber.Fiber<unknown, unknown>>): Effect.Effe
 
 export interface NodeShutdown {
   readonly callFibers: FiberSet.FiberSet
+  /** The calls of `node.run`. Unlike a call to a sworm, they may use layers that close before the servers have drained. */
+  readonly runFibers: FiberSet.FiberSet
   readonly streamPullFibers: FiberSet.FiberSet
   readonly accepts: (fibers: FiberSet.FiberSet) => boolean
   /** The scope for calls that begin during the shutdown, because the node's scope would release their resources at once. */
@@ -28,15 +30,15 @@ export interface NodeShutdown {
 export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShutdown> =>
   Effect.gen(function* () {
     const callScope = Scope.makeUnsafe()
-    const [callFibers, streamPullFibers] = yield* Scope.provide(
-      Effect.all([FiberSet.make(), FiberSet.make()]),
+    const [callFibers, runFibers, streamPullFibers] = yield* Scope.provide(
+      Effect.all([FiberSet.make(), FiberSet.make(), FiberSet.make()]),
       callScope
     )
     const [servers, closedFiberSets] = [new Set<ServerDrain>(), new Set<FiberSet.FiberSet>()]
     /** The calls that have already had their time to finish. It is `undefined` until the finalizers begin. */
     let awaitedCalls: ReadonlySet<unknown> | undefined
 
-    const rejectCalls = (): void => void closedFiberSets.add(callFibers).add(streamPullFibers)
+    const rejectCalls = (): void => void closedFiberSets.add(callFibers).add(runFibers).add(streamPullFibers)
     const endStreams = Effect.suspend(() => {
       closedFiberSets.add(streamPullFibers)
       return FiberSet.clear(streamPullFibers)
@@ -47,9 +49,12 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
       yield* Effect.forkIn(Effect.delay(endStreams, FINISH_CALLS_MS), callScope)
       yield* runDrainStep(servers, "finishRequests")
       rejectCalls()
-      yield* awaitCalls([...callFibers].filter((call) => !awaitedCalls?.has(call)))
+      yield* awaitCalls([...callFibers, ...runFibers].filter((call) => !awaitedCalls?.has(call)))
     }))
     const endCalls = yield* Effect.cached(Effect.andThen(drain, Scope.close(callScope, Exit.void)))
+    const endOverdueRuns = Effect.suspend(() =>
+      Fiber.interruptAll([...runFibers].filter((run) => awaitedCalls?.has(run)))
+    )
 
     // A step gets a fiber of its own, so that it doesn't inherit the clock or the uninterruptibility of a finalizer.
     const ifClosing = (step: Effect.Effect<void>): Effect.Effect<void> =>
@@ -57,16 +62,20 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
 
     return {
       callFibers,
+      runFibers,
       streamPullFibers,
       accepts: (fibers) => !closedFiberSets.has(fibers),
       callScope,
       forLayers: { servers, drainIfClosing: ifClosing(endCalls) },
       forCalls: { servers, drainIfClosing: ifClosing(drain) },
-      // If the layers contain no server, none of them has to close before the drain.
-      onStarted: Effect.suspend(() => servers.size > 0 ? Effect.void : Scope.addFinalizer(scope, ifClosing(endCalls))),
+      // If the layers contain no server, none of them has to close before the drain. Otherwise a worker that has had its
+      // time must end first, because its finalizers may need such a layer.
+      onStarted: Effect.suspend(() =>
+        Scope.addFinalizer(scope, ifClosing(servers.size > 0 ? endOverdueRuns : endCalls))
+      ),
       run: Effect.gen(function* () {
         if (servers.size === 0) rejectCalls()
-        const runningCalls = new Set(callFibers)
+        const runningCalls = new Set([...callFibers, ...runFibers])
         yield* awaitCalls(runningCalls)
         awaitedCalls = runningCalls
         yield* Effect.ensuring(Scope.close(scope, Exit.void), ifClosing(endCalls))

@@ -82,7 +82,7 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
   const scope = Scope.makeUnsafe()
   const app = Layer.provideMerge(program, layerOf(setupOptions))
   const shutdown = Effect.runSync(makeNodeShutdown(scope))
-  const { callFibers, streamPullFibers } = shutdown
+  const { callFibers, runFibers, streamPullFibers } = shutdown
   const buildNode = Effect.tap(
     Effect.provideService(Layer.build(app), NodeDrains, shutdown.forLayers),
     shutdown.onStarted
@@ -138,6 +138,7 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
         })
     })
   const [runCall, runStreamPull] = [makePromiseRunner(callFibers), makePromiseRunner(streamPullFibers)]
+  const runEffect = makePromiseRunner(runFibers)
   // If the program has a tracer, each operation gets a span. A promise has no parent span in Effect, but
   // OpenTelemetry's tracer makes the caller's active span the parent of the new span.
   const isTraced = hasTracer(services)
@@ -170,7 +171,7 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
       if (!clients.has(client)) clients.set(client, mapClient(client, convert, (...value) => () => convert(...value)))
       return clients.get(client) as never
     },
-    run: (effect, abort) => runCall("run", effect as Effect.Effect<never>, abort) as never,
+    run: (effect, abort) => runEffect("run", effect as Effect.Effect<never>, abort) as never,
     close
   }
 }

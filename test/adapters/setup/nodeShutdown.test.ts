@@ -29,3 +29,21 @@ it.effect("Calls are accepted until the servers have drained, and each server dr
     yield* run
     expect(steps).toEqual([["notice", true], ["finish", true], ["close", false]])
   }))
+
+it.effect("A worker of `node.run` ends before the layers beside a server close, and a call to a sworm continues", () =>
+  Effect.gen(function* () {
+    const scope = Scope.makeUnsafe()
+    const { callFibers, forLayers, onStarted, run, runFibers } = yield* makeNodeShutdown(scope)
+    const events: Array<string> = []
+    const note = (event: string) => Effect.sync(() => void events.push(event))
+    forLayers.servers.add(stub({ giveNotice: Effect.void, finishRequests: note("server drained") }))
+    yield* Scope.addFinalizer(scope, forLayers.drainIfClosing)
+    yield* Scope.addFinalizer(scope, note("layer closed"))
+    yield* onStarted
+    yield* FiberSet.run(runFibers, Effect.ensuring(Effect.never, note("worker ended")))
+    yield* FiberSet.run(callFibers, Effect.ensuring(Effect.never, note("call ended")))
+    const closing = yield* forkNow(run)
+    yield* TestClock.adjust(5000)
+    yield* Fiber.join(closing)
+    expect(events).toEqual(["worker ended", "layer closed", "server drained", "call ended"])
+  }))
