@@ -200,10 +200,13 @@ const checkedId = (id: string): string => {
   throw invalidInput("id of a timer", id, `a string of at most ${MAX_ID_BYTES} bytes`)
 }
 
-/** Whether a duration, such as one of Luxon or Temporal, has units without a fixed length, which Effect ignores. */
+/**
+ * Whether a duration, such as one of Luxon or Temporal, is lengthened by units without a fixed length, which Effect
+ * ignores. Negative months are harmless, because an overdue timer fires immediately.
+ */
 const hasCalendarUnits = (input: unknown): boolean =>
   typeof input === "object" && input !== null &&
-  ["years", "quarters", "months"].some((unit) => Reflect.get(input, unit))
+  ["years", "quarters", "months"].some((unit) => Reflect.get(input, unit) > 0)
 
 /**
  * Converts a delay or a period to ms, or throws. `NaN` and months are rejected because Effect turns them into zero, with

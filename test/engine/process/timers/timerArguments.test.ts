@@ -52,6 +52,11 @@ it.each<[RegExp, Code]>([
   expect(String(error)).toMatch(message)
 })
 
+it("a delay that ended months ago is accepted, like any other negative delay", async () => {
+  const exit = await (await open()).run((timers) => timers.after("Ring", { months: -2, days: -3 } as never))
+  expect(exit._tag).toBe("Success")
+})
+
 it("a process moves with 64 timers whose ids have the largest size", async () => {
   const { cluster, run } = await open()
   const ids = Array.from({ length: 64 }, (_, n) => `${n}`.padEnd(1024, "x"))
