@@ -204,16 +204,17 @@ export class CastSender {
     const limit = Math.min(MAX_QUEUED, Math.floor(capacity / (1 + (directory.nodeCount?.() ?? 1))))
     for (let failedLookups = 0;; failedLookups++) {
       const queue = this.queues.statusOf(sworm, name)
+      const holder = directory.find(sworm, name)?.section ?? node.section
       if (queue === undefined || queue.casts.size < Math.max(1, limit)) {
         const outcome = Deferred.makeUnsafe<boolean>()
         this.queues.add(sworm, name, { cast, overdueMs: callDeadline, deadlineMs, publisher, outcome })
-        if (queue !== undefined) return true
+        // A lost node may have thousands of members, and a wait for each would stall the publisher until the failover.
+        if (queue !== undefined || connections.isLost(holder)) return true
         return yield* Effect.timeoutOrElse(Deferred.await(outcome), { duration: PUBLISH_WAIT_MS, orElse: () => SENT })
       }
       if (queue.isOverdue || nowMs() >= callDeadline) {
         return this.#drop(cast.outgoing, describeFullQueue(queue.casts.size))
       }
-      const holder = directory.find(sworm, name)?.section ?? node.section
       if (holder !== node.section && !connections.checkOrDial(holder) && nowMs() >= queue.sinceMs + CONNECT_WAIT_MS) {
         return this.#drop(cast.outgoing, describeUnreachable(holder))
       }

@@ -7,12 +7,15 @@ import type { Peer, Transport } from "../../Transport.ts"
 import { RateLimit } from "../../util/time/rateLimit.ts"
 
 const DIAL_EVERY_MS = 100
+const MAX_LOST_NODES = 1000
 /** No call has the number 0, so every release ignores this frame. */
 const EMPTY_FRAME = [CANCEL, 0]
 
 export class ConnectedNodes {
   readonly #transport: Transport
   readonly #sections: Set<SectionId>
+  /** The ids of the nodes whose connection has broken or failed, the most recent one last. */
+  readonly #lostIds = new Set<string>()
   readonly #dialLimit: RateLimit
 
   constructor(transport: Transport, nowMs: () => number) {
@@ -23,10 +26,22 @@ export class ConnectedNodes {
 
   onUp({ boot, id }: Peer): void {
     this.#sections.add(sectionId(id, boot))
+    this.#lostIds.delete(id)
   }
 
   onDown({ boot, id }: Peer): void {
     this.#sections.delete(sectionId(id, boot))
+    this.onUnreachable(id)
+  }
+
+  onUnreachable(id: string): void {
+    this.#lostIds.delete(id)
+    if (this.#lostIds.add(id).size > MAX_LOST_NODES) this.#lostIds.delete(this.#lostIds.values().next().value!)
+  }
+
+  /** Whether a node is disconnected because of a fault, and not only because nothing has been sent to it yet. */
+  isLost(section: SectionId): boolean {
+    return !this.#sections.has(section) && this.#lostIds.has(nodeOf(section))
   }
 
   /**

@@ -150,6 +150,7 @@ export const make = Effect.fnUntraced(function* (
       })
     },
     unreachable: (id) => {
+      connections.onUnreachable(id)
       caller.onNodeLost(id, { _tag: "NotHere" })
       loseStreams(id)
     }

@@ -81,6 +81,24 @@ it("a busy publisher doesn't wait for the lease of a killed node, and the casts 
   })
 }, TIMEOUT_MS)
 
+it("publish doesn't wait for any member on a killed node, and each member gets its cast after the failover", () => {
+  const { Live, News, received } = newsOf()
+  return TestCluster.run(Live, { backend: "etcd" }, function* (cluster) {
+    const news = cluster.client(News, "a")
+    for (const n of range(10)) {
+      yield* news.register(`${n}@c`, Reader, {})
+      yield* news.join(`group ${n}`, `${n}@c`)
+    }
+    yield* cluster.kill("c")
+    yield* cluster.advance(50)
+    const publishAll = News.use((news) =>
+      Effect.forEach(range(10), (n) => news.publish(Reader, `group ${n}`, "Tell", { n }))
+    )
+    expect(yield* cluster.on("a", Effect.timeout(publishAll, 1))).toEqual(Array(10).fill(1))
+    yield* cluster.eventually(Effect.sync(() => expect(received.toSorted()).toEqual(range(10))))
+  })
+}, TIMEOUT_MS)
+
 it("publish wakes a sleeping member without waiting for a test clock", () => {
   const { Live, News, join, received } = newsOf(true)
   const test = Effect.gen(function* () {
