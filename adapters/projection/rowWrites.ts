@@ -47,21 +47,22 @@ export class RowWrites {
     return [name, version, ...fields.valuesOf(row, kinds, isSqlite(this.#sql))]
   }
 
-  #upsertOf(source: Statement.Fragment): Statement.Fragment {
-    const [sql, { nameColumn, table, versionColumn }] = [this.#sql, this.#layout]
+  #upsertOf(source: Statement.Fragment, mayUpdate: Statement.Fragment): Statement.Fragment {
+    const [sql, { nameColumn, table }] = [this.#sql, this.#layout]
     const assignments = this.#columnNames.slice(1).map((column) => sql`${sql(column)} = excluded.${sql(column)}`)
     return sql`INSERT INTO ${sql(table)} AS t (${sql.csv(this.#columnNames.map((column) => sql`${sql(column)}`))})
       ${source} ON CONFLICT (${sql(nameColumn)}) DO UPDATE SET ${sql.csv(assignments)}
-      WHERE coalesce(t.${sql(versionColumn)}, 0) <= excluded.${sql(versionColumn)}`
+      WHERE ${mayUpdate}`
   }
 
   readonly upsert = Effect.fnUntraced(
     { self: this },
     function* (this: RowWrites, all: ReadonlyArray<ProjectedChange<unknown>>) {
-      const [sql, { nameColumn }] = [this.#sql, this.#layout]
+      const [sql, { nameColumn, versionColumn }] = [this.#sql, this.#layout]
+      const isCurrent = sql`coalesce(t.${sql(versionColumn)}, 0) <= excluded.${sql(versionColumn)}`
       for (const changes of Array.chunksOf(all, Math.floor(MAX_PARAMETERS / this.#columnNames.length))) {
         const values = sql.csv(changes.map((change) => sql`${sql.in(this.#valuesOf(change))}`))
-        const written = yield* sql<NameRow>`${this.#upsertOf(sql`VALUES ${values}`)}
+        const written = yield* sql<NameRow>`${this.#upsertOf(sql`VALUES ${values}`, isCurrent)}
           RETURNING CAST(${sql(nameColumn)} AS TEXT) AS name`.unprepared
         // The comparison would find no process for an altered name, such as a UUID in lower case, and would delete its row.
         const names = new Set(changes.map(({ name }) => name))
@@ -88,12 +89,13 @@ export class RowWrites {
 
   /**
    * Fails unless the table can take the projection's rows. Any other table is the wrong one, and must lose no row. The
-   * test writes one of these rows again, with only the projection's columns.
+   * test offers one of these rows again, with only the projection's columns. It updates nothing, because a trigger may
+   * forbid changes to a row that can still be deleted.
    */
   #requireWritable(rows: Statement.Fragment): TableRequest<unknown> {
     const sql = this.#sql
     const columns = sql.csv(this.#columnNames.map((column) => sql`t.${sql(column)}`))
-    return this.#undone(sql`${this.#upsertOf(sql`SELECT ${columns} FROM ${rows} LIMIT 1`)}`.unprepared)
+    return this.#undone(sql`${this.#upsertOf(sql`SELECT ${columns} FROM ${rows} LIMIT 1`, sql`1 = 0`)}`.unprepared)
   }
 
   #hasName(names: ReadonlyArray<string>): Statement.Fragment {

@@ -52,6 +52,19 @@ describe.each(["SQLite", "PostgreSQL"])("a table in %s", (kind) => {
       timeout_ms
     )
 
+  test("loses the row of a deleted process, even if a trigger forbids updates of that row", function* () {
+    yield* create("frozen")
+    yield* query("INSERT INTO frozen VALUES ('a', 1, 1)")
+    const trigger = "CREATE TRIGGER frozen BEFORE UPDATE ON frozen FOR EACH ROW"
+    if (kind === "SQLite") yield* query(`${trigger} BEGIN SELECT RAISE(ABORT, 'frozen'); END`)
+    else {
+      yield* query("CREATE FUNCTION forbid() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'frozen'; END$$")
+      yield* query(`${trigger} EXECUTE FUNCTION forbid()`)
+    }
+    yield* remove("frozen", "a")
+    same(yield* namesIn("frozen"), [])
+  })
+
   test("gets no DELETE if it can't take the projection's rows", function* () {
     const definitions = {
       lacks_field: "name TEXT PRIMARY KEY, version BIGINT, invoice TEXT",
