@@ -22,9 +22,9 @@ const ownPackage: Plugin = { name: "own-package", enforce: "pre", resolveId: (id
  * files itself, which is faster, and is how users load Sworm.
  */
 const TRANSFORMED_FILES = [
-  "test/copies/copies.test.ts",
+  "test/copies/copies.long.test.ts",
   "test/adapters/observe/programFiles.real.test.ts",
-  "test/adapters/setup/routes.test.ts"
+  "test/adapters/setup/routes.long.test.ts"
 ]
 
 /**

@@ -1,5 +1,5 @@
 // Generates docs/options.md from the docstrings of the options and the constants of the source: `node scripts/options.ts`.
-// test/repository/options.test.ts fails if the page is out of date.
+// test/repository/options.long.test.ts fails if the page is out of date.
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"

@@ -1,6 +1,6 @@
-// `node scripts/test.ts [PATH …] [OPTION …]` is `npm test`. It runs the quick suite, or the test files of any suite whose
-// paths contain a PATH. The last line is `N passed, N failed`, with `, N skipped` if there are any.
-//   --suite quick|long|real       that suite
+// `node scripts/test.ts [PATH …] [OPTION …]` is `npm test`. It runs the quick suite with one variant of each scenario, or
+// the test files of any suite whose paths contain a PATH. The last line is `N passed, N failed`, with `, N skipped` if there are any.
+//   --suite quick|long|real       that suite, with all variants
 //   --suite ci                    the tests that `.ci/run` adds to the quick suite
 //   --suite all                   all suites and the simulations, or the selected files on all runtimes
 //   --runtime node|deno|bun|all   the runtime of the tests (default: node)

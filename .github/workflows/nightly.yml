@@ -51,7 +51,7 @@ jobs:
         with:
           node-version: 26
       - run: .ci/newest-effect
-      - run: npm test
+      - run: npm test -- --suite quick
 
   # The test suites need Linux. This job checks only what a new user runs first on the other systems.
   smoke:

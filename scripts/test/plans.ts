@@ -12,6 +12,8 @@ export interface TestStage {
   readonly title: Suite
   readonly runtime: RuntimeName
   readonly files: Files
+  /** Whether each scenario runs in only one of its variants (test/support/variants.ts). */
+  readonly hasOneVariant?: boolean
 }
 
 /** A series of seeds, given as arguments of `scripts/sim.ts`. */

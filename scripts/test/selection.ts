@@ -47,13 +47,13 @@ export const selectTests = (given: ReadonlyArray<string>, allFiles: ReadonlyArra
       return ciPlan(files)
     }
     if (chosenSuite === "all" && runtime === undefined && paths.length === 0) return allPlan(files)
-    const suite = chosenSuite ?? (paths.length === 0 ? "quick" : "all")
+    const isPlain = chosenSuite === undefined && paths.length === 0
+    const suite = isPlain ? "quick" : chosenSuite ?? "all"
     const runtimes: ReadonlyArray<RuntimeName> = runtime === "all" || (runtime === undefined && chosenSuite === "all")
       ? runtimeNames
       : [runtime ?? "node"]
-    return runtimes.flatMap((name) =>
-      stagesOn(name, files.filter((file) => suite === "all" || suiteOf(file) === suite))
-    )
+    const inSuite = files.filter((file) => suite === "all" || suiteOf(file) === suite)
+    return runtimes.flatMap((name) => stagesOn(name, inSuite).map((stage) => ({ ...stage, hasOneVariant: isPlain })))
   }
   return { files, stages: stagesOf(), hasRuntime: runtime !== undefined && runtime !== "all", options }
 }

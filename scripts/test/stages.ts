@@ -42,7 +42,13 @@ export const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<strin
   ])
   const { code } = await run(runtime.command, stage.runtime === "bun" ? ["--bun", ...args] : args, {
     timeout: LIMIT_MS,
-    env: { ...caches, ...colors, SWORM_RESULT: file, SWORM_WORKER_FLAGS: JSON.stringify(workerFlags(stage)) }
+    env: {
+      ...caches,
+      ...colors,
+      ...stage.hasOneVariant ? { SWORM_VARIANTS: "one" } : {},
+      SWORM_RESULT: file,
+      SWORM_WORKER_FLAGS: JSON.stringify(workerFlags(stage))
+    }
   })
   if (!existsSync(file)) return failed("vitest ended without a result")
   const result = JSON.parse(readFileSync(file, "utf8")) as Result

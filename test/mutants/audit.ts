@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const audit = "src/storage/names/ownershipAudit.ts"
-const lostSide = "test/engine/storage/sends/lostSide.test.ts"
+const lostSide = "test/engine/storage/sends/lostSide.long.test.ts"
 
 export const auditMutants: ReadonlyArray<Mutant> = [
   {

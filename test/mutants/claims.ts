@@ -203,7 +203,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "if (convergence?.seenByAll(by.section, version) ?? true) this",
       "if (version > 0) this"
     ),
-    test: ["test/engine/handoff/leftClaims.test.ts", "[H10]"]
+    test: ["test/engine/handoff/leftClaims.long.test.ts", "[H10]"]
   },
   {
     id: "erased-for-prepared",
@@ -320,7 +320,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a prepared copy serves when its source is declared dead, before that has certainly stopped",
     rule: "R4, H20",
     edits: edit("src/supervisor/reconciler.ts", "isGone: sourceMayRun ?", "isGone: sourceMayRun === undefined ?"),
-    test: ["test/engine/handoff/leftClaims.test.ts", "[H20]"]
+    test: ["test/engine/handoff/leftClaims.long.test.ts", "[H20]"]
   },
   {
     id: "wrongly-dead-takes-over",
@@ -359,7 +359,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "released names that wait for a minute are left out of the log",
     rule: "R4",
     edits: edit("src/supervisor/reconciler.ts", "      this.longWaitLog.track(slot)\n", ""),
-    test: ["test/engine/supervisor/longWaitLog.test.ts", "without a quorum are counted in"]
+    test: ["test/engine/supervisor/longWaitLog.long.test.ts", "without a quorum are counted in"]
   },
   {
     id: "sole-copy-locked-out",

@@ -66,7 +66,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       '  if (isAborted && !local.isGone(local.handoffSourceSection!)) return { _tag: "Close" }\n',
       ""
     ),
-    test: ["test/engine/handoff/cancelledMoves.test.ts", "placed by name"]
+    test: ["test/engine/handoff/cancelledMoves.long.test.ts", "placed by name"]
   },
   {
     id: "late-offer-of-a-quorum",
@@ -77,14 +77,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (source.epoch > prepared.epoch || isReleasedElsewhere(source, local)) return true",
       "if (source.epoch > prepared.epoch) return true"
     ),
-    test: ["test/engine/handoff/cancelledMoves.test.ts", "with a quorum"]
+    test: ["test/engine/handoff/cancelledMoves.long.test.ts", "with a quorum"]
   },
   {
     id: "kept-not-said",
     what: "a process that continues from a source's stored state doesn't say so, and an earlier offer replaces it",
     rule: "R6, H7",
     edits: edit("src/supervisor/takeover.ts", "merged: restored?.merged ?? []", "merged: []"),
-    test: ["test/engine/handoff/cancelledMoves.test.ts", "the late instance learns of the running one"]
+    test: ["test/engine/handoff/cancelledMoves.long.test.ts", "the late instance learns of the running one"]
   },
   {
     id: "released-is-orphan",

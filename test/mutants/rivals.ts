@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const bothRegister = "test/engine/process/turns/bothRegister.long.test.ts"
-const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
+const secondCluster = "test/engine/process/turns/secondCluster.long.test.ts"
 
 export const rivalMutants: ReadonlyArray<Mutant> = [
   {

@@ -3,11 +3,11 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const ended = "test/engine/process/turns/ended.test.ts"
 const finalEnds = "test/adapters/etcd/finalDeletions.test.ts"
-const registeredAgain = "test/engine/process/turns/registeredAgain.test.ts"
+const registeredAgain = "test/engine/process/turns/registeredAgain.long.test.ts"
 const reported = "test/engine/process/turns/reported.long.test.ts"
-const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
+const secondCluster = "test/engine/process/turns/secondCluster.long.test.ts"
 const undecodable = "test/engine/process/turns/undecodable.test.ts"
-const unreadStore = "test/engine/process/turns/unreadStore.test.ts"
+const unreadStore = "test/engine/process/turns/unreadStore.long.test.ts"
 
 export const storedMutants: ReadonlyArray<Mutant> = [
   {
@@ -120,7 +120,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "after a long conflict, a state arrives without its answers, timers and sends",
     rule: "rule 1",
     edits: edit("src/supervisor/conflictResolver.ts", "return process.isAtomic ||", "return"),
-    test: ["test/engine/process/turns/slowConflict.test.ts", "takes most of settleTimeout"]
+    test: ["test/engine/process/turns/slowConflict.long.test.ts", "takes most of settleTimeout"]
   },
   {
     id: "late-end-hides",

@@ -4,7 +4,7 @@ import { edit, type Mutant } from "./mutant.ts"
 const tests = "test/engine/storage/names/onStrictBackend.test.ts"
 const wakes = "test/engine/storage/names/strictWakes.test.ts"
 const firstCalls = "test/engine/storage/names/firstCalls.long.test.ts"
-const copied = "test/adapters/etcd/copiedStore.test.ts"
+const copied = "test/adapters/etcd/copiedStore.long.test.ts"
 const beside = "src/storage/names/strictBackendSync.ts"
 
 export const strictNameMutants: ReadonlyArray<Mutant> = [
@@ -145,7 +145,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "epochs may be only a century above the clock, which a store passes after some million revisions",
     rule: "sleep",
     edits: edit("src/protocol/rules/claims.ts", "EPOCH = 9e15", "EPOCH = 3.2e12"),
-    test: ["test/engine/membership/strict/agedStore.test.ts", "processes start, move, fail over"]
+    test: ["test/engine/membership/strict/agedStore.long.test.ts", "processes start, move, fail over"]
   },
   {
     id: "wake-not-forwarded",

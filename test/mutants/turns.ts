@@ -368,7 +368,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the state of a durable name is removed before its end is stored",
     rule: "rule 1",
     edits: edit("src/storage/commit/rowEraser.ts", "return isFinal ?", "return true ?"),
-    test: ["test/engine/process/turns/halfEnded.test.ts", "the name store is unavailable"]
+    test: ["test/engine/process/turns/halfEnded.long.test.ts", "the name store is unavailable"]
   },
   {
     id: "half-turn-stored",
@@ -487,7 +487,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a turn that the store never had is merged with its repetition",
     rule: "timers",
     edits: edit("src/storage/commit/rowWriter.ts", "after !== snapshot.after", "false"),
-    test: ["test/engine/process/turns/abandonedCommits.test.ts", "a turn that reached a replica but not the store"]
+    test: ["test/engine/process/turns/abandonedCommits.long.test.ts", "a turn that reached a replica but not the store"]
   },
   {
     id: "replaced-row-counts-as-merged",
@@ -501,7 +501,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a turn of a holder that never wrote the row is merged with its repetition",
     rule: "timers",
     edits: edit("src/storage/commit/committer.ts", "isRowFirst = mergesConflicts", "isRowFirst = false"),
-    test: ["test/engine/process/turns/abandonedCommits.test.ts", "has registered the name"]
+    test: ["test/engine/process/turns/abandonedCommits.long.test.ts", "has registered the name"]
   },
   {
     id: "run-postpones-timer",

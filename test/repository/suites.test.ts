@@ -64,6 +64,17 @@ describe("the arguments of `npm test`", () => {
     expect(runs.toSorted()).toEqual(expected.split(", ").toSorted())
   })
 
+  it.each([
+    ["", true],
+    ["--runtime bun", true],
+    ["test/a", false],
+    ["--suite quick", false],
+    ["--suite all", false]
+  ])("'%s' runs only one variant of each scenario: %s", (args, expected) => {
+    const stages = select(args).stages.filter((stage) => "files" in stage)
+    expect(new Set(stages.map((stage) => stage.hasOneVariant === true))).toEqual(new Set([expected]))
+  })
+
   it.each(["test/adapters/postgres", "test/postgres"])("'%s' selects the tests of that adapter", (path) => {
     const file = "test/adapters/postgres/one.test.ts"
     expect(selectTests([path], [...some, file]).files).toEqual([file])

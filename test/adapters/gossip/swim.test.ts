@@ -5,6 +5,7 @@ import { isGone, type MemberRecord, overrides, type Status, type Update } from "
 import { Swim, type SwimConfig, type SwimMessage, type SwimOutput } from "../../../adapters/gossip/swim/swim.ts"
 import { decodeSwim, encodeSwim } from "../../../adapters/gossip/frames.ts"
 import { int } from "../../protocol/support.ts"
+import { variants } from "../../support/variants.ts"
 
 const config: SwimConfig = {
   probeIntervalMs: 500,
@@ -200,7 +201,7 @@ const formed = (seed: number, ...ids: ReadonlyArray<string>): Cluster => {
 
 const three = ["a", "b", "c"] as const
 const five = ["a", "b", "c", "d", "e"] as const
-const seeds = [1, 2, 3, 4, 5]
+const seeds = variants([1, 2, 3, 4, 5])
 
 describe("the order of updates about a member", () => {
   it("[P76] at equal incarnations is alive < leaving < suspect < dead < left", () => {

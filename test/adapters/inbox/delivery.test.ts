@@ -4,6 +4,7 @@ import { Effect, Stream } from "effect"
 import { States } from "@sworm/sworm"
 import { declareInbox } from "../../../adapters/inbox/declaration.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
+import { variants } from "../../support/variants.ts"
 import {
   deadLetters,
   good,
@@ -19,58 +20,62 @@ import {
 
 const HOUR_MS = 3_600_000
 
-describe.each(["strict", "gossip"] as const)("an inbox on the %s backend", { timeout: TIMEOUT_MS }, (backend) => {
-  it("delivers messages in order, and ignores their duplicates", async () => {
-    const { get, until } = await openCluster(good, { backend })
-    await get(sendAll("acme", [...idsUpTo(60), ...idsUpTo(61)]))
-    await until(handledBy("acme"), idsUpTo(61))
-  })
+describe.each(variants(["strict", "gossip"] as const, "gossip"))(
+  "an inbox on the %s backend",
+  { timeout: TIMEOUT_MS },
+  (backend) => {
+    it("delivers messages in order, and ignores their duplicates", async () => {
+      const { get, until } = await openCluster(good, { backend })
+      await get(sendAll("acme", [...idsUpTo(60), ...idsUpTo(61)]))
+      await until(handledBy("acme"), idsUpTo(61))
+    })
 
-  it("delivers delayed messages by due time after sleeping, unless they were cancelled", async () => {
-    const { get, pass, until } = await openCluster(good, { backend })
-    await get(
-      Effect.all([
-        send("acme", "second", 101_000),
-        sendAll("acme", ["cancelled", "first"], 100_000),
-        send("acme", "now")
-      ])
-    )
-    await until(inbox.cancel("acme", "now"), "Done")
-    for (const id of ["cancelled", "overtaken"]) assert.strictEqual(await get(inbox.cancel("acme", id)), "Cancelled")
-    await get(send("acme", "overtaken"))
-    await pass(98_000)
-    assert.deepStrictEqual(await get(handledBy("acme")), ["now"])
-    await until(handledBy("acme"), ["now", "first", "second"], 5000)
-  })
+    it("delivers delayed messages by due time after sleeping, unless they were cancelled", async () => {
+      const { get, pass, until } = await openCluster(good, { backend })
+      await get(
+        Effect.all([
+          send("acme", "second", 101_000),
+          sendAll("acme", ["cancelled", "first"], 100_000),
+          send("acme", "now")
+        ])
+      )
+      await until(inbox.cancel("acme", "now"), "Done")
+      for (const id of ["cancelled", "overtaken"]) assert.strictEqual(await get(inbox.cancel("acme", id)), "Cancelled")
+      await get(send("acme", "overtaken"))
+      await pass(98_000)
+      assert.deepStrictEqual(await get(handledBy("acme")), ["now"])
+      await until(handledBy("acme"), ["now", "first", "second"], 5000)
+    })
 
-  it("keeps dead letters until they are retried, cancelled or cleared", async () => {
-    const { deploy, get, log, until } = await openCluster(programOf("good", { retryFor: "1 minute" }), { backend })
-    await get(sendAll("acme", ["1", "poison1", "refuse", "poison2", "2"]))
-    await get(inbox.send("nobody", "Add", { id: "0" }, { id: "0" }))
-    await until(deadLetters, ["0 NotRegistered", "refuse Failed"])
-    await until(deadLetters, ["0 NotRegistered", "poison1 Crashed", "poison2 Crashed", "refuse Failed"], 90_000)
-    assert.include(log(), "is a dead letter (Failed): refused")
-    await deploy(programOf("tolerant"))
-    const retried = Effect.forEach(["poison1", "poison1", "refuse", "1", "unknown"], (id) => inbox.retry("acme", id))
-    assert.deepStrictEqual(await get(retried), [true, false, true, false, false])
-    await get(Effect.all([inbox.cancel("acme", "poison2"), inbox.clear("nobody"), inbox.clear("nobody")]))
-    await until(Effect.all([handledBy("acme"), deadLetters]), [["1", "2", "poison1", "refuse"], []])
-  })
+    it("keeps dead letters until they are retried, cancelled or cleared", async () => {
+      const { deploy, get, log, until } = await openCluster(programOf("good", { retryFor: "1 minute" }), { backend })
+      await get(sendAll("acme", ["1", "poison1", "refuse", "poison2", "2"]))
+      await get(inbox.send("nobody", "Add", { id: "0" }, { id: "0" }))
+      await until(deadLetters, ["0 NotRegistered", "refuse Failed"])
+      await until(deadLetters, ["0 NotRegistered", "poison1 Crashed", "poison2 Crashed", "refuse Failed"], 90_000)
+      assert.include(log(), "is a dead letter (Failed): refused")
+      await deploy(programOf("tolerant"))
+      const retried = Effect.forEach(["poison1", "poison1", "refuse", "1", "unknown"], (id) => inbox.retry("acme", id))
+      assert.deepStrictEqual(await get(retried), [true, false, true, false, false])
+      await get(Effect.all([inbox.cancel("acme", "poison2"), inbox.clear("nobody"), inbox.clear("nobody")]))
+      await until(Effect.all([handledBy("acme"), deadLetters]), [["1", "2", "poison1", "refuse"], []])
+    })
 
-  it("remembers ids until `rememberIds` has passed, and then deletes itself unless it has a dead letter", async () => {
-    const { get, pass, setClocksAhead, until } = await openCluster(good, { backend })
-    await get(Effect.all([sendAll("acme", idsUpTo(40)), sendAll("other", [...idsUpTo(20), "refuse"])]))
-    await until(inbox.cancel("acme", "39"), "Done")
-    await until(deadLetters, ["refuse Failed"])
-    setClocksAhead(23.9 * HOUR_MS)
-    await pass(70_000)
-    await get(sendAll("acme", idsUpTo(40)))
-    setClocksAhead(1.1 * HOUR_MS)
-    await until(inboxNames, ["other"], 120_000)
-    await get(Effect.all([send("acme", "0"), send("other", "0")]))
-    await until(Effect.all([handledBy("acme"), handledBy("other")]), [[...idsUpTo(40), "0"], [...idsUpTo(20), "0"]])
-  })
-})
+    it("remembers ids until `rememberIds` has passed, and then deletes itself unless it has a dead letter", async () => {
+      const { get, pass, setClocksAhead, until } = await openCluster(good, { backend })
+      await get(Effect.all([sendAll("acme", idsUpTo(40)), sendAll("other", [...idsUpTo(20), "refuse"])]))
+      await until(inbox.cancel("acme", "39"), "Done")
+      await until(deadLetters, ["refuse Failed"])
+      setClocksAhead(23.9 * HOUR_MS)
+      await pass(70_000)
+      await get(sendAll("acme", idsUpTo(40)))
+      setClocksAhead(1.1 * HOUR_MS)
+      await until(inboxNames, ["other"], 120_000)
+      await get(Effect.all([send("acme", "0"), send("other", "0")]))
+      await until(Effect.all([handledBy("acme"), handledBy("other")]), [[...idsUpTo(40), "0"], [...idsUpTo(20), "0"]])
+    })
+  }
+)
 
 describe("an inbox", { timeout: TIMEOUT_MS }, () => {
   it("forwards a field that its own node's schema lacks", async () => {

@@ -8,6 +8,7 @@ import * as Inbox from "@sworm/sworm/inbox"
 import * as Setup from "@sworm/sworm/setup"
 import { TestCluster } from "@sworm/sworm/testing"
 import { declareInbox } from "../../../adapters/inbox/declaration.ts"
+import { variants } from "../../support/variants.ts"
 import {
   deadLetters,
   good,
@@ -86,7 +87,7 @@ describe("reschedule", () => {
     }).pipe(onOneNode(Layer.merge(notes.layer, Layer.provide(Notes.layer, code))))
   })
 
-  it.each(TestCluster.backends)(
+  it.each(variants(TestCluster.backends, "postgres"))(
     "outlasts the kill of the inbox's node, on %s",
     (backend) =>
       TestCluster.run(good.layer, { backend }, function* (cluster) {

@@ -5,6 +5,7 @@ import { Index, Process, Sworm } from "@sworm/sworm"
 import * as Projection from "@sworm/sworm/projection"
 import { hashOfSchema } from "../../../adapters/projection/identity.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
+import { variants } from "../../support/variants.ts"
 import { billing, MemoryTable, projectedProgram } from "./billing.ts"
 import { NAMES, withRows } from "./identityFixtures.ts"
 
@@ -16,7 +17,7 @@ const whyNotCaughtUp = Effect.map(
   ({ message }) => message
 )
 
-describe.each(["gossip", "postgres"] as const)("a projection on %s", { timeout: TIMEOUT_MS }, (backend) => {
+describe.each(variants(["gossip", "postgres"] as const))("a projection on %s", { timeout: TIMEOUT_MS }, (backend) => {
   it("rebuilds itself for a new version when all hosts have it, and again after the rollback", () =>
     withRows(backend, function* (cluster, table) {
       const program = times(10, 2).writingTo(table)

@@ -5,12 +5,13 @@ import { Membership, Supervisor } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { TIMEOUT_MS } from "../../engine/support.ts"
 import { Counter, countersOf } from "../../support/counters.ts"
+import { variants } from "../../support/variants.ts"
 
 const { Counters, Live } = countersOf({ durable: true })
 
 const members = Membership.Membership.use(({ members }) => members)
 
-describe.each(TestCluster.backends)("TestCluster on %s", { timeout: TIMEOUT_MS }, (backend) => {
+describe.each(variants(TestCluster.backends, "etcd"))("TestCluster on %s", { timeout: TIMEOUT_MS }, (backend) => {
   it("keeps a durable state through a kill, a stop, and the loss of all nodes", () =>
     TestCluster.run(Live, { backend }, function* (cluster) {
       const counter = cluster.client(Counters).ensure(Counter, "one", {})

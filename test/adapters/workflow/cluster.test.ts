@@ -4,6 +4,7 @@ import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
 import { Activity, DurableClock, DurableDeferred, DurableQueue } from "effect/workflow"
 import { Registry } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
+import { variants } from "../../support/variants.ts"
 import { Approval, approve, Flow, start } from "./clusterFixtures.ts"
 import { KEY, Notes, untilResult, workflowOf } from "./support.ts"
 import { backends, Cluster } from "./world.ts"
@@ -23,7 +24,7 @@ const holderOf = (id: string) =>
 const otherThan = (node: string): string => node === "a" ? "b" : "a"
 const sleeping = (millis: number) => Effect.delay(Effect.succeed(""), millis)
 
-describe.each(backends)("workflows on %s", (backend) => {
+describe.each(variants(backends))("workflows on %s", (backend) => {
   it("run only on nodes that host them, for a client without a store", async () => {
     const cluster = await new Cluster(
       (id) => id === "c" ? "client" : (id === "a" ? Flow : Other as never).toLayer(() => Effect.succeed(id)),

@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Redacted, Schedule, Schema } from "effect"
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow } from "effect/workflow"
+import { variants } from "../../support/variants.ts"
 import { KEY, Notes, untilResult, workflowOf } from "./support.ts"
 import { timeline } from "./timelines.ts"
 import { backends, Cluster } from "./world.ts"
@@ -13,45 +14,50 @@ const Card = Schema.Struct({ key: Schema.String, pin: Schema.Redacted(Schema.Str
 const cardOf = (key: string) => ({ key, pin: Redacted.make("hunter2") })
 const shown = (key: string): string => JSON.stringify({ key, pin: "<redacted>" })
 
-it.each(backends)("a timeline has each step's duration and attempts, across a restart: %s", async (backend) => {
-  const flaky = Effect.flatMap(
-    Activity.CurrentAttempt,
-    (n) => n < 3 ? Effect.fail(`busy ${n}`) : Effect.succeed("paid")
-  )
-  const program = Layer.merge(
-    Child.toLayer(() => notes.step("Pack", Effect.delay(Effect.succeed("packed"), 4000))),
-    Flow.toLayer(Effect.fnUntraced(function* (key) {
-      yield* notes.undoable("Reserve")
-      yield* Activity.retry(notes.step("Charge", Effect.delay(flaky, 2000)), { schedule: Schedule.spaced(1000) })
-      yield* Child.execute(key)
-      return yield* Effect.as(DurableClock.sleep({ name: "Wait", duration: "1 day" }), "done")
-    }))
-  )
-  const cluster = await new Cluster(() => program, { backend, transactions: true }).form("a")
-  const id = await cluster.get("a", Flow.execute(KEY, { discard: true }))
-  const look = (afterMs: number, node = "a") => cluster.get(node, Effect.delay(timeline("Flow", id), afterMs))
-  const current = async (afterMs: number) =>
-    (await look(afterMs)).current.map(({ attempts, kind, outcome }) => `${kind} ${attempts} ${outcome}`)
-  same(await current(4000), ["activity 2 running"])
-  same(await current(6000), ["child 1 running"])
-  same(await current(6000), ["clock 1 waiting"])
-  await cluster.restart("b")
-  await cluster.get("b", Effect.andThen(Flow.interrupt(id), untilResult(Flow, id, "Complete")))
-  const { steps } = await look(0, "b")
-  same(
-    steps.map(({ attempts, endMs, isCompensation, name, outcome, startMs }) =>
-      `${name.split("/")[0]} ${outcome} ${attempts} ${endMs && Math.round((endMs - startMs) / 1000)} ${isCompensation}`
-    ),
-    [
-      "Reserve succeeded 1 0 false",
-      "Charge succeeded 3 8 false",
-      "Child succeeded 1 4 false",
-      "Wait abandoned 1 undefined false",
-      "undo Reserve succeeded 1 0 true"
-    ]
-  )
-  same([steps[1]!.error?.text, steps[1]!.result?.text], ['"busy 2"', '"paid"'])
-})
+it.each(variants(backends))(
+  "a timeline has each step's duration and attempts, across a restart: %s",
+  async (backend) => {
+    const flaky = Effect.flatMap(
+      Activity.CurrentAttempt,
+      (n) => n < 3 ? Effect.fail(`busy ${n}`) : Effect.succeed("paid")
+    )
+    const program = Layer.merge(
+      Child.toLayer(() => notes.step("Pack", Effect.delay(Effect.succeed("packed"), 4000))),
+      Flow.toLayer(Effect.fnUntraced(function* (key) {
+        yield* notes.undoable("Reserve")
+        yield* Activity.retry(notes.step("Charge", Effect.delay(flaky, 2000)), { schedule: Schedule.spaced(1000) })
+        yield* Child.execute(key)
+        return yield* Effect.as(DurableClock.sleep({ name: "Wait", duration: "1 day" }), "done")
+      }))
+    )
+    const cluster = await new Cluster(() => program, { backend, transactions: true }).form("a")
+    const id = await cluster.get("a", Flow.execute(KEY, { discard: true }))
+    const look = (afterMs: number, node = "a") => cluster.get(node, Effect.delay(timeline("Flow", id), afterMs))
+    const current = async (afterMs: number) =>
+      (await look(afterMs)).current.map(({ attempts, kind, outcome }) => `${kind} ${attempts} ${outcome}`)
+    same(await current(4000), ["activity 2 running"])
+    same(await current(6000), ["child 1 running"])
+    same(await current(6000), ["clock 1 waiting"])
+    await cluster.restart("b")
+    await cluster.get("b", Effect.andThen(Flow.interrupt(id), untilResult(Flow, id, "Complete")))
+    const { steps } = await look(0, "b")
+    same(
+      steps.map(({ attempts, endMs, isCompensation, name, outcome, startMs }) =>
+        `${name.split("/")[0]} ${outcome} ${attempts} ${
+          endMs && Math.round((endMs - startMs) / 1000)
+        } ${isCompensation}`
+      ),
+      [
+        "Reserve succeeded 1 0 false",
+        "Charge succeeded 3 8 false",
+        "Child succeeded 1 4 false",
+        "Wait abandoned 1 undefined false",
+        "undo Reserve succeeded 1 0 true"
+      ]
+    )
+    same([steps[1]!.error?.text, steps[1]!.result?.text], ['"busy 2"', '"paid"'])
+  }
+)
 
 it("a timeline shows the values of all kinds of steps without their secrets, and only on request", async () => {
   const typed = { payload: Card, success: Card, error: Card, idempotencyKey: ({ key }: typeof Card.Type) => key }

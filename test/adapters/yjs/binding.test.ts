@@ -4,10 +4,11 @@ import * as Y from "yjs"
 import * as Remote from "@sworm/sworm/remote"
 import * as Yjs from "@sworm/sworm/yjs"
 import { documentOf } from "../../../adapters/yjs/updates.ts"
+import { variants } from "../../support/variants.ts"
 import { Denied, textOf } from "./programs.ts"
 import { NAME, Site } from "./site.ts"
 
-for (const keys of [60, 600]) {
+for (const keys of variants([60, 600])) {
   it(`An editor who returns with ${keys} offline keystrokes uploads them in one call`, async () => {
     const site = await Site.start()
     const [ada, ben] = [await site.open("ada"), await site.open("ben")]

@@ -3,6 +3,7 @@ import { assert, it } from "vitest"
 import * as Y from "yjs"
 import * as Yjs from "@sworm/sworm/yjs"
 import { splitIntoParts } from "../../../adapters/yjs/protocol.ts"
+import { variants } from "../../support/variants.ts"
 import { makeProgram, textOf } from "./programs.ts"
 import { NAME, Site, updatesOf } from "./site.ts"
 import { countEntries, rawSaver } from "./storageFixtures.ts"
@@ -50,7 +51,7 @@ it("Repeated, skipped, misshapen and foreign parts don't corrupt an upload", asy
 
 // ---- the limit
 
-for (const bytes of [30_000, 150_000, 1_000_000]) {
+for (const bytes of variants([30_000, 150_000, 1_000_000])) {
   it(`A paste of ${bytes} bytes beyond the limit is reported and not retried, and an undo saves the later edits`, async () => {
     const site = await Site.start({ program: makeProgram({ maxDocumentBytes: 300_000 }) })
     const ada = await site.open("ada")

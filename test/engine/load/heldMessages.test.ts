@@ -3,13 +3,14 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
+import { variants } from "../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 
 const INIT_MS = 200
 const setups = ["gossip", "strict"].flatMap((backend) => [0, 1, 10].map((capacity) => [backend, capacity] as const))
 
-describe.each(setups)("on %s, with a mailbox of %i", { timeout: TIMEOUT_MS }, (backend, mailboxCapacity) => {
+describe.each(variants(setups))("on %s, with a mailbox of %i", { timeout: TIMEOUT_MS }, (backend, mailboxCapacity) => {
   it.each(["failover", "crash"])(
     "a call that arrives during the init of a restart is handled only after `run` has begun (after a %s)",
     async (event) => {

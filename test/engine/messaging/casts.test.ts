@@ -6,6 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { REORDER_WAIT_MS } from "../../../src/protocol/rules/casts.ts"
 import { dropped, lost } from "../../../src/messaging/calls/droppedCasts.ts"
+import { variants } from "../../support/variants.ts"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Stage, steer, TIMEOUT_MS } from "../support.ts"
 
@@ -280,7 +281,7 @@ describe("[H22] casts while their process moves", () => {
     TIMEOUT_MS
   )
 
-  it.each([1, 2, 3, 4, 5, 6])(
+  it.each(variants([1, 2, 3, 4, 5, 6]))(
     "[H22] casts of three nodes are handled once and in order while the process moves back and forth (seed %i)",
     async (seed) => {
       const cluster = await DiaryCluster.of(["a", "b", "c"], { seed, weather: { delay: { minMs: 1, maxMs: 30 } } })
@@ -332,7 +333,7 @@ describe("[H22] casts while their process moves", () => {
 })
 
 describe("[H22] casts over an unreliable network", () => {
-  it.each([1, 2, 3])(
+  it.each(variants([1, 2, 3]))(
     "[H22] are handled once and in order if frames are repeated and reordered (seed %i)",
     async (seed) => {
       const cluster = await DiaryCluster.of(["a", "b"], { seed })

@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import { TestCluster } from "@sworm/sworm/testing"
+import { variants } from "../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const Reader = Process.make("Reader", {
@@ -29,7 +30,7 @@ const newsOf = (durable = false) => {
   return { News, Live: Layer.provide(News.layer, handlers), join, publish, received }
 }
 
-describe.each(TestCluster.backends)("publish on %s", { timeout: TIMEOUT_MS }, (backend) => {
+describe.each(variants(TestCluster.backends))("publish on %s", { timeout: TIMEOUT_MS }, (backend) => {
   it("keeps the casts to a killed node until the failover, and a later cast doesn't overtake them", () => {
     const { Live, News, join, publish, received } = newsOf()
     return TestCluster.run(Live, { backend }, function* (cluster) {

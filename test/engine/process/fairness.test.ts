@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
+import { variants } from "../../support/variants.ts"
 import * as Tellers from "../storage/sends/tellers.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { Account, AccountCluster, Plain } from "./turns/accounts.ts"
@@ -17,7 +18,7 @@ const loops = <E>(callers: number, rounds: number, call: (caller: number) => Eff
     }
   )
 
-describe.each([[2, 50], [100, 4]])("%i callers that call one process in a loop", (callers, rounds) => {
+describe.each(variants([[2, 50], [100, 4]]))("%i callers that call one process in a loop", (callers, rounds) => {
   it.each([["no", Plain], ["eachCall", Account]] as const)(
     "don't starve a remote call or a timer, with %s snapshots",
     async (_, type) => {

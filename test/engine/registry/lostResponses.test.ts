@@ -1,5 +1,6 @@
 /** Registrations whose response was lost may have succeeded, and later responses must not deny that. */
 import { assert, describe, it } from "@effect/vitest"
+import { variants } from "../../support/variants.ts"
 import { EngineCluster, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
@@ -18,7 +19,7 @@ const deaf = async (seed: number) => {
 }
 
 describe("[H12] a registration whose response is lost", () => {
-  it.each([1, 2, 3, 4])(
+  it.each(variants([1, 2, 3, 4]))(
     "[H12] isn't rejected because of a deleted registration that its caller still sees (seed %i)",
     async (seed) => {
       const { name, cluster } = await deaf(seed)
@@ -33,7 +34,7 @@ describe("[H12] a registration whose response is lost", () => {
     TIMEOUT_MS
   )
 
-  it.each([1, 2, 3, 4])(
+  it.each(variants([1, 2, 3, 4]))(
     "[H12] fails with NameTaken if the name was taken all along, even if the coordinating node dies (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed)
@@ -50,7 +51,7 @@ describe("[H12] a registration whose response is lost", () => {
     TIMEOUT_MS
   )
 
-  it.each([1, 2, 3, 4])(
+  it.each(variants([1, 2, 3, 4]))(
     "[H12] returns the process that it has created if the coordinating node can be asked again (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed)
@@ -82,7 +83,7 @@ const unanswered = async (seed: number) => {
 }
 
 describe("[R2] an unregistration whose responses are lost", () => {
-  it.each([1, 2, 3, 4])(
+  it.each(variants([1, 2, 3, 4]))(
     "[R2] succeeds once its caller learns from other nodes that the registration has ended (seed %i)",
     async (seed) => {
       const { asking, name, cluster } = await unanswered(seed)

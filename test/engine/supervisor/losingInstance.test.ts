@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Supervisor, Sworm } from "@sworm/sworm"
+import { variants } from "../../support/variants.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
@@ -60,7 +61,7 @@ const twice = async (seed: number) => {
 }
 
 describe("[H18] the instance that loses a conflict", () => {
-  it.each([1, 2, 3])(
+  it.each(variants([1, 2, 3]))(
     "hands its state over through a third node if it can't reach the winner's node (seed %i)",
     async (seed) => {
       const { lost, cluster } = await twice(seed)

@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Stream } from "effect"
 import { Placement, Supervisor } from "@sworm/sworm"
+import { variants } from "../../support/variants.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
@@ -41,7 +42,7 @@ const away = async (onReturn: "register" | "stop", seed: number) => {
 }
 
 describe("[H24] a node that returns after all others have evicted it", () => {
-  it.each([1, 2, 3])(
+  it.each(variants([1, 2, 3]))(
     "keeps the processes that no other node has, and stops the rest, if `onReturn` is `register` (seed %i)",
     async (seed) => {
       const { returned, cluster } = await away("register", seed)
@@ -57,7 +58,7 @@ describe("[H24] a node that returns after all others have evicted it", () => {
     TIMEOUT_MS
   )
 
-  it.each([1, 2])("stops all its processes if `onReturn` is `stop` (seed %i)", async (seed) => {
+  it.each(variants([1, 2]))("stops all its processes if `onReturn` is `stop` (seed %i)", async (seed) => {
     const { returned, cluster } = await away("stop", seed)
     assert.sameMembers([...cluster.names("a")], ["kept@c"])
     assert.deepStrictEqual(cluster.running("c"), [])
@@ -65,7 +66,7 @@ describe("[H24] a node that returns after all others have evicted it", () => {
   }, TIMEOUT_MS)
 })
 
-it.each([1, 2, 3])(
+it.each(variants([1, 2, 3]))(
   "[R11] [H25] processes that an evicted node left waiting for a host are started by the next host (seed %i)",
   async (seed) => {
     const settingsOf = (id: string) => ({ ...settings, labels: { role: id.startsWith("w") ? "worker" : "asker" } })

@@ -2,6 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { vi } from "vitest"
+import { variants } from "../../../support/variants.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { protocols, until } from "../virtual/wire.ts"
 import { historyOf, outcomeOf, serveSite, statusOf, untilAll } from "./site.ts"
@@ -205,7 +206,7 @@ describe("a page's socket", () => {
     )
   }
 
-  for (const count of [4, 40]) {
+  for (const count of variants([4, 40])) {
     itVirtual(`is replaced once when ${count} stores lose access`, () =>
       Effect.gen(function* () {
         const { Api, connect, rules, Said, setCookie, wire } = yield* serveSite("websocket")

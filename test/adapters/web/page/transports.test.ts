@@ -2,13 +2,14 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Effect } from "effect"
 import type { ClientPlatform } from "../../../../adapters/remote/platform.ts"
+import { variants } from "../../../support/variants.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { historyOf, outcomeOf, serveSite, untilAll } from "./site.ts"
 
 const headers = { authorization: "ada" }
 
 describe("the shared HTTP stream", () => {
-  for (const count of [6, 60]) {
+  for (const count of variants([6, 60])) {
     itVirtual(
       `carries ${count} views in one request, and is the only open request after a reconnect`,
       () =>

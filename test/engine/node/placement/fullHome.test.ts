@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
+import { variants } from "../../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 
@@ -21,7 +22,9 @@ const code = Lamps.toLayer(Lamp, {
   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
 })
 
-describe.each(["gossip", "strict"])("a process whose home is out of memory: %s", { timeout: TIMEOUT_MS }, (backend) => {
+describe.each(variants(["gossip", "strict"], "strict"))("a process whose home is out of memory: %s", {
+  timeout: TIMEOUT_MS
+}, (backend) => {
   /** Starts three nodes, and calls the process once. Its home is "b", and after that "a". */
   const open = async () => {
     const fullNodes = new Set<string>()

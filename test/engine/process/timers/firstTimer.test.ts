@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import { variants } from "../../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 
@@ -53,7 +54,7 @@ const EACH_CALL: typeof DURABLE = [
 const ALL: typeof DURABLE = [...EACH_CALL, ["periodic snapshots", { snapshot: { every: "1 minute" } }, {}]]
 
 describe("a timer that init sets at the first start of a process", { timeout: TIMEOUT_MS }, () => {
-  it.each(ALL)("fires once if it comes due during a failover (%s)", async (_, storage, options) => {
+  it.each(variants(ALL))("fires once if it comes due during a failover (%s)", async (_, storage, options) => {
     const { cluster, facts, finalCharges, register } = await shopOn(storage, options)
     await register()
     await cluster.pass(DELAY_MS - 100)
@@ -62,14 +63,17 @@ describe("a timer that init sets at the first start of a process", { timeout: TI
     assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
   })
 
-  it.each(EACH_CALL)("commits once if its first attempt crashes the process (%s)", async (_, storage, options) => {
-    const { facts, finalCharges, register } = await shopOn(storage, options)
-    facts.crashesLeft = 1
-    await register()
-    assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
-  })
+  it.each(variants(EACH_CALL))(
+    "commits once if its first attempt crashes the process (%s)",
+    async (_, storage, options) => {
+      const { facts, finalCharges, register } = await shopOn(storage, options)
+      facts.crashesLeft = 1
+      await register()
+      assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
+    }
+  )
 
-  it.each(DURABLE)(
+  it.each(variants(DURABLE))(
     "causes the first state to be stored in the same transaction as the registration (%s)",
     async (_, storage, options) => {
       const { cluster, facts, finalCharges } = await shopOn(storage, options)
@@ -81,7 +85,7 @@ describe("a timer that init sets at the first start of a process", { timeout: TI
     }
   )
 
-  it.each(DURABLE)(
+  it.each(variants(DURABLE))(
     "costs one commit for each of 10 or 100 registrations (%s)",
     async (_, storage, options) => {
       for (const count of [10, 100]) {

@@ -5,6 +5,7 @@ import { KeyValueStore } from "effect/persistence"
 import { Rpc } from "effect/rpc"
 import { Fenced, Process, Sworm, SwormError } from "@sworm/sworm"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
+import { variants } from "../../../support/variants.ts"
 import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
@@ -116,7 +117,7 @@ describe(
       assert.deepStrictEqual(await ops("b"), ["before", "c", "c", "a", "b", "c"])
     })
 
-    it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    it.each(variants([1, 2, 3, 4, 5, 6, 7, 8]))(
       "whatever both write, the store has what was acknowledged (seed %i)",
       async (seed) => {
         const random = seededRandom(seed)

@@ -3,9 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { transactionsOf } from "../../../../src/model/rows/transactions.ts"
 import { endedRow } from "../../../../src/protocol/rules/rows.ts"
 import { encodeRow } from "../../../../src/protocol/wire/rows.ts"
+import { variants } from "../../../support/variants.ts"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-describe.each(backends)("on the %s backend", (backend) => {
+describe.each(variants(backends))("on the %s backend", (backend) => {
   it("a delayed deletion of data doesn't affect the next registration", async () => {
     const carts = await openCarts({ backend, hasRun: false, ids: ["a", "b"], isOneStore: false })
     const { cluster } = carts

@@ -1,9 +1,10 @@
 // A lease doesn't end a life while its renewals can't succeed.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { variants } from "../../../support/variants.ts"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-describe.each(backends)("the lease of a durable process, on %s,", (backend) => {
+describe.each(variants(backends))("the lease of a durable process, on %s,", (backend) => {
   it("is extended by renewals that were queued during a failed move", async () => {
     const { call, cluster, register, sides } = await openCarts({ backend })
     await register("a", "ada", 2000)

@@ -6,6 +6,7 @@ import { highestLifeNumber } from "../../../../src/protocol/rules/lives.ts"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
+import { variants } from "../../../support/variants.ts"
 import { backends, type Carts, LEASE_MS, NAME, openCarts } from "./carts.ts"
 import { withEndedCopy } from "./deletedInstance.ts"
 
@@ -31,7 +32,7 @@ const writesOf = async (
   return writes
 }
 
-describe.each(backends)("on the %s backend", (backend) => {
+describe.each(variants(backends))("on the %s backend", (backend) => {
   it("each new registration of a name gets a higher sequence number, in both the name store and the snapshot store", async () => {
     const carts = await openCarts({ backend })
     for (let before = 0, count = 0; count < 3; count++) {

@@ -3,6 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
+import { variants } from "../../../support/variants.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 
 describe.each([["with a state", Schema.Null], ["without a state", undefined]])("a durable process (%s)", (_, state) => {
@@ -33,7 +34,7 @@ describe.each([["with a state", Schema.Null], ["without a state", undefined]])("
       Layer.provide(layer, Setup.layer({ database: ":memory:" }))
     ))
 
-  it.each(["gossip", "strict"])(
+  it.each(variants(["gossip", "strict"]))(
     "is listed with its latest registration changes even if the name store is slow (%s)",
     async (backend) => {
       const strict = () => backend === "strict" ? { sleepingNames: true } : undefined

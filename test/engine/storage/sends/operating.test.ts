@@ -4,6 +4,7 @@ import { Effect } from "effect"
 import { Membership } from "@sworm/sworm"
 import { conditionsOf, obstaclesInReports } from "../../../../adapters/observe/conditions.ts"
 import { type NodeInternals, nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
+import { variants } from "../../../support/variants.ts"
 import { backends, Tellers } from "./tellers.ts"
 
 const [ADA, BO] = ["ada@a", "bo@b"]
@@ -23,7 +24,7 @@ const waiting = async (bank: Tellers, id: string): Promise<string> => {
   return conditionsOf(obstaclesInReports(conditions)).map(({ text }) => text).join("|")
 }
 
-describe.each(backends)("on %s, inspecting a sender from another node", (backend) => {
+describe.each(variants(backends))("on %s, inspecting a sender from another node", (backend) => {
   it("lists the pending sends, up to a limit, and reports them until they are gone", async () => {
     const bank = await new Tellers(backend).open(["a", "b", "c"], ADA, BO)
     await bank.do("c", BO, `>${ADA} +first`)

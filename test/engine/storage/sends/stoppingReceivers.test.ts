@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Rules from "../../../../src/protocol/rules/sends.ts"
 import { receiptFormat } from "../../../../src/protocol/wire/sends.ts"
+import { variants } from "../../../support/variants.ts"
 import { ADA, BO, CY, openAlone, Tellers } from "./tellers.ts"
 
 /** Lets each process take its step and stop, all at the same time, and waits until all are deleted. */
@@ -21,7 +22,7 @@ describe("stopping processes whose sends have the `start` option", () => {
     assert.deepStrictEqual([bank.count("+1"), bank.told("SendReturned")], [2, 0])
   })
 
-  it.each([1, 2, 3])(
+  it.each(variants([1, 2, 3]))(
     "don't deadlock if %i of them send in a cycle, and a send from outside the cycle is delivered",
     async (size) => {
       const names = [ADA, BO, CY].slice(0, size)

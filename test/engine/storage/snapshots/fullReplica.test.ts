@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
+import { variants } from "../../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 
@@ -19,7 +20,7 @@ const code = Lamps.toLayer(Lamp, {
   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
 })
 
-describe.each(["gossip", "strict"])(
+describe.each(variants(["gossip", "strict"]))(
   "a periodic snapshot whose only replica node has no room (%s)",
   { timeout: TIMEOUT_MS },
   (backend) => {

@@ -4,6 +4,7 @@ import { Effect } from "effect"
 import { SnapshotStore } from "@sworm/sworm"
 import { ITEMS } from "../../../../src/model/rows/transactions.ts"
 import { formatStoreLog, parseStoreLog } from "../../../../src/storage/snapshots/storeIdentity.ts"
+import { variants } from "../../../support/variants.ts"
 import { open } from "../indexes/cluster.ts"
 import { indexed, listed } from "../indexes/twins.ts"
 
@@ -26,7 +27,7 @@ const withLostTicketOfB = async (backend: "strict" | "gossip") => {
   return { ...cluster, assertShared }
 }
 
-it.each([["strict", "a"], ["strict", "b"], ["gossip", "a"], ["gossip", "b"]] as const)(
+it.each(variants([["strict", "a"], ["strict", "b"], ["gossip", "a"], ["gossip", "b"]] as const))(
   "hosts still detect that they share a store after it has lost the marker that a node wrote (%s, %s restarts)",
   async (backend, id) => {
     const { assertShared, join, leave } = await withLostTicketOfB(backend)
