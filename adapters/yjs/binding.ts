@@ -64,6 +64,9 @@ const FIRST_RETRY_MS = 250
 const MAX_RETRY_MS = 5000
 /** A client that the server has rejected, for example for an expired token, asks less often. */
 const MAX_REJOIN_MS = 30_000
+/** An edit for which the server had no memory is uploaded again rarely, because it is large and may never fit. */
+const FIRST_MEMORY_RETRY_MS = 5000
+const MAX_MEMORY_RETRY_MS = 300_000
 const CLOSE_TIMEOUT_MS = 20_000
 
 class DocumentBinding {
@@ -89,6 +92,8 @@ class DocumentBinding {
   #error: unknown
   /** Whether the server would reject the unsaved edits again. A deletion, a new snapshot or `retry` may change that. */
   #isRejected = false
+  #memoryRetryMs = FIRST_MEMORY_RETRY_MS
+  #memoryRetryTimer: ReturnType<typeof setTimeout> | undefined
   #closing: Promise<boolean> | undefined
   /** These functions end the current wait of `#run`, for work and for the next attempt. */
   #wake: (() => void) | undefined
@@ -177,6 +182,7 @@ class DocumentBinding {
       if (edits.confirm()) break
     }
     if (!this.#hasEnded) this.#error = undefined
+    this.#memoryRetryMs = FIRST_MEMORY_RETRY_MS
     return true
   }
 
@@ -191,8 +197,19 @@ class DocumentBinding {
       // The user may have deleted the cause of the rejection while the request was running.
       if (this.#edits.mayHaveShrunk) this.#downloads.isLoadDue = true
       else this.#isRejected = true
+      if (error.isOutOfMemory === true) this.#retryWhenMemoryMayBeFree()
     }
     return false
+  }
+
+  /** Unlike `maxDocumentBytes`, a lack of memory can pass without any change of the document. */
+  #retryWhenMemoryMayBeFree(): void {
+    this.#memoryRetryTimer ??= setTimeout(() => {
+      this.#memoryRetryTimer = undefined
+      this.#memoryRetryMs = Math.min(MAX_MEMORY_RETRY_MS, 2 * this.#memoryRetryMs)
+      this.#isRejected = false
+      this.#wake?.()
+    }, this.#memoryRetryMs)
   }
 
   #pause(failures: number, maxMs: number): Promise<void> {
@@ -260,6 +277,7 @@ class DocumentBinding {
     if (this.#hasEnded) return
     this.#error = error
     this.#lifetime.abort()
+    clearTimeout(this.#memoryRetryTimer)
     this.#skipPause?.()
     this.#onChange()
   }

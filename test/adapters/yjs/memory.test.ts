@@ -67,8 +67,22 @@ it("A node whose heap is nearly full accepts keystrokes, and a large edit once i
   ben.text.insert(0, "a")
   await site.synchronized(ben)
   site.heap.usedBytes = 0
-  ada.binding.retry()
   await site.synchronized(ada, ben)
+})
+
+it("An edit that never fits into the heap is uploaded less and less often, and not after the binding has ended", async () => {
+  const site = await startWithHeap(2_000_000)
+  const ada = await site.open("ada")
+  const countSaves = (): number => site.tags.filter((tag) => tag === "Save").length
+  ada.doc.getArray("rows").push(rowsOf(400))
+  await site.until("the error shows", isOutOfMemory(ada))
+  const before = countSaves()
+  await site.pass(25_000)
+  assert.strictEqual(countSaves() - before, 2)
+  assert.isTrue(isOutOfMemory(ada)())
+  assert.isFalse(await site.settle(ada.binding.close()))
+  await site.pass(25_000)
+  assert.strictEqual(countSaves() - before, 2)
 })
 
 it("The estimate counts values within values, and stays below its bound for the densest updates", () => {
