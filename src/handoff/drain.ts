@@ -129,7 +129,7 @@ export class Drainer {
     const movable: Array<LocalProcess> = []
     let isWaiting = false
     for (const process of this.#core.parts.processes.all()) {
-      if (!process.isMovable && !process.isPaused) isWaiting = true
+      if (!process.isMovable && !process.lifecycle.isDown) isWaiting = true
       else if (this.#reasonToNeverMove(process) !== undefined) continue
       else if (this.#core.quorum.awaitsDeadMembers(process.hosted)) isWaiting = true
       else if (this.#pickTarget(drain, process) !== undefined) movable.push(process)

@@ -84,8 +84,11 @@ interface Stop {
    * limit may delete it.
    */
   mustNotEnd?: boolean
-  /** Whether the restart is waiting for its backoff or its pause. */
-  awaitsRestart?: boolean
+  /**
+   * What a restart is doing, once the old instance has closed: it waits for its backoff or its pause, or it runs
+   * `acquire` and `init`.
+   */
+  restartPhase?: "waiting" | "starting"
   /** The state and other data that a move or a shutdown has captured for the next instance. */
   finalImage?: Checkpoint | undefined
   /**
@@ -184,7 +187,11 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   get awaitsRestart(): boolean {
-    return this.#currentStop?.awaitsRestart === true
+    return this.#currentStop?.restartPhase === "waiting"
+  }
+
+  get isDown(): boolean {
+    return this.#currentStop?.restartPhase !== undefined
   }
 
   get refusal(): Exit.Exit<never, CallError> | undefined {
@@ -577,12 +584,12 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       }
       for (let isFollowing = stop.reason === "Followed";; countsTowardsLimit = true, isFollowing = false) {
         const budget = this.#restartBudget ??= new RestartBudget()
-        stop.awaitsRestart = true
+        stop.restartPhase = "waiting"
         if (countsTowardsLimit && !(yield* budget.allow(process.options, process.nowMs()))) {
           if (mayDelete && process.hosted.names !== "durable") return owner.ended(process, "GivenUp", crashDetail)
           yield* this.#pause(stop, budget, crashDetail)
         }
-        stop.awaitsRestart = false
+        stop.restartPhase = "starting"
         const epoch = this.#currentStop === stop ? owner.renew(process, isFollowing) : undefined
         if (epoch === undefined) return
         process.raiseEpoch(epoch)
@@ -616,12 +623,14 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   /**
-   * Freezes a process that is paused after too many crashes, so that it can move with the state from which it would
-   * restart. If the move fails, the process restarts on this node.
+   * Freezes a process that is down, so that it can move with the state from which it would restart. The move can't wait
+   * for the restart, which may never succeed. If the move fails, the process restarts on this node.
    */
-  freezePaused(): boolean {
+  freezeIfDown(): boolean {
+    if (!this.isDown) return false
     const process = this.#process
-    const epoch = this.refusal === undefined ? undefined : process.owner.renew(process, false)
+    // A start that has begun has already renewed the claim.
+    const epoch = this.awaitsRestart ? process.owner.renew(process, false) : process.epoch
     if (epoch === undefined) return false
     this.#startFiber?.interruptUnsafe()
     process.raiseEpoch(epoch)

@@ -13,7 +13,7 @@
  * | `frozen`                                 | the status before   | that operation has left the process on this node           |
  * | `running`, `passive`, `waking`, `frozen` | `restarting`        | it has crashed or ended by itself, or follows one that did |
  * | `restarting`                             | `running`           | it has started                                             |
- * | `restarting`                             | `frozen`            | it is moved during a pause                                 |
+ * | `restarting`                             | `frozen`            | it is moved before it has started                          |
  * | any                                      | `closed`            | it ends here, for good                                     |
  */
 import type { Effect, Exit } from "effect"
@@ -154,6 +154,11 @@ export interface LifecycleFacts {
   holdStream(): Effect.Effect<void>
   /** Whether the process is in its backoff or its pause, where it has been rolled back and runs no code. */
   readonly awaitsRestart: boolean
+  /**
+   * Whether the process has been rolled back for a restart, and has not started again yet. That can last for hours, for
+   * example while the device that `acquire` connects to is offline.
+   */
+  readonly isDown: boolean
   /** The reply to all messages while the process pauses after too many crashes. */
   readonly refusal: Exit.Exit<never, unknown> | undefined
   /** Called when the last running handler has been answered. */

@@ -134,7 +134,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       ...settling,
       ...settling,
       () => process.lifecycle.restartForLink(),
-      () => process.lifecycle.freezePaused(),
+      () => process.lifecycle.freezeIfDown(),
       () => process.lifecycle.reset(),
       // a caller may end the process while it gets its answer
       () => receiveBatch(process, () => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),
