@@ -733,7 +733,8 @@ export class ProcessSnapshots {
 
   /** Takes the snapshot that `schedule` has requested, when its time has come. */
   takeScheduled(): Effect.Effect<void> {
-    if (!this.#hasSchedule) return Effect.void
+    // A process that is down has no changes, but it has to replace the replicas that it loses meanwhile.
+    if (!this.#hasSchedule && !this.#process.lifecycle.isDown) return Effect.void
     // A frozen process takes the snapshot only while it waits for its streams or `run`. Before that, a handler may be
     // half done, and afterwards a move or a merge owns the state.
     const { step } = this.#process.lifecycle

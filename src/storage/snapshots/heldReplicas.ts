@@ -6,7 +6,7 @@ import type { Core } from "../../node/core.ts"
 import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
-import { nodeOf } from "../../protocol/rules/ids.ts"
+import { nodeOf, sectionId } from "../../protocol/rules/ids.ts"
 import { includesState, isNewer, type Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
@@ -45,7 +45,8 @@ export class HeldReplicas {
     const { requests } = core.parts
     requests.answer(
       Method.keep,
-      ({ name, snapshot, sworm }) => Effect.sync(() => this.#onSnapshot(sworm, name, snapshot))
+      ({ name, snapshot, sworm }, from) =>
+        Effect.sync(() => this.#onSnapshot(sworm, name, snapshot, sectionId(from.id, from.boot) !== snapshot.holder))
     )
     requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
     requests.answer(Method.patchParts, (body) => Effect.sync(() => this.#onPatch(body)))
@@ -55,7 +56,11 @@ export class HeldReplicas {
     )
   }
 
-  #onSnapshot(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {
+  /**
+   * Holds a snapshot from the process's node, or from a replica that is leaving. The latter may be the only copy of a
+   * state whose failover keeps failing, and each of those attempts has made this node promise a higher epoch.
+   */
+  #onSnapshot(sworm: string, name: string, snapshot: Snapshot, isFromReplica = false): ReplicaReply {
     const { directory } = this.#core.parts
     const { claims: [topClaim], deletedEpoch } = directory.view(sworm, name)
     const isSuperseded = topClaim !== undefined && !directory.isGone(topClaim.section) &&
@@ -63,7 +68,7 @@ export class HeldReplicas {
     if (isSuperseded || snapshot.epoch <= deletedEpoch) return { outcome: "superseded", promised: 0 }
     if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return { outcome: "full", promised: 0 }
     const key = keyOf(sworm, name)
-    const result = this.table.put(key, snapshot)
+    const result = isFromReplica ? this.table.inherit(key, snapshot) : this.table.put(key, snapshot)
     if (result === "full") return { outcome: "full", promised: 0 }
     const promised = this.table.promised(key)
     return result === "stale" && promised > snapshot.epoch
