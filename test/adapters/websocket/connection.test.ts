@@ -1,5 +1,6 @@
 import { expect, it, vi } from "@effect/vitest"
 import { Buffer } from "node:buffer"
+import { setImmediate } from "node:timers/promises"
 import { BATCH_BYTES, Connection, lend, unpack } from "../../../adapters/websocket/connection.ts"
 
 const setUp = (maxBufferedBytes = Infinity) => {
@@ -31,6 +32,19 @@ it("Protocol frames overtake user frames, and are counted with their headers", a
   await Promise.resolve()
   expect([messages, connection.waitingBytes]).toEqual([[[2, 1]], 0])
   expect(countSent.mock.calls).toEqual([["user", 6], ["protocol", 7]])
+})
+
+it("An idle connection sends in a microtask, and the other frames of that iteration share one message", async () => {
+  const { connection, messages } = setUp()
+  const sendAndRunMicrotasks = async (channel: number): Promise<void> => {
+    connection.send(channel, bytes(1), "user")
+    await Promise.resolve()
+  }
+  for (const channel of [1, 2, 3]) await sendAndRunMicrotasks(channel)
+  expect(messages).toEqual([[1]])
+  await setImmediate()
+  await sendAndRunMicrotasks(4)
+  expect(messages).toEqual([[1], [2, 3], [4]])
 })
 
 it.each([
