@@ -1,6 +1,7 @@
 /**
  * Closes a node of `Setup.start`. Finalizers run in their usual order, so that a program can deregister its web server
- * before that server drains. The first web server or sworm to close drains all servers, and calls work until then.
+ * before that server drains. The first web server or sworm to close drains all servers, and calls to sworms work until
+ * then. `node.run` can use any of the program's layers, so it works only until those layers begin to close.
  */
 import { Effect, Exit, Fiber, FiberSet, Scope } from "effect"
 import { type DrainingNode, runDrainStep, type ServerDrain } from "../../src/util/serverDrains.ts"
@@ -12,7 +13,7 @@ const awaitCalls = (calls: Iterable<Fiber.Fiber<unknown, unknown>>): Effect.Effe
 
 export interface NodeShutdown {
   readonly callFibers: FiberSet.FiberSet
-  /** The calls of `node.run`. Unlike a call to a sworm, they may use layers that close before the servers have drained. */
+  /** The calls of `node.run`. */
   readonly runFibers: FiberSet.FiberSet
   readonly streamPullFibers: FiberSet.FiberSet
   readonly accepts: (fibers: FiberSet.FiberSet) => boolean
@@ -39,6 +40,8 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
     let awaitedCalls: ReadonlySet<unknown> | undefined
 
     const rejectCalls = (): void => void closedFiberSets.add(callFibers).add(runFibers).add(streamPullFibers)
+    const awaitNewCalls = (...sets: ReadonlyArray<FiberSet.FiberSet>): Effect.Effect<unknown> =>
+      awaitCalls(sets.flatMap((calls) => [...calls]).filter((call) => !awaitedCalls?.has(call)))
     const endStreams = Effect.suspend(() => {
       closedFiberSets.add(streamPullFibers)
       return FiberSet.clear(streamPullFibers)
@@ -49,12 +52,14 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
       yield* Effect.forkIn(Effect.delay(endStreams, FINISH_CALLS_MS), callScope)
       yield* runDrainStep(servers, "finishRequests")
       rejectCalls()
-      yield* awaitCalls([...callFibers, ...runFibers].filter((call) => !awaitedCalls?.has(call)))
+      yield* awaitNewCalls(callFibers, runFibers)
     }))
     const endCalls = yield* Effect.cached(Effect.andThen(drain, Scope.close(callScope, Exit.void)))
-    const endOverdueRuns = Effect.suspend(() =>
-      Fiber.interruptAll([...runFibers].filter((run) => awaitedCalls?.has(run)))
-    )
+    const endRuns = Effect.gen(function* () {
+      closedFiberSets.add(runFibers)
+      yield* awaitNewCalls(runFibers)
+      yield* FiberSet.clear(runFibers)
+    })
 
     // A step gets a fiber of its own, so that it doesn't inherit the clock or the uninterruptibility of a finalizer.
     const ifClosing = (step: Effect.Effect<void>): Effect.Effect<void> =>
@@ -68,11 +73,8 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
       callScope,
       forLayers: { servers, drainIfClosing: ifClosing(endCalls) },
       forCalls: { servers, drainIfClosing: ifClosing(drain) },
-      // If the layers contain no server, none of them has to close before the drain. Otherwise a worker that has had its
-      // time must end first, because its finalizers may need such a layer.
-      onStarted: Effect.suspend(() =>
-        Scope.addFinalizer(scope, ifClosing(servers.size > 0 ? endOverdueRuns : endCalls))
-      ),
+      // If the layers contain no server, none of them has to close before the drain.
+      onStarted: Effect.suspend(() => Scope.addFinalizer(scope, ifClosing(servers.size > 0 ? endRuns : endCalls))),
       run: Effect.gen(function* () {
         if (servers.size === 0) rejectCalls()
         const runningCalls = new Set([...callFibers, ...runFibers])

@@ -38,9 +38,9 @@ export interface SetupNode<in Provided, in Store = SnapshotStore> {
     options?: AbortOptions
   ) => CallPromise<A, E>
   /**
-   * Shuts the node down. Calls keep working while the node drains each `Web.layerServer`, `Web.handlers` and
+   * Shuts the node down. Calls to sworms keep working while the node drains each `Web.layerServer`, `Web.handlers` and
    * `Web.fetchHandler` that it has built. The node then rejects new calls, waits up to 5 seconds for running calls, hands
-   * off its processes and leaves the cluster.
+   * off its processes and leaves the cluster. `run` works until your layers begin to close.
    */
   readonly close: () => Promise<void>
 }

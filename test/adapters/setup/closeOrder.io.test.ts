@@ -58,10 +58,8 @@ it("Running calls finish before any finalizer, and later calls keep their resour
   const events: Array<string> = []
   const note = (event: string): Effect.Effect<unknown> => Effect.sync(() => events.push(event))
   const useResource = Effect.andThen(Effect.acquireRelease(note("acquired"), () => note("released")), note("used"))
-  const Last = onClose((): Promise<unknown> => node.run(useResource))
-  const { node } = await start(
-    Last.pipe(Layer.provideMerge(serverOf(() => Promise.resolve())), Layer.provideMerge(Live))
-  )
+  const { node } = await start(Layer.provideMerge(serverOf(() => Promise.resolve()), Live))
+  await node.run(Layer.build(onClose((): Promise<unknown> => node.run(useResource))))
   const latch = Latch.makeUnsafe()
   const results = [node.run(Effect.andThen(latch.await, note("finished"))), node.close()]
   await node.run(latch.open)

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { Effect, Fiber, FiberSet, Scope } from "effect"
+import { Effect, Fiber, FiberSet, Latch, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import { makeNodeShutdown } from "../../../adapters/setup/nodeShutdown.ts"
 import { stub } from "../../support/stubs.ts"
@@ -46,4 +46,27 @@ it.effect("A worker of `node.run` ends before the layers beside a server close, 
     yield* TestClock.adjust(5000)
     yield* Fiber.join(closing)
     expect(events).toEqual(["worker ended", "layer closed", "server drained", "call ended"])
+  }))
+
+it.effect("`node.run` is rejected once the layers close, and an effect that began in time finishes before they do", () =>
+  Effect.gen(function* () {
+    const scope = Scope.makeUnsafe()
+    const { accepts, callFibers, forLayers, onStarted, run, runFibers } = yield* makeNodeShutdown(scope)
+    const events: Array<unknown> = []
+    const note = (event: string) =>
+      Effect.sync(() => void events.push([event, accepts(runFibers), accepts(callFibers)]))
+    forLayers.servers.add(stub({ giveNotice: note("notice"), finishRequests: Effect.void }))
+    yield* Scope.addFinalizer(scope, forLayers.drainIfClosing)
+    yield* Scope.addFinalizer(scope, note("layer closed"))
+    yield* onStarted
+    const [first, second] = [Latch.makeUnsafe(), Latch.makeUnsafe()]
+    yield* FiberSet.run(runFibers, first.await)
+    const closing = yield* forkNow(run)
+    expect(accepts(runFibers)).toBe(true)
+    yield* FiberSet.run(runFibers, Effect.andThen(second.await, note("effect finished")))
+    yield* first.open
+    for (let turn = 0; turn < 100 && accepts(runFibers); turn++) yield* Effect.yieldNow
+    yield* second.open
+    yield* Fiber.join(closing)
+    expect(events).toEqual([["effect finished", false, true], ["layer closed", false, true], ["notice", false, true]])
   }))
