@@ -3,6 +3,7 @@ import { assert } from "@effect/vitest"
 import { Effect, Schema, Stream } from "effect"
 import type { SqlClient } from "effect/sql"
 import * as Projection from "@sworm/sworm/projection"
+import { CurrentDeletions } from "../../../adapters/projection/identity.ts"
 import { namesOf, plainProgram } from "./billing.ts"
 import { createTable, query, table, tableTotals } from "./report.ts"
 
@@ -35,6 +36,37 @@ export const sqlTableCases = (
     const tombstones = yield* query("SELECT * FROM report_tombstones")
     same(tombstones.map(Object.keys), new Array(3).fill(["hash", "version"]))
     for (const { hash } of tombstones) assert.match(hash as string, /^[0-9a-f]{64}$/)
+  })
+
+  test("applies the later of two changes that have the same version", function* () {
+    yield* Effect.all([put("rewritten", 5), table.write([change("rewritten", 5, { total: 9 })])])
+    yield* Effect.all([put("deleted", 5), remove("deleted", 5), remove("restored", 5), put("restored", 5)])
+    same(yield* tableTotals, { rewritten: 9, restored: 5 })
+  })
+
+  test("judges each change of a batch by its own version", function* () {
+    yield* Effect.all([put("kept", 5), put("deleted", 5), remove("late", 5)])
+    yield* table.write([change<never>("deleted", 6), change<never>("kept", 4), change("late", 4, { total: 4 })])
+    same(yield* tableTotals, { kept: 5 })
+  })
+
+  test("deletes no row below its name's minimum version, and no row for a name that isn't Unicode", function* () {
+    yield* Effect.all([put("below", 4), put("at", 5), put("free", 1), put("\ufffd", 1)])
+    const minVersionOf = (name: string): number => name === "below" || name === "at" ? 5 : 0
+    const deletion = table.write(["below", "at", "free", "\ud800"].map((name) => change<never>(name, 9)))
+    yield* Effect.provideService(deletion, CurrentDeletions, { minVersionOf, onSurvivor: assert.fail })
+    same(yield* tableTotals, { below: 4, "\ufffd": 1 })
+  })
+
+  test("writes a batch that has more values than a statement can take", function* () {
+    const columns = namesOf(70).map((_, at) => `c${at}`)
+    yield* query(`CREATE TABLE wide (name TEXT PRIMARY KEY, version BIGINT, ${columns.join(" INT, ")} INT)`)
+    const wide = tableOf(Schema.Struct(Object.fromEntries(columns.map((name) => [name, Schema.Int]))), {
+      table: "wide"
+    })
+    const row = Object.fromEntries(columns.map((name) => [name, 1]))
+    yield* wide.write(namesOf(500).map((name) => change(name, 1, row)))
+    same((yield* query("SELECT name FROM wide WHERE c69 = 1")).length, 500)
   })
 
   test("drops a tombstone after a week, and then rejects the write that the tombstone would have stopped", function* () {
