@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import { text } from "node:stream/consumers"
+import { stripVTControlCharacters } from "node:util"
 import { onTestFinished } from "vitest"
 import { sworm } from "../observe/inProcessCommand.ts"
 
@@ -23,5 +24,10 @@ export const scriptedNode = async (...responses: Array<number | string | object>
     const { code, err, out } = await Effect.runPromise(sworm(address, [...command.split(" "), "--json"]))
     return { code, err, json: JSON.parse(out || "null") }
   }
-  return { address, requests, run }
+  /** Runs a command without `--json`, and returns its lines with single spaces between the columns. */
+  const read = async (command: string) => {
+    const { code, err, out } = await Effect.runPromise(sworm(address, command.split(" ")))
+    return { code, err, lines: stripVTControlCharacters(out).trimEnd().replace(/ +/g, " ").split("\n") }
+  }
+  return { address, read, requests, run }
 }
