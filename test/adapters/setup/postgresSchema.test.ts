@@ -1,0 +1,36 @@
+// Which schema a node on PostgreSQL chooses without the option `schema`.
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { schemaOfBackend, schemaOfStores } from "../../../adapters/setup/postgresSchema.ts"
+import type { Statement } from "../../../adapters/sql/database.ts"
+import { logged } from "../../support/logged.ts"
+import { stub } from "../../support/stubs.ts"
+
+it.each([
+  ['"$user", public', "public", "public", undefined],
+  ['"$user", public', "ada", "ada", undefined],
+  ["APP,public", "app", "app", undefined],
+  ['"My, ""App""", public', 'My, "App"', 'My, "App"', undefined],
+  ["app, public", "app", "public", 'begins with "app"'],
+  ["app, public", "public", "public", 'names "app", which is missing']
+])("The search_path %s, whose first usable schema is %s, finds the tables in %s", (path, first, found, warning) => {
+  const { effect, lines } = logged(
+    schemaOfStores(stub({ read: () => Effect.succeed([{ first, found, path, role: "ada" }]) }))
+  )
+  expect([Effect.runSync(effect), lines]).toEqual([
+    found,
+    warning === undefined ? [] : [expect.stringContaining(warning)]
+  ])
+})
+
+it.each([
+  [[], "app"],
+  [["public"], "public"],
+  [["public", "oneSchema"], "app"],
+  [["public", "app"], "public"],
+  [["public", "app", "used"], "app"]
+])("The backend of stores in app stays in public only if an earlier release has used it there: %j", (found, schema) => {
+  // The queries ask for the marker of newer stores, for a backend in a schema, and for revisions of the one in app.
+  const read = ({ params: [subject = "used"] }: Statement) => Effect.succeed(found.filter((one) => one === subject))
+  expect(Effect.runSync(logged(schemaOfBackend(stub({ read }), "app")).effect)).toBe(schema)
+})
