@@ -97,6 +97,51 @@ describe("the statistics of call durations", () => {
     assert.deepStrictEqual([processes[0]?.name, processes[0]?.ms], ["room-500", 900])
   })
 
+  it("rank messages and processes by the time of all their calls, including those that weren't timed", () => {
+    const { call, timings } = make()
+    call(messageOf("Post"), "slow", 20, 5)
+    call(messageOf("Get"), "busy", 0.5, 2 + 64 * 4)
+    const { messages, processes } = timings.recent
+    assert.deepStrictEqual(messages.map(({ message, parts }) => [message, parts.handler]), [["Get", 129], [
+      "Post",
+      100
+    ]])
+    assert.deepStrictEqual(processes.map(({ calls, name }) => [name, calls]), [["busy", 258], ["slow", 5]])
+  })
+
+  it("add up both halves of a minute, and say how long the period is", () => {
+    const { call, pass, timings } = make()
+    const [get, post] = [messageOf("Get"), messageOf("Post")]
+    call(post, "one", 30)
+    call(post, "one", 10)
+    pass(40_000)
+    call(get, "one", 45)
+    call(post, "one", 20)
+    assert.deepInclude(timings.recent.messages[0], { message: "Post", calls: 3, longest: 30 })
+    assert.strictEqual(timings.recent.forMs, 40_105)
+    pass(60_000)
+    assert.deepInclude(timings.recent, { forMs: 30_000, messages: [] })
+  })
+
+  it("drop the process with the least time for a 65th, unless the new one has no more", () => {
+    const { call, timings } = make()
+    const post = messageOf("Post")
+    for (let i = 0; i < 64; i++) call(post, `room-${i}`, i === 30 ? 5 : 10)
+    call(post, "equal", 5)
+    assert.strictEqual(timings.recent.processes[63]?.name, "room-30")
+    call(post, "greater", 6)
+    assert.deepStrictEqual(timings.recent.processes.slice(63).map(({ name }) => name), ["greater"])
+  })
+
+  it("lose no untimed calls if the timed call is rejected", () => {
+    const { call, timings } = make()
+    const get = messageOf("Get")
+    call(get, "one", 0.5, 64)
+    timings.refused("Rooms", get, timings.begin(get, 0))
+    timings.catchUp()
+    assert.deepInclude(timings.recorded.take(), { calls: 65, errors: 1 })
+  })
+
   it("are kept per minute for an hour, and count every call", () => {
     const { call, pass, timings } = make()
     const get = messageOf("Get")

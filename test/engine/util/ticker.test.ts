@@ -1,6 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
+import { polling } from "../../../src/util/time/pollingLoops.ts"
 import { cleanupIntervalMs, makeTicker } from "../../../src/util/time/ticker.ts"
 import { timeParts, times } from "../../support/stubs.ts"
 
@@ -26,3 +27,26 @@ it.each([[0, 10], [400, 100], [1e6, 1440]])(
     expect(cleanupIntervalMs(idle * 60_000)).toEqual(interval * 60_000)
   }
 )
+
+it.effect("an idle ticker can tick at once, and then at intervals that depend on its idle time", () =>
+  Effect.gen(function* () {
+    const { nowMs } = yield* timeParts
+    const seconds: Array<number> = []
+    const tick = () => seconds.push(nowMs() / 1000)
+    yield* makeTicker({ everyMs: 5000, startsNow: true, tick, isIdle: () => true, restMs: (idleMs) => 2 * idleMs })
+    yield* TestClock.adjust(100_000)
+    expect(seconds).toEqual([0, 5, 10, 30, 90])
+  }))
+
+it.effect("a polling loop runs once however often it is started, and ends with its work", () =>
+  Effect.gen(function* () {
+    const { fork, nowMs } = yield* timeParts
+    const polledMs: Array<number> = []
+    let work = 0
+    const start = polling(100, () => work > 0, () => void (work--, polledMs.push(nowMs())))
+    for (work of [2, 0, 1]) {
+      times(2, () => start(fork))
+      yield* TestClock.adjust(1000)
+    }
+    expect(polledMs).toEqual([100, 200, 2100])
+  }))

@@ -4,7 +4,8 @@ import { Clock, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import { afterInScope, Alarms } from "../../../src/util/time/alarms.ts"
 import { monotonicMs } from "../../../src/util/time/clocks.ts"
-import { keepAlarmsRunning, within } from "../../../src/util/time/timeLimit.ts"
+import { abandonAfter, keepAlarmsRunning, withGrace, within } from "../../../src/util/time/timeLimit.ts"
+import { forkNow } from "../../support/testClock.ts"
 
 const LATE = Effect.succeed("late")
 
@@ -44,3 +45,29 @@ describe("a time limit", () => {
       assert.strictEqual(yield* Fiber.join(slow), "late")
     }))
 })
+
+it.effect.each([[999, "done", 1499], [1501, "late", 1500]] as const)(
+  "work of %i ms with a slow finalizer is abandoned at its limit, with or without shared alarms",
+  ([workMs, result, endMs]) =>
+    Effect.gen(function* () {
+      const { alarms } = yield* start
+      const work = Effect.ensuring(Effect.as(Effect.sleep(workMs), "done"), Effect.sleep(500))
+      const fibers = yield* Effect.forEach(
+        [alarms, undefined],
+        (alarms) => forkNow(Effect.all([abandonAfter(alarms, 1500, work, LATE), Clock.currentTimeMillis]))
+      )
+      yield* TestClock.adjust(5000)
+      assert.deepStrictEqual(yield* Fiber.joinAll(fibers), [[result, endMs], [result, endMs]])
+    })
+)
+
+it.effect.each([[1200, 1200], [9000, 1500]] as const)(
+  "an interruption waits for work of %i ms, but only for the grace period that begins then",
+  ([workMs, endMs]) =>
+    Effect.gen(function* () {
+      const work = yield* forkNow(withGrace(Effect.sleep(workMs), 1000))
+      const ended = yield* forkNow(Effect.andThen(Effect.delay(Fiber.interrupt(work), 500), Clock.currentTimeMillis))
+      yield* TestClock.adjust(10_000)
+      assert.strictEqual(yield* Fiber.join(ended), endMs)
+    })
+)
