@@ -1,6 +1,7 @@
 /** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
 import { Effect } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
@@ -115,11 +116,21 @@ export const makeHandOffAll = (
       remainingProcesses().filter((process) => mayMove(process) && nextTarget(process) !== undefined)
         .filter((process) => !process.isPaused || !triedPausedProcesses.has(process))
         .sort((a, b) => movePriority(b) - movePriority(a))
+    /** Returns the sworms with states that this node parked during an outage, if that outage is over. */
+    const swormsWithParkedStates = (): Array<Hosted> =>
+      [...processes.sworms()].filter((hosted) =>
+        (sworm ?? hosted.id) === hosted.id && core.parts.authority?.holds() !== false &&
+        core.quorum.doLiveMembersFormQuorum(hosted) && finalStates.hasUnclaimedStates(hosted.id)
+      )
+    /** Whether another host is about to start a process, and to fetch the parked state of that process from this node. */
+    const awaitsFetch = (): boolean => swormsWithParkedStates().some(({ id }) => core.hosts.of(id).length > 0)
     /**
      * Whether this node should wait for a joining node, which might take a process whose state would be lost otherwise.
      */
     const awaitsTarget = (): boolean =>
-      hasNewMember(core) && remainingProcesses().some((process) => mayMove(process) && wouldLoseState(process))
+      hasNewMember(core) &&
+      (remainingProcesses().some((process) => mayMove(process) && wouldLoseState(process)) ||
+        swormsWithParkedStates().length > 0)
     /** Whether a process has no target only because a dead member may still be running, which is known within seconds. */
     const awaitsDeadMembers = (): boolean =>
       remainingProcesses().some((process) =>
@@ -139,7 +150,8 @@ export const makeHandOffAll = (
           // This node waits for instances that are still moving here (status "prepared"). Their source node is about to
           // drop its copy of the state, so they must serve before they can close.
           const awaitsSource = remainingProcesses().some(({ status }) => status === "prepared")
-          if (!awaitsSource && !awaitsDeadMembers() && (nowMs() >= targetUntilMs || !awaitsTarget())) return
+          const awaitsOtherNodes = awaitsSource || awaitsDeadMembers() || awaitsFetch()
+          if (!awaitsOtherNodes && (nowMs() >= targetUntilMs || !awaitsTarget())) return
           yield* Effect.sleep(RECHECK_INTERVAL_MS)
           continue
         }
@@ -166,14 +178,18 @@ export const makeHandOffAll = (
      */
     const hasLostTarget = (before: ReadonlyArray<MemberRecord>): boolean =>
       stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
+    /** Whether the handoff is delayed by a wait that follows a crash, and that ends by itself within seconds. */
+    const isDelayedByQuorum = (): boolean =>
+      awaitsDeadMembers() || remainingProcesses().some(({ hosted }) => core.quorum.bansAnyHost(hosted)) ||
+      swormsWithParkedStates().some((hosted) => core.quorum.isWaiting(hosted))
     /** Completes when no process has moved for `standstillMs`, unless another target node is worth waiting for. */
     const awaitStandstill = Effect.gen(function* () {
       let before = { left: Infinity, members: stayingMembers(core), wasWaiting: false }
       while (
         remainingProcesses().length < before.left || hasSecondTarget() || hasLostTarget(before.members) ||
-        before.wasWaiting || awaitsDeadMembers()
+        before.wasWaiting || isDelayedByQuorum()
       ) {
-        before = { left: remainingProcesses().length, members: stayingMembers(core), wasWaiting: awaitsDeadMembers() }
+        before = { left: remainingProcesses().length, members: stayingMembers(core), wasWaiting: isDelayedByQuorum() }
         yield* Effect.sleep(options.standstillMs)
       }
     })

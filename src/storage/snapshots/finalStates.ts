@@ -194,6 +194,14 @@ export class FinalStates {
     return this.#states.has(keyOf(sworm, name))
   }
 
+  /** Whether this node has parked a state of the sworm from which no later instance has continued, but one still can. */
+  hasUnclaimedStates(sworm: string): boolean {
+    for (const state of this.#states.values()) {
+      if (state.ref.sworm === sworm && this.#isLost(state) === undefined) return true
+    }
+    return false
+  }
+
   /**
    * Returns the state that this node has parked for a process, to the node that starts the process next. Returns
    * nothing if the state is older than `epoch`, the epoch of this node's claim.

@@ -1,5 +1,5 @@
 /** Tests the handoffs of a sworm with a quorum, while placement still waits for a killed node to stop. */
-import { Clock, Effect, Stream } from "effect"
+import { Clock, Duration, Effect, Stream } from "effect"
 import { describe, expect, it } from "vitest"
 import { Handoff, Placement } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
@@ -43,6 +43,19 @@ describe("just after a crash,", { timeout: TIMEOUT_MS }, () => {
     expect(tookMs).toBeLessThan(100)
   })
 
+  it.each([9000, 10_000, 11_000])(
+    "a leaving node waits for a target that has restarted with its id after %i ms",
+    (downMs) =>
+      TestCluster.run(Live, { nodes: ["d", "e"], database: false }, function* (cluster) {
+        yield* cluster.client(Counters).ensure(Counter, NAME, {}).Add()
+        yield* cluster.kill("e")
+        yield* cluster.advance(downMs)
+        yield* cluster.add("e")
+        yield* cluster.stop("d")
+        expect(yield* cluster.client(Counters).client(Counter, NAME).Add()).toBe(2)
+      })
+  )
+
   it("a drain waits for a target", async () => {
     const drain = Handoff.Handoff.use(({ drain }) => Stream.runCollect(drain({ node: "d" })))
     const { count } = await leaveAfterKill(
@@ -53,4 +66,26 @@ describe("just after a crash,", { timeout: TIMEOUT_MS }, () => {
     )
     expect(count).toBe(2)
   })
+})
+
+describe("a leaving node that has parked its states", { timeout: TIMEOUT_MS }, () => {
+  it("waits until a replacement has restored the majority, and has fetched them", () =>
+    TestCluster.run(Live, { nodes: ["a", "d"], database: false }, function* (cluster) {
+      yield* cluster.client(Counters).ensure(Counter, NAME, {}).Add()
+      yield* cluster.kill("a")
+      yield* cluster.eventually(Effect.sync(() => cluster.warnings.join().includes("keeps their states")))
+      yield* cluster.add("e")
+      yield* cluster.stop("d")
+      yield* cluster.add("f")
+      expect(yield* cluster.client(Counters).client(Counter, NAME).Add()).toBe(2)
+    }))
+
+  it("doesn't wait if the live nodes have no majority", () =>
+    TestCluster.run(Live, { nodes: [..."abcd"], database: false }, function* (cluster) {
+      yield* cluster.client(Counters).ensure(Counter, NAME, {}).Add()
+      for (const node of "ab") yield* cluster.kill(node)
+      yield* cluster.eventually(Effect.sync(() => cluster.warnings.join().includes("keeps their states")))
+      const [took] = yield* Effect.timed(cluster.stop("d"))
+      expect(Duration.toMillis(took)).toBeLessThan(100)
+    }))
 })
