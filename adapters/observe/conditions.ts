@@ -76,7 +76,8 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
     advice: {
       quarantine:
         "it keeps its data, and is tried again after a growing pause. Correct the cause; then sworm restart " +
-        "resumes it, or sworm end deletes it. If the cause is a send or an inbox message, sworm return gives it back"
+        "resumes it, or sworm end deletes it. If the cause is a send or an inbox message, use sworm return instead " +
+        "of sworm end, since that message can create the process again"
     }
   },
   StartsFail: {

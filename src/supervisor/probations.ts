@@ -123,11 +123,14 @@ class ProcessProbation implements Probation {
     const { name, sworm, type } = process
     const seconds = Math.ceil((suspicion.untilMs - process.wallMs()) / 1000)
     const pause = seconds <= 60 ? `${seconds} seconds` : `${Math.ceil(seconds / 60)} minutes`
-    const returnAdvice = isLabelOfSend(suspicion.attempt) ? "sworm return gives that send back unhandled, " : ""
+    // A deletion doesn't remove a send, which may create the process again, without the evidence against it.
+    const remedies = isLabelOfSend(suspicion.attempt)
+      ? "sworm return gives that send back unhandled, and sworm restart resumes the process sooner"
+      : "sworm restart resumes it sooner, and sworm end deletes it"
     const next = type.implementation?.quarantine?.instead !== undefined
       ? ""
       : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${pause}, and then go on. ` +
-        `If it is the cause, correct that; ${returnAdvice}sworm restart resumes it sooner, and sworm end deletes it`
+        `If it is the cause, correct that; ${remedies}`
     parts.core.parts.fork(
       withLogSubject(process, logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
     )

@@ -23,6 +23,8 @@ export const makeRestart = (engine: InspectedParts): RestartProcess => {
     const process = processes.get(sworm, name)
     if (process === undefined) return false
     if (process.isPaused) return process.lifecycle.endPause()
+    // A move may already have sent the process's quarantine to the next node.
+    if (!process.isServing) return false
     const isHeldBack = process.probation?.quarantine !== undefined ||
       (process.status === "passive" && stuckTimersOf(process).length > 0)
     if (!isHeldBack && process.status !== "running") return false

@@ -1,7 +1,8 @@
 /** Tests a stored message whose handler kills its node: the quarantine of its receiver, and the way out. */
 import { Effect, Stream } from "effect"
 import { describe, expect, it } from "vitest"
-import { returnSend } from "../../support/operator.ts"
+import { Handoff } from "@sworm/sworm"
+import { internals, returnSend } from "../../support/operator.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { Account, awaitQuarantine, Billing, Jobs, Office, RECEIVER, withPoison } from "./poisonMessagesFixtures.ts"
 
@@ -18,6 +19,8 @@ describe.each(["gossip", "postgres"] as const)(
         yield* office.Order({ ids: IDS })
         yield* awaitQuarantine(cluster)
         expect(cluster.warnings.join("\n")).toMatch(/a send from "office@a" .*message "Job".* sworm return gives/)
+        // The send would create a deleted receiver again.
+        expect(cluster.warnings.join("\n")).not.toContain("sworm end")
         const { length: deathsBefore } = deaths
         expect(yield* cluster.on("a", returnSend("Billing", RECEIVER))).toContain('a send from "office@a"')
         yield* cluster.advance("30 seconds")
@@ -48,6 +51,26 @@ describe.each(["gossip", "postgres"] as const)(
         }])
         expect((yield* cluster.client(Billing).client(Account, RECEIVER).Log()).toSorted()).toEqual(["after", "before"])
         expect(deaths.length).toBe(deathsBefore)
+      }))
+
+    it("ends the quarantine with each restart that succeeds, also while the receiver moves", () =>
+      withPoison(backend, function* (cluster) {
+        yield* cluster.client(Billing).ensure(Office, "office@a", {}).Order({ ids: IDS })
+        yield* awaitQuarantine(cluster)
+        yield* cluster.eventually(cluster.nodeOf(Billing, RECEIVER), (node) => node === "b")
+        const restart = Effect.flatMap(internals, ({ restart }) => restart("Billing", RECEIVER))
+        const isQuarantined = (node: string) =>
+          cluster.on(
+            node,
+            Effect.map(internals, ({ obstacles }) => obstacles().some(({ kind }) => kind === "quarantine"))
+          )
+        const move = Handoff.Handoff.use(({ move }) => move("Billing", RECEIVER, "a"))
+        const [, hasRestarted] = yield* cluster.on(
+          "b",
+          Effect.all([move, Effect.delay(Effect.isSuccess(restart), "1 millis")], { concurrency: 2 })
+        )
+        yield* cluster.advance("100 millis")
+        expect((yield* isQuarantined("a")) || (yield* isQuarantined("b"))).toBe(!hasRestarted)
       }))
 
     it("is never returned by a process that is not in quarantine", () =>
