@@ -69,6 +69,8 @@ export interface NodeInternals extends ConditionRequests {
   readonly forget: (id: string) => Effect.Effect<void, Unavailable>
   /** Returns the sworms of this node for which the live members are too few to form a quorum. */
   readonly swormsWithoutQuorum: () => ReadonlyArray<string>
+  /** Returns the ids of the dead members that count against the majority of a sworm of this node. */
+  readonly deadVoters: () => ReadonlyArray<string>
   /** Counts the processes and states that were lost when this node left, because no other node took them over. */
   readonly ended: () => { readonly processes: number; readonly states: number }
   /**
@@ -166,6 +168,7 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
     setObstacles: (found) => void (core.reports.obstacles = found),
     forget: (id) => forgetMember(core, id),
     swormsWithoutQuorum: () => swormsWithoutQuorum(core),
+    deadVoters: () => core.quorum.deadVoters(),
     ended: () => shutdownLosses,
     sworms: () => directory.sworms(),
     names: (sworm) => countRunning(directory, sworm),

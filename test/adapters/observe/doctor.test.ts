@@ -67,6 +67,11 @@ describe("sworm doctor", () => {
       ],
       [{ self: member("a", { cordoned: true }) }, /cordoned/, /sworm uncordon a/],
       [{ members: [member("a"), member("b", { status: "dead" })] }, /"b" is dead/, /b:4100/],
+      [
+        { members: [member("a"), member("c", { status: "dead" })], replaced: ["c"], deadVoters: ["c"] },
+        /"c" is dead, and still counts towards the majority/,
+        /confirmed .* sworm forget c$/
+      ],
       [{ conditions: [{ node: "b", error: "it can't be reached" }] }, /can't be reached/, /log/],
       [
         { conditions: [condition("a"), condition("b"), condition("c", { sees: { b: "dead" } })] },

@@ -23,6 +23,15 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect(yield* add(cluster, "c", "one@c")).toBe(2)
     }))
 
+  it("lists the dead members that still have a vote", () =>
+    TestCluster.run(Live, { nodes: [..."abcde"] }, function* (cluster) {
+      for (const node of "abc") yield* cluster.kill(node)
+      yield* cluster.eventually(cluster.on("e", forget("a")))
+      yield* cluster.add("b", { id: "f" })
+      yield* cluster.advance("3 seconds")
+      expect(yield* cluster.on("e", Effect.map(internals, ({ deadVoters }) => deadVoters()))).toEqual(["c"])
+    }))
+
   it("tells a node that joins later which members an operator has evicted, without a visible label", () =>
     TestCluster.run(Live, { nodes: ["a", "b", "c", "d"] }, function* (cluster) {
       for (const node of "abc") {
