@@ -1,11 +1,14 @@
 // The size limits of pages and of copied batches, on a SQLite database in memory.
 import { expect, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Layer } from "effect"
 import { DatabaseSync } from "node:sqlite"
+import * as Sql from "@sworm/sworm/sql"
 import { boundedPage } from "../../../adapters/sql/boundedPage.ts"
 import { areSame, type CopiedRow, StoreTable } from "../../../adapters/sql/copy/rows.ts"
 import { padToPowerOfTwo, partsOf, type Statement } from "../../../adapters/sql/database.ts"
+import { NameStore } from "../../../src/NameStore.ts"
 import { stub, times } from "../../support/stubs.ts"
+import { layerSqliteClient } from "./clients.ts"
 
 const MIB = 2 ** 20
 
@@ -71,3 +74,15 @@ it("Statements have a power of two of rows, and at most 256", () => {
   expect([parts.map(({ length }) => length), parts.flat()]).toEqual([[256, 256, 8, 2, 1], times(523, Number)])
   expect([[1], [1, 2], [1, 2, 3]].map(padToPowerOfTwo)).toEqual([[1], [1, 2], [1, 2, 3, 3]])
 })
+
+it.live("Reading names and forgetting tombstones continue beyond one statement, also among equal times", () =>
+  Effect.gen(function* () {
+    const store = yield* NameStore
+    const names = times(1003, String)
+    const record = { sworm: "S", revision: 1, data: new Uint8Array(), aliases: [], groups: [], dueMs: undefined }
+    yield* store.write(names.map((name) => ({ ...record, name, endedMs: name === "0" ? 6 : 5 })))
+    const stored = Effect.map(store.read("S", names), (records) => records.flatMap((found) => found?.name ?? []))
+    expect(yield* stored).toEqual(names)
+    yield* store.forget(6)
+    expect(yield* stored).toEqual(["0"])
+  }).pipe(Effect.provide(Layer.provide(Sql.layer(), layerSqliteClient(":memory:")))))
