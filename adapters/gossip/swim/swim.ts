@@ -285,7 +285,7 @@ export class Swim {
    * Evicts a dead member and notifies all members immediately, so that no member accepts its messages when it returns.
    */
   evict(member: MemberRecord, now: number): Array<SwimOutput> {
-    this.#disseminate({ ...member, forgotten: true }, now)
+    this.#disseminate({ ...this.roster.describeMemberAsUpdate(member, now), forgotten: true }, now)
     return this.#takeOutputs()
   }
 
