@@ -45,3 +45,16 @@ it("A load for another user fails, and stays due", async () => {
   await expect(load([], "ben")).rejects.toMatchObject({ _tag: "UserChanged" })
   expect([downloads.header?.user, downloads.isLoadDue]).toEqual(["ada", true])
 })
+
+it.each([[10_000, false], [10_001, true]])(
+  "After %i events during a load, another load is due: %s",
+  async (count, isDue) => {
+    const { downloads } = open()
+    const Load = () => {
+      for (let event = 0; event < count; event++) downloads.receive(edit)
+      expect(downloads.isLoadDue).toBe(isDue)
+      throw new Error("broken")
+    }
+    await expect(downloads.load(stub({ Load }), stub({}), () => {})).rejects.toThrow("broken")
+  }
+)
