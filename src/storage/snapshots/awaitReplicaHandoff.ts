@@ -8,6 +8,7 @@ import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
+import { awaitsFailover } from "./formerHolders.ts"
 
 const TIMEOUT_MS = 2000
 /** The failure detector or the lease decides on a silent node within this time, with the timings of `Setup`. */
@@ -43,17 +44,20 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
  */
 const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
   const { directory, members, node, requests } = core.parts
-  const names = [...table.names()].filter(([sworm, name]) => {
-    const holder = directory.view(sworm, name).claims[0]?.section
-    return directory.whyNot(sworm, name) !== undefined || (holder !== undefined && directory.isGone(holder))
-  })
+  const names = [...table.names()].filter(([sworm, name]) =>
+    directory.whyNot(sworm, name) !== undefined || awaitsFailover(directory, directory.view(sworm, name))
+  )
   const others = members.view().active.filter(({ id }) => id !== node.id)
   if (names.length === 0 || others.length === 0) return Effect.void
   const silentIds = new Set<string>()
   const send = Effect.fnUntraced(function* (sworm: string, name: string, snapshot: Snapshot) {
     const hostIds = core.hosts.of(sworm).map(({ id }) => id).filter((id) => id !== node.id)
+    // The node that took the snapshot comes last. If that node passed the snapshot on in turn, the receiver would take
+    // it for the write of an outdated instance.
+    const rankOf = (id: string): number => id === nodeOf(snapshot.holder) ? 1 : 0
+    const ids = [...new Set([...hostIds, ...others.map((other) => other.id)])].sort((a, b) => rankOf(a) - rankOf(b))
     // Another node may have crashed as well, or have no room.
-    for (const id of new Set([...hostIds, ...others.map((other) => other.id)])) {
+    for (const id of ids) {
       if (silentIds.has(id)) continue
       const reply = yield* Effect.option(requests.ask(id, Method.keep, { sworm, name, snapshot }, TIMEOUT_MS))
       if (reply._tag === "None") silentIds.add(id)

@@ -18,6 +18,15 @@ export const hasHolderStopped = (view: NameView, holder: SectionId, isGone: bool
   return isGone || claim === undefined || claim.mode === "released"
 }
 
+/**
+ * Whether a process has no instance, because its last node is gone or has released the name, for example after the loss
+ * of its quorum. No instance replicates the state then, so the existing snapshots must be kept.
+ */
+export const awaitsFailover = (directory: Core["parts"]["directory"], view: NameView): boolean => {
+  const holder = view.claims[0]?.section
+  return holder !== undefined && hasHolderStopped(view, holder, directory.isGone(holder))
+}
+
 /** Whether a node that counts as dead may only be cut off, and come back with its snapshots. */
 export const mayReturn = (members: Members, section: SectionId): boolean => {
   const member = members.member(nodeOf(section))

@@ -12,7 +12,7 @@ import { keyOf } from "../../protocol/table/keyOf.ts"
 import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../../protocol/wire/patches.ts"
 import { makeRescan } from "../../util/pacing/timeSlicing.ts"
-import { hasHolderStopped } from "./formerHolders.ts"
+import { awaitsFailover, hasHolderStopped } from "./formerHolders.ts"
 
 /**
  * The delay before this replica tells a process's node about a snapshot that the process hasn't merged. The delay is
@@ -62,9 +62,10 @@ export class HeldReplicas {
    */
   #onSnapshot(sworm: string, name: string, snapshot: Snapshot, isFromReplica = false): ReplicaReply {
     const { directory } = this.#core.parts
-    const { claims: [topClaim], deletedEpoch } = directory.view(sworm, name)
+    const view = directory.view(sworm, name)
+    const { claims: [topClaim], deletedEpoch } = view
     const isSuperseded = topClaim !== undefined && !directory.isGone(topClaim.section) &&
-      topClaim.claim.epoch > snapshot.epoch
+      topClaim.claim.epoch > snapshot.epoch && !(isFromReplica && awaitsFailover(directory, view))
     if (isSuperseded || snapshot.epoch <= deletedEpoch) return { outcome: "superseded", promised: 0 }
     if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return { outcome: "full", promised: 0 }
     const key = keyOf(sworm, name)
@@ -114,7 +115,7 @@ export class HeldReplicas {
     for (const heldSnapshot of this.table.of(key)) {
       if (
         heldSnapshot.epoch <= view.deletedEpoch ||
-        (!directory.isGone(topClaim.section) && this.#isObsolete(heldSnapshot, topClaim, sworm))
+        (!awaitsFailover(directory, view) && this.#isObsolete(heldSnapshot, topClaim, sworm))
       ) {
         this.table.drop(key, heldSnapshot.holder)
       } else if (this.#isUnmerged(slot, heldSnapshot)) {

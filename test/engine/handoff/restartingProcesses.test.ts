@@ -3,7 +3,7 @@ import { Clock, Effect, Layer, Option, Ref, Schedule, Schema, Stream } from "eff
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { TestCluster } from "../../../adapters/testing/mod.ts"
-import { Handoff, Process, Sworm } from "../../../mod.ts"
+import { Handoff, Placement, Process, Sworm } from "../../../mod.ts"
 
 const Lamp = Process.make("Lamp", {
   state: Schema.Int,
@@ -12,7 +12,11 @@ const Lamp = Process.make("Lamp", {
   restartLimit: { max: Infinity, within: "1 minute" },
   backoff: Schedule.spaced("2 seconds")
 })
-class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], durable: false }) {}
+class Lamps extends Sworm.Service<Lamps>()("Lamps", {
+  processes: [Lamp],
+  durable: false,
+  placement: Placement.keepMajority()
+}) {}
 
 const NAMES = ["1", "2", "3", "4"]
 type Cluster = TestCluster.Cluster<Lamps>
@@ -103,6 +107,22 @@ describe.each(["gossip", "etcd"] as const)("a process that can't restart, on %s"
         for (const node of ["x", "y"]) yield* cluster.add(node)
         yield* cluster.advance("12 seconds")
         for (const node of oldNodes) yield* cluster.stop(node)
+      })
+    ))
+
+  it("keeps its state through a deploy that follows a network partition", () =>
+    whileLampsAreOffline(
+      backend,
+      refused,
+      Effect.fnUntraced(function* (cluster) {
+        const holder = yield* holderOf(cluster, "1")
+        const others = cluster.nodes.filter((node) => node !== holder)
+        yield* cluster.partition([holder], backend === "etcd" ? [...others, "database"] : others)
+        yield* cluster.advance("15 seconds")
+        yield* cluster.heal
+        yield* cluster.advance("10 seconds")
+        for (const node of ["x", "y"]) yield* cluster.add(node)
+        for (const node of [...others, holder]) yield* cluster.stop(node)
       })
     ))
 

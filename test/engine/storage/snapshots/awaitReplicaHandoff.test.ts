@@ -27,6 +27,7 @@ it.effect("a leaving replica passes an orphaned snapshot to the first node that 
         }
       }
     })
-    yield* awaitReplicaHandoff(core, stub({ names: () => [["s", "p"]], of: () => ["first", "second"] }))
+    const snapshots = [1, 2].map((boot) => ({ holder: sectionId("dead", boot) }))
+    yield* awaitReplicaHandoff(core, stub({ names: () => [["s", "p"]], of: () => snapshots }))
     expect(asked).toEqual(["full", "silent", "kept", "full", "kept"])
   }))
