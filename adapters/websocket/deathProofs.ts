@@ -92,7 +92,7 @@ const onExit = (listener: () => void): () => void => {
 /**
  * Creates the `DeathProofs` service, which proves that another node on this machine is dead by binding that node's
  * port. The scope must close before this node's port `bound` is released. `flush` must write all queued frames
- * synchronously.
+ * synchronously, and is also called if the program exits before the scope has closed.
  */
 export const makeDeathProofs = Effect.fnUntraced(function* (
   bound: Address | undefined,
@@ -106,8 +106,10 @@ export const makeDeathProofs = Effect.fnUntraced(function* (
     if (description !== undefined) removeMarker(marker)
   }
   const unregisterPort = heldAddress && registerPort({ address: formatAddress(heldAddress), withdraw: removeOwnMarker })
+  const stopFlushingAtExit = onExit(flush)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
+      stopFlushingAtExit()
       removeOwnMarker()
       unregisterPort?.()
     })

@@ -2,6 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { makeDeathProofs } from "../../../adapters/websocket/deathProofs.ts"
 import { type AddressInfo, createServer } from "node:net"
+import process from "node:process"
 import { describe } from "vitest"
 
 const start = Effect.gen(function* () {
@@ -49,3 +50,13 @@ describe("A free port", () => {
       expect([yield* observer.isAbandoned(port), second.describePort()]).toEqual([false, undefined])
     }))
 })
+
+it.live("A transport writes its queued frames if the program exits, until the transport closes", () =>
+  Effect.gen(function* () {
+    let flushes = 0
+    // The test runner's own listeners must not run.
+    const exit = (): void => process.listeners("exit").find(({ name }) => name === "runExitListeners")?.(0)
+    yield* Effect.scoped(Effect.map(makeDeathProofs(undefined, () => void flushes++), exit))
+    exit()
+    expect(flushes).toBe(1)
+  }))
