@@ -191,7 +191,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   get isDown(): boolean {
-    return this.#currentStop?.restartPhase !== undefined
+    return this.#currentStop?.restartPhase !== undefined && this.#process.snapshots?.row.isReset !== true
   }
 
   get refusal(): Exit.Exit<never, CallError> | undefined {

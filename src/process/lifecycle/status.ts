@@ -156,7 +156,8 @@ export interface LifecycleFacts {
   readonly awaitsRestart: boolean
   /**
    * Whether the process has been rolled back for a restart, and has not started again yet. That can last for hours, for
-   * example while the device that `acquire` connects to is offline.
+   * example while the device that `acquire` connects to is offline. A process is not down while `reset` waits for its
+   * new state, because only this node can store that state.
    */
   readonly isDown: boolean
   /** The reply to all messages while the process pauses after too many crashes. */

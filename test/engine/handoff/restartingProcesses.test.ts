@@ -1,5 +1,5 @@
 // A process whose device is offline restarts again and again, for hours. Its state must survive what happens meanwhile.
-import { Clock, Effect, Layer, Option, Ref, Schedule, Schema, Stream } from "effect"
+import { Clock, Effect, Fiber, Layer, Option, Ref, Schedule, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { TestCluster } from "../../../adapters/testing/mod.ts"
@@ -131,4 +131,25 @@ describe.each(["gossip", "etcd"] as const)("a process that can't restart, on %s"
 
   it("keeps its state if its node is lost after its replica has left", () =>
     whileLampsAreOffline(backend, refused, replaceOthersAndKill))
+})
+
+it("A move waits until a reset has stored the new state, so that the reset succeeds", () => {
+  class StoredLamps extends Sworm.Service<StoredLamps>()("StoredLamps", { processes: [Lamp], durable: true }) {}
+  let connectMs = 0
+  const LampLayer = StoredLamps.toLayer(Lamp, () => Effect.suspend(() => Effect.sleep(connectMs)), {
+    init: () => Effect.succeed(0),
+    handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1), Disconnect: () => Effect.void }
+  })
+  return TestCluster.run(Layer.provide(StoredLamps.layer, LampLayer), { backend: "gossip" }, function* (cluster) {
+    const lamps = cluster.client(StoredLamps)
+    yield* lamps.ensure(Lamp, "1", {}).Add()
+    const holder = yield* cluster.nodeOf(StoredLamps, "1")
+    connectMs = 2000
+    const reset = yield* Effect.forkChild(lamps.reset("1", { dropState: true }))
+    yield* cluster.advance("500 millis")
+    yield* cluster.on(holder, Handoff.Handoff.use((handoff) => Stream.runDrain(handoff.drain())))
+    yield* Fiber.join(reset)
+    expect(yield* lamps.client(Lamp, "1").Add()).toBe(1)
+    expect(yield* cluster.nodeOf(StoredLamps, "1")).not.toBe(holder)
+  })
 })
