@@ -5,13 +5,14 @@ import { stub } from "../../support/stubs.ts"
 
 it.effect.each([
   { fields: { status: "running" }, steps: ["crash", "retry timers"] },
-  { fields: { isPaused: true }, steps: ["resume"] },
+  { fields: { isPaused: true, isServing: false }, steps: ["resume"] },
   { fields: { probation: { quarantine: {} } }, steps: ["retry timers"] }
 ])("restarting a process with $fields through its alias means: $steps", ({ fields, steps }) =>
   Effect.gen(function* () {
     const taken: Array<string> = []
     const step = (name: string) => () => taken.push(name) > 0
     const process = {
+      isServing: true,
       ...fields,
       crash: step("crash"),
       lifecycle: { endPause: step("resume") },
