@@ -1,7 +1,7 @@
 // Lists of addresses in files and variables.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Stream } from "effect"
-import { renameSync, symlinkSync, writeFileSync } from "node:fs"
+import { Clock, Effect, Stream } from "effect"
+import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
 import { env, file } from "@sworm/sworm/discovery"
@@ -81,6 +81,30 @@ describe("[P72] a file as a source of addresses", () => {
         return told > 0
       })
       assert.deepStrictEqual(yield* source.look, [`node-${next}:4100`])
+    }))
+
+  it.effect("reports each change once, and is still watched while it can't be read", () =>
+    Effect.gen(function* () {
+      const path = join(yield* folder, "peers.txt")
+      writeFileSync(path, "a")
+      const steps = Object.entries({
+        "saved unchanged": () => writeFileSync(path, "a"),
+        "removed": () => rmSync(path),
+        "replaced by a folder": () => mkdirSync(path),
+        "missing again": () => rmSync(path, { recursive: true }),
+        "restored": () => writeFileSync(path, "a"),
+        "edited": () => writeFileSync(path, "b")
+      })
+      // Each pause between two polls is replaced by the next step.
+      let index = -1
+      const sleep = () => Effect.sync(() => steps[++index]![1]())
+      const clock: Clock.Clock = Object.assign(Object.create(yield* Clock.Clock), { sleep })
+      const reported = Stream.runCollect(Stream.take(Stream.map(file(path).news!, () => steps[index]![0]), 3))
+      assert.deepStrictEqual(yield* Effect.provideService(reported, Clock.Clock, clock), [
+        "removed",
+        "restored",
+        "edited"
+      ])
     }))
 
   it.effect("warns only once about the same invalid line", () =>

@@ -1,11 +1,15 @@
 // The client's contract on the in-memory etcd, in simulated time, and each kind of fault that it can inject.
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Fiber, Layer, type Scope } from "effect"
+import { Clock, Duration, Effect, Fiber, Layer, Redacted, type Scope } from "effect"
 import { TestClock } from "effect/testing"
 import type { EtcdLimits } from "../../../adapters/etcd/client.ts"
+import { Endpoints } from "../../../adapters/etcd/endpoints.ts"
 import { EtcdClient } from "../../../adapters/etcd/EtcdClient.ts"
 import * as Memory from "../../../adapters/etcd/memory.ts"
+import { Session } from "../../../adapters/etcd/session.ts"
 import { type Bed, brief, cases, fails, watching } from "./contract.ts"
+import { inMemory, testLogins } from "./logins.ts"
+import { stub } from "../../support/stubs.ts"
 import { adjustUntil } from "../../support/testClock.ts"
 
 /** Time passes for as long as it takes. */
@@ -261,5 +265,48 @@ describe("the layers of the in-memory etcd", () => {
       assert.isDefined(yield* client.get("a"))
       yield* TestClock.adjust(1)
       assert.isUndefined(yield* client.get("a"))
+    }))
+})
+
+describe("users of the in-memory etcd", () => testLogins(inMemory))
+
+describe("a login token", () => {
+  /** Returns a session whose logins get the tokens "1", "2" and so on, and a list of the tokens that its writes send. */
+  const rejecting = (...rejected: ReadonlyArray<string>) =>
+    Effect.map(Clock.Clock, (clock) => {
+      const sent: Array<string> = []
+      let logins = 0
+      const post = (_: string, { headers, path }: { headers: { authorization: string }; path: string }) =>
+        Effect.suspend((): Effect.Effect<unknown, unknown> => {
+          if (path.endsWith("authenticate")) return Effect.as(Effect.yieldNow, { token: `${++logins}` })
+          sent.push(headers.authorization)
+          const refusal = { _tag: "Refused", status: 401, code: 16, detail: "etcdserver: invalid auth token" }
+          return rejected.includes(headers.authorization) ? Effect.fail(refusal) : Effect.succeed({})
+        })
+      const options = { requestTimeoutMs: 1000, retryForMs: 0, user: "root", password: Redacted.make("toor") }
+      const session = new Session(stub({ post }), new Endpoints(["http://one"]), options, clock)
+      const request = { operation: "put", path: "/put", body: {}, decode: () => Effect.void, isRepeatable: false }
+      return { sent, write: session.sendRequest(request) }
+    })
+
+  it.effect("is shared by concurrent and later requests", () =>
+    Effect.gen(function* () {
+      const { sent, write } = yield* rejecting()
+      yield* Effect.andThen(Effect.all([write, write], { concurrency: 2 }), write)
+      assert.deepStrictEqual(sent, ["1", "1", "1"])
+    }))
+
+  it.effect("is replaced if etcd rejects it, and even a write is sent again", () =>
+    Effect.gen(function* () {
+      const { sent, write } = yield* rejecting("1")
+      yield* Effect.andThen(write, write)
+      assert.deepStrictEqual(sent, ["1", "2", "2"])
+    }))
+
+  it.effect("is replaced only once per attempt, and is never sent again after a rejection", () =>
+    Effect.gen(function* () {
+      const { sent, write } = yield* rejecting("1", "2")
+      yield* Effect.andThen(fails(write, "Unauthenticated"), write)
+      assert.deepStrictEqual(sent, ["1", "2", "3"])
     }))
 })

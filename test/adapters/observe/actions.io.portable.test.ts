@@ -1,8 +1,15 @@
 // Actions by HTTP are executed, and web pages of other origins can't trigger them.
 import { assert, describe, it } from "@effect/vitest"
-import { type Context, Effect, Layer, Redacted, Schema } from "effect"
+import { type Context, Duration, Effect, Layer, Redacted, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
+import { actionRoutes } from "../../../adapters/observe/actions.ts"
+import { Dispatch } from "../../../src/Dispatch.ts"
+import { Handoff } from "../../../src/Handoff.ts"
+import { Membership } from "../../../src/Membership.ts"
+import { Registry } from "../../../src/Registry.ts"
+import { stub } from "../../support/stubs.ts"
+import { asking } from "../web/routes.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { Counter, start } from "./support.ts"
 
@@ -106,5 +113,45 @@ describe("the HTTP API", () => {
       assert.strictEqual((yield* act("/end", {}))[0], 400)
       assert.deepStrictEqual((yield* counters.registered).map(({ name }) => name), ["one"])
       assert.strictEqual((yield* act("/end", about, { origin: `http://${address}` }))[0], 200)
+    }))
+})
+
+describe("an action's route", () => {
+  const echo = (method: string) => (...args: ReadonlyArray<unknown>) => Effect.succeed([method, ...args].join(" "))
+  const drain = ({ deadline, node }: { deadline?: Duration.Duration; node?: string }) =>
+    Stream.make({ node, deadlineMs: deadline && Duration.toMillis(deadline) })
+  const handoff = stub<Handoff>({ drain, move: echo("move"), cordon: echo("cordon"), uncordon: echo("uncordon") })
+  const routes = Layer.provide(actionRoutes, [
+    Layer.succeed(Handoff)(handoff),
+    Layer.succeed(Registry)(stub<Registry>({ unregister: echo("unregister") })),
+    Layer.succeed(Dispatch)(stub<Dispatch>({})),
+    Layer.succeed(Membership)(stub<Membership>({}))
+  ])
+  const about = { sworm: "Tills", name: "till" }
+
+  it.effect.each(
+    [
+      ["/drain", { node: "b", seconds: 1.5 }, { node: "b", deadlineMs: 1500 }],
+      ["/drain", { seconds: 0 }, { deadlineMs: 0 }],
+      ["/drain", {}, {}],
+      ["/move", { ...about, node: "b" }, { done: "move Tills till b" }],
+      ["/cordon", { node: "b" }, { done: "cordon b" }],
+      ["/uncordon", { node: "b" }, { done: "uncordon b" }],
+      ["/end", about, { done: "unregister Tills till" }]
+    ] as const
+  )("%s passes %j on to the service", ([path, body, response]) =>
+    Effect.gen(function* () {
+      const { ask } = yield* asking(routes)
+      assert.deepStrictEqual(JSON.parse((yield* ask(`POST ${path}`, { body })).text), response)
+    }))
+
+  it.effect("responds with 409 if the backend lacks the operation", () =>
+    Effect.gen(function* () {
+      const { ask } = yield* asking(routes)
+      for (const path of ["/restart", "/return", "/forget"] as const) {
+        const { status, text } = yield* ask(`POST ${path}`, { body: { ...about, node: "b" } })
+        assert.strictEqual(status, 409)
+        assert.include(text, "does not support the operation")
+      }
     }))
 })

@@ -113,3 +113,33 @@ itVirtual(
       assert.strictEqual((yield* ask("POST /feeds/a/Clear", { headers })).status, 403)
     })
 )
+
+itVirtual("Responses vary by origin, and only preflight responses may be cached", () =>
+  Effect.gen(function* () {
+    const origin = "https://chat.example"
+    const { ask } = yield* asking((yield* startFeeds).layer({ origins: [origin] }))
+    const read = yield* ask("GET /feeds/a/Find?topics=x", { headers: { origin } })
+    assert.strictEqual(read.status, 200)
+    assert.include(read.headers, {
+      "cache-control": "no-store",
+      "vary": "origin",
+      "access-control-allow-origin": origin,
+      "access-control-allow-credentials": "true"
+    })
+    for (const path of ["/feeds/private/Find?topics=x", "/feeds/a/Find?topics=%ff"] as const) {
+      const { headers, status } = yield* ask(`GET ${path}`)
+      assert.isAtLeast(status, 400)
+      assert.include(headers, { "cache-control": "no-store", "vary": "origin" })
+    }
+    const stream = yield* ask("GET /feeds/a/Events?topics=x")
+    assert.include(stream.headers, { "cache-control": "no-store, no-transform", "x-accel-buffering": "no" })
+    const preflight = yield* ask("OPTIONS /feeds/a/Clear", {
+      headers: { origin, "access-control-request-headers": "authorization" }
+    })
+    assert.notProperty(preflight.headers, "cache-control")
+    assert.include(preflight.headers, {
+      "access-control-allow-methods": "GET, POST",
+      "access-control-allow-headers": "authorization",
+      "access-control-max-age": "600"
+    })
+  }))
