@@ -29,15 +29,16 @@ it("Each connection gets the action of its own verdict, until the stop", async (
       socket: { ping: (data: string) => actions.push(`ping ${id} with ${data}`) }
     })
   )
-  await new Promise((resolve) => {
-    const heartbeats: Heartbeats = new Heartbeats({
-      timeoutMs: 32,
-      connections: () => connections,
-      onTick: () => (heartbeats.stop(), resolve(actions.push("tick"))),
-      onDoubt: ({ peer }) => actions.push(`doubt ${peer.id}`),
-      onSilence: ({ peer }) => (connections.shift(), actions.push(`drop ${peer.id}`))
-    })
+  const ticked = Promise.withResolvers<unknown>()
+  const heartbeats = new Heartbeats({
+    timeoutMs: 32,
+    connections: () => connections,
+    onTick: () => ticked.resolve(actions.push("tick")),
+    onDoubt: ({ peer }) => actions.push(`doubt ${peer.id}`),
+    onSilence: ({ peer }) => (connections.shift(), actions.push(`drop ${peer.id}`))
   })
+  await ticked.promise
+  heartbeats.stop()
   await afterTimers(16)
   expect(actions).toEqual(["drop 0", "ping 1 with data", "doubt 3", "tick"])
 })
