@@ -55,7 +55,8 @@ export default defineConfig({
           name: "native",
           include: ["test/**/*.test.ts"],
           exclude: [...TRANSFORMED_FILES, IO_FILES],
-          experimental: NATIVE_IMPORTS
+          experimental: NATIVE_IMPORTS,
+          ..."Deno" in globalThis ? { runner: "test/support/denoRunner.ts" } : {}
         }
       },
       { test: { name: "io", include: [IO_FILES], experimental: NATIVE_IMPORTS } },

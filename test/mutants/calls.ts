@@ -129,7 +129,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a node that restarts numbers its calls from 1 again",
     rule: "H21",
     edits: edit("src/messaging/calls/caller.ts", "callNumberBaseAtBoot(parts.startedMs)", "callNumberBaseAtBoot(0)"),
-    test: ["test/engine/messaging/earlierRun.test.ts", "a call from before its restart"]
+    test: ["test/engine/messaging/earlierRun.long.test.ts", "a call from before its restart"]
   },
   {
     id: "requests-numbered-anew",

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const rule = "what is stored when"
-const tests = "test/engine/process/places/changesOutsideTurns.test.ts"
+const tests = "test/engine/process/places/changesOutsideTurns.long.test.ts"
 
 export const looseChangeMutants: ReadonlyArray<Mutant> = [
   {

@@ -135,7 +135,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       ...edit("src/supervisor/takeover.ts", "Math.max(epoch, latest.epoch, process.epoch, ", "Math.max(epoch, ")
     ],
     test: [
-      "test/engine/registry/onceOnly.test.ts",
+      "test/engine/registry/onceOnly.long.test.ts",
       "a restarted process has its new epoch from the start, and `init` sees that epoch"
     ]
   },
@@ -149,7 +149,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "home !== undefined"
     ),
     test: [
-      "test/engine/registry/onceOnly.test.ts",
+      "test/engine/registry/onceOnly.long.test.ts",
       "each process of a lost node is restarted by only one of the other nodes"
     ]
   },
@@ -341,7 +341,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a durable name leaves memory while a member has an older claim of it in a dead section",
     rule: "R9",
     edits: edit("src/storage/names/sleep.ts", "sinceMs <= passiveBeforeMs && ", ""),
-    test: ["test/engine/storage/names/replacedNodes.test.ts", "stays in memory until every member has dropped"]
+    test: ["test/engine/storage/names/replacedNodes.long.test.ts", "stays in memory until every member has dropped"]
   },
   {
     id: "superseded-claim-kept",
@@ -352,7 +352,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "convergence?.isSuperseded(section) === true",
       "convergence === undefined"
     ),
-    test: ["test/engine/storage/names/replacedNodes.test.ts", "all nodes even if it falls asleep too early"]
+    test: ["test/engine/storage/names/replacedNodes.long.test.ts", "all nodes even if it falls asleep too early"]
   },
   {
     id: "long-wait-silent",

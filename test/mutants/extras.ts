@@ -71,7 +71,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     ),
     seeds: [2],
     test: [
-      "test/engine/registry/leases.test.ts",
+      "test/engine/registry/leases.long.test.ts",
       "continues on one side of a partition if it has expired on the other"
     ]
   },
@@ -82,7 +82,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     edits: edit(leases, "if (lease.endsAtMs <= now) yield lease", "if (lease.endsAtMs <= now - 1e9) yield lease"),
     seeds: [9],
     test: [
-      "test/engine/registry/leases.test.ts",
+      "test/engine/registry/leases.long.test.ts",
       "starts again when two instances have merged, since either may have been renewed"
     ]
   },
@@ -96,7 +96,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
       `ended?.isFailure === true`
     ),
     test: [
-      "test/engine/registry/leases.test.ts",
+      "test/engine/registry/leases.long.test.ts",
       "continues on one side of a partition if it has expired on the other"
     ]
   },

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const TESTS = "test/engine/storage/indexes/indexes.test.ts"
-const UNSEEN = "test/engine/storage/indexes/unseenHosts.test.ts"
+const UNSEEN = "test/engine/storage/indexes/unseenHosts.long.test.ts"
 const rule = "indexes"
 
 export const indexMutants: ReadonlyArray<Mutant> = [

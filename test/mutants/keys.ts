@@ -3,7 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const answers = "src/protocol/rules/responseCache.ts"
 const calls = "src/process/messages/idempotentCalls.ts"
-const tests = "test/engine/process/messages/keyOptions.test.ts"
+const tests = "test/engine/process/messages/keyOptions.long.test.ts"
 
 export const keyMutants: ReadonlyArray<Mutant> = [
   {

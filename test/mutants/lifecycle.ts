@@ -2,9 +2,9 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const rule = "life cycle"
-const halfDone = "test/engine/process/lifecycle/halfDone.test.ts"
-const hooks = "test/engine/process/lifecycle/hooks.test.ts"
-const schedules = "test/engine/process/lifecycle/schedules.test.ts"
+const halfDone = "test/engine/process/lifecycle/halfDone.long.test.ts"
+const hooks = "test/engine/process/lifecycle/hooks.long.test.ts"
+const schedules = "test/engine/process/lifecycle/schedules.long.test.ts"
 
 export const lifecycleMutants: ReadonlyArray<Mutant> = [
   {

@@ -126,7 +126,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       "process.lifecycle.noteFinalImage()\n    const isStillValid",
       "const isStillValid"
     ),
-    test: ["test/engine/handoff/lateStreamChanges.test.ts", "if a slow beginHandoff reads the state"]
+    test: ["test/engine/handoff/lateStreamChanges.long.test.ts", "if a slow beginHandoff reads the state"]
   },
   {
     id: "stream-commit-waits-for-move",
@@ -137,7 +137,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       'isOfStream ? lifecycle.step === "streams" : !hasRun',
       "!hasRun"
     ),
-    test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once when a move or"]
+    test: ["test/engine/process/turns/streamFinalizers.long.test.ts", "is stored once when a move or"]
   },
   {
     id: "last-commit-once",
@@ -148,6 +148,6 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       "Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)",
       "Effect.timeoutOption(commit, COMMIT_MS)"
     ),
-    test: ["test/engine/process/places/changesOutsideTurns.test.ts", "recovers from an outage in time"]
+    test: ["test/engine/process/places/changesOutsideTurns.long.test.ts", "recovers from an outage in time"]
   }
 ]

@@ -53,7 +53,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a new claim inherits the deadline of one that was taken away",
     rule: "H28",
     edits: edit("src/registry/leases.ts", "leaseMsOf(previousClaim) === undefined || ", "previousClaim && "),
-    test: ["test/engine/registry/leases.test.ts", "had released the registry entry"]
+    test: ["test/engine/registry/leases.long.test.ts", "had released the registry entry"]
   },
   {
     id: "late-alias-for-next-life",
@@ -163,7 +163,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "the monitor of an alias misses the end of its sleeping process",
     rule: "lives",
     edits: edit("src/node/directory/watches.ts", "process?.name !== slot.name && ", ""),
-    test: ["test/engine/registry/removedAliases.test.ts", "while the process sleeps"]
+    test: ["test/engine/registry/removedAliases.long.test.ts", "while the process sleeps"]
   },
   {
     id: "life-ends-without-record",
@@ -293,14 +293,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "sentTo === undefined ? requestedName : earlierAttempts?.name ?? requestedName",
       "requestedName"
     ),
-    test: ["test/engine/registry/removedAliases.test.ts", "is retried at the original process"]
+    test: ["test/engine/registry/removedAliases.long.test.ts", "is retried at the original process"]
   },
   {
     id: "view-follows-alias",
     what: "a follower sees the next process that gets its alias",
     rule: "lives",
     edits: edit("src/process/views/followedViews.ts", "this.#registeredName ??= currentName", "currentName"),
-    test: ["test/engine/registry/removedAliases.test.ts", "ends the view subscriptions"]
+    test: ["test/engine/registry/removedAliases.long.test.ts", "ends the view subscriptions"]
   },
   {
     id: "refused-follower-gets-value",
@@ -314,7 +314,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a monitor takes back a final event",
     rule: "lives",
     edits: edit("src/node/directory/watches.ts", "last?.isFinal === false", "true"),
-    test: ["test/engine/registry/removedAliases.test.ts", "final Down after an unregister"]
+    test: ["test/engine/registry/removedAliases.long.test.ts", "final Down after an unregister"]
   },
   {
     id: "failed-end-drops-answer",

@@ -121,7 +121,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "every node that finds no synced one forms a cluster, not only the one with the lowest id",
     rule: "R13",
     edits: edit("adapters/gossip/joining/join.ts", "compareText(self, id) <= 0", "compareText(self, id) !== undefined"),
-    test: ["test/engine/registry/onceOnly.test.ts", "[R13]"]
+    test: ["test/engine/registry/onceOnly.long.test.ts", "[R13]"]
   },
   {
     id: "wall-clock-waits",
@@ -233,7 +233,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "nodes that flap together leave too few to run the processes",
     rule: "H19",
     edits: edit("adapters/gossip/failover/flapDamping.ts", " && !this.#areTooFewNodesActive()", ""),
-    test: ["test/engine/membership/damping.test.ts", "too few nodes remain"]
+    test: ["test/engine/membership/damping.long.test.ts", "too few nodes remain"]
   },
   {
     id: "flapping-dialled-at-once",

@@ -280,7 +280,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "const epoch = claim.epoch"
     ),
     test: [
-      "test/engine/registry/onceOnly.test.ts",
+      "test/engine/registry/onceOnly.long.test.ts",
       "leaves nothing of the closed instance after the merge"
     ]
   },
@@ -294,7 +294,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "registrations: claim.registrations"
     ),
     seeds: [1],
-    test: ["test/engine/registry/onceOnly.test.ts", "[R7] [H16] [R8]"]
+    test: ["test/engine/registry/onceOnly.long.test.ts", "[R7] [H16] [R8]"]
   },
   {
     id: "settle-twice",
@@ -407,7 +407,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a new field in the middle of an offer stops moves to nodes of the last release",
     rule: "R6",
     edits: edit("src/messaging/requests/messages/images.ts", "hasCleanup: ", "inserted: omissible(flag), hasCleanup: "),
-    test: ["test/released/fieldOrder.test.ts", "the same number and order of fields"]
+    test: ["test/released/fieldOrder.long.test.ts", "the same number and order of fields"]
   },
   {
     id: "released-target-has-served",

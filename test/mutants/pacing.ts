@@ -95,7 +95,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "with an external store, a member that waits for its start gets no message",
     rule: "groups",
     edits: edit("src/node/directory/swormNames.ts", "this.releasedMembers.add(slot)", "void slot"),
-    test: ["test/adapters/etcd/groups.test.ts", "publish reaches durable members that are about to start again"]
+    test: ["test/adapters/etcd/groups.long.test.ts", "publish reaches durable members that are about to start again"]
   },
   {
     id: "cast-dropped-silently",

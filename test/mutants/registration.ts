@@ -46,7 +46,10 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "Effect.catchIf(\n    firstAttempt,\n    isRejection,",
       "Effect.catchIf(firstAttempt, (error) => isRejection(error) && isRejection === undefined,"
     ),
-    test: ["test/engine/registry/informed.test.ts", "about the hosts of a sworm can register a process in that sworm"]
+    test: [
+      "test/engine/registry/informed.long.test.ts",
+      "about the hosts of a sworm can register a process in that sworm"
+    ]
   },
   {
     id: "full-not-passed-over",
@@ -150,7 +153,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "union(...view.claims.map(({ claim }) => claim.registrations))",
       "view.claims[0]?.claim.registrations ?? union()"
     ),
-    test: ["test/engine/registry/onceOnly.test.ts", "[R2] [H16]"]
+    test: ["test/engine/registry/onceOnly.long.test.ts", "[R2] [H16]"]
   },
   {
     id: "closing-not-marked",
@@ -204,7 +207,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "this.#catchUp(request)",
       "this.#catchUp({ ...request, seen: [] })"
     ),
-    test: ["test/engine/registry/onceOnly.test.ts", "[R1]"]
+    test: ["test/engine/registry/onceOnly.long.test.ts", "[R1]"]
   },
   {
     id: "end-told-once",

@@ -99,7 +99,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
       "ownCondition(engine, withProblems),",
       "ownCondition(engine, false),"
     ),
-    test: ["test/engine/process/turns/operating.test.ts", "until `restart` fires it again"]
+    test: ["test/engine/process/turns/operating.long.test.ts", "until `restart` fires it again"]
   },
   {
     id: "unreadable-unreported",
@@ -110,7 +110,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
       "why === undefined || storeOutageReason",
       "why !== undefined || storeOutageReason"
     ),
-    test: ["test/engine/process/turns/operating.test.ts", "is reported by every node"]
+    test: ["test/engine/process/turns/operating.long.test.ts", "is reported by every node"]
   },
   {
     id: "rare-failures-alarm",
@@ -191,7 +191,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "`explain` is silent about a turn that waits for the store",
     rule: "reports",
     edits: edit("src/services/inspection/explain.ts", "holdUp ?? explanation.why", "explanation.why"),
-    test: ["test/engine/process/turns/operating.test.ts", "is reported, with advice"]
+    test: ["test/engine/process/turns/operating.long.test.ts", "is reported, with advice"]
   },
   {
     id: "daemon-ends-silently",
@@ -205,20 +205,20 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "`restart` of a passive process advises to try again",
     rule: "reports",
     edits: edit("src/services/inspection/restartProcess.ts", "? PASSIVE_REASON :", "? BUSY_REASON :"),
-    test: ["test/engine/process/turns/operating.test.ts", "has nothing to restart"]
+    test: ["test/engine/process/turns/operating.long.test.ts", "has nothing to restart"]
   },
   {
     id: "store-away-unrepeatable",
     what: "a call with a key is not `Repeatable` while a store is away",
     rule: "reports",
     edits: edit("src/messaging/calls/repeatableErrors.ts", "new KeyedStoreUnavailable(", "new StoreUnavailable("),
-    test: ["test/engine/process/turns/operating.test.ts", "which is Repeatable if the message has a key"]
+    test: ["test/engine/process/turns/operating.long.test.ts", "which is Repeatable if the message has a key"]
   },
   {
     id: "reset-without-copy",
     what: "`reset` overwrites an unreadable state without a copy",
     rule: "rule 1",
     edits: edit("src/supervisor/takeover.ts", "isFromArgs && !dropsState", "false"),
-    test: ["test/engine/process/turns/operating.test.ts", "reset keeps a copy of it"]
+    test: ["test/engine/process/turns/operating.long.test.ts", "reset keeps a copy of it"]
   }
 ]

@@ -101,7 +101,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "  for (const [caller, watermark] of watermarks) dispatch.calls.raiseWatermark(caller, watermark)\n",
       ""
     ),
-    test: ["test/engine/registry/onceOnly.test.ts", "executed after one or two moves"]
+    test: ["test/engine/registry/onceOnly.long.test.ts", "executed after one or two moves"]
   },
   {
     id: "state-not-retained",

@@ -1,12 +1,12 @@
 /** Faults in how stored states are read before they are replaced, removed when their names end, and reported. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const ended = "test/engine/process/turns/ended.test.ts"
-const finalEnds = "test/adapters/etcd/finalDeletions.test.ts"
+const ended = "test/engine/process/turns/ended.long.test.ts"
+const finalEnds = "test/adapters/etcd/finalDeletions.long.test.ts"
 const registeredAgain = "test/engine/process/turns/registeredAgain.long.test.ts"
 const reported = "test/engine/process/turns/reported.long.test.ts"
 const secondCluster = "test/engine/process/turns/secondCluster.long.test.ts"
-const undecodable = "test/engine/process/turns/undecodable.test.ts"
+const undecodable = "test/engine/process/turns/undecodable.long.test.ts"
 const unreadStore = "test/engine/process/turns/unreadStore.long.test.ts"
 
 export const storedMutants: ReadonlyArray<Mutant> = [

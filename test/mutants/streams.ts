@@ -87,6 +87,6 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "a stream shows a change that was made after the last snapshot of a shutdown",
     rule: "changes of a stream",
     edits: edit("src/process/lifecycle/lifecycle.ts", "this.noteFinalImage()", ""),
-    test: ["test/engine/handoff/lateStreamChanges.test.ts", "the shutdown of the last node"]
+    test: ["test/engine/handoff/lateStreamChanges.long.test.ts", "the shutdown of the last node"]
   }
 ]

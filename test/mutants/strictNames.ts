@@ -1,7 +1,7 @@
 /** Mutants of a strict backend: of joining it, and of durable names beside it. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const tests = "test/engine/storage/names/onStrictBackend.test.ts"
+const tests = "test/engine/storage/names/onStrictBackend.long.test.ts"
 const wakes = "test/engine/storage/names/strictWakes.test.ts"
 const firstCalls = "test/engine/storage/names/firstCalls.long.test.ts"
 const copied = "test/adapters/etcd/copiedStore.long.test.ts"

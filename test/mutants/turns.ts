@@ -10,7 +10,7 @@ const listsOtherClaim = edit(
 const ancestry = "src/process/state/stateAncestry.ts"
 const timed = "src/process/timers/timerScheduler.ts"
 const recall = "src/storage/snapshots/stateRestorer.ts"
-const orders = "test/engine/process/turns/orders.test.ts"
+const orders = "test/engine/process/turns/orders.long.test.ts"
 const atomic = "test/engine/process/turns/atomic.long.test.ts"
 const undone = "test/engine/process/turns/rollbacks.test.ts"
 const outdated = "test/engine/process/turns/outdated.long.test.ts"
@@ -36,7 +36,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "a.atMs === b.atMs && isSameMessage(a, b)",
       "a.atMs === b.atMs && userTimerId(a) === userTimerId(b)"
     ),
-    test: ["test/engine/process/turns/replacedTimers.test.ts", "a timer with the same due time"]
+    test: ["test/engine/process/turns/replacedTimers.long.test.ts", "a timer with the same due time"]
   },
   {
     id: "init-misses-timers",
@@ -111,7 +111,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "if (outcome === undefined) return this.#awaitNameStore(process)",
       "if (outcome === undefined || process.epoch > 0) return this.#awaitNameStore(process)"
     ),
-    test: ["test/adapters/etcd/finalDeletions.test.ts", "does not confirm a stop that is not stored"]
+    test: ["test/adapters/etcd/finalDeletions.long.test.ts", "does not confirm a stop that is not stored"]
   },
   {
     id: "interrupted-kept",
@@ -375,7 +375,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a merge or a scheduled snapshot stores the changes of a handler that is still running",
     rule: "rule 2",
     edits: edit("src/process/state/processSnapshots.ts", "process.isFree && process.status", "process.status"),
-    test: ["test/engine/process/lifecycle/hooks.test.ts", "no change of an unfinished handler"]
+    test: ["test/engine/process/lifecycle/hooks.long.test.ts", "no change of an unfinished handler"]
   },
   {
     id: "sleeper-not-merged",
@@ -480,7 +480,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a process that has restarted gets the timers of an image that it lacks",
     rule: "timers",
     edits: edit("src/process/state/atomic.ts", ": stored?.image.timerState\n    })", ": this.parts.timerState })"),
-    test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer that `run` has set"]
+    test: ["test/engine/process/lifecycle/hooks.long.test.ts", "keeps a stored timer that `run` has set"]
   },
   {
     id: "merges-unacknowledged",
@@ -508,14 +508,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "`run` replaces the timer that has woken its process",
     rule: "timers",
     edits: edit("src/process/timers/timerScheduler.ts", "image.timers.some(isAboutToFire)", "false"),
-    test: ["test/engine/process/turns/replacedTimers.test.ts", "sets the same timer again"]
+    test: ["test/engine/process/turns/replacedTimers.long.test.ts", "sets the same timer again"]
   },
   {
     id: "finalizer-too-late",
     what: "a clean stop drops the changes of a stream's finalizer",
     rule: "rule 2",
     edits: edit("src/process/messages/streamWriter.ts", ' && lifecycle.step !== "streams"', ""),
-    test: ["test/engine/process/turns/streamFinalizers.test.ts", "that changes nothing survives a failed move"]
+    test: ["test/engine/process/turns/streamFinalizers.long.test.ts", "that changes nothing survives a failed move"]
   },
   {
     id: "stop-in-move-answered-early",

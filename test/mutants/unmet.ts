@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const unmet = "src/services/unmetOptions.ts"
-const tests = "test/engine/services/unmetOptions.test.ts"
+const tests = "test/engine/services/unmetOptions.long.test.ts"
 
 export const unmetMutants: ReadonlyArray<Mutant> = [
   {

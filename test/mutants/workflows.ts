@@ -3,7 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const ownTurns = "test/engine/process/turns/selfTurns.test.ts"
 const cluster = "test/adapters/workflow/cluster.test.ts"
-const compensations = "test/adapters/workflow/compensations.test.ts"
+const compensations = "test/adapters/workflow/compensations.long.test.ts"
 const innocents = "test/adapters/workflow/innocents.test.ts"
 const reasons = "test/adapters/workflow/reasons.test.ts"
 const timeouts = "test/adapters/workflow/timeouts.test.ts"
@@ -117,14 +117,14 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a replay begins a step after the compensations of a failure have begun",
     rule: "workflows",
     edits: edit("adapters/workflow/compensationGuard.ts", "if (pass.isFinalizing)", "if (true)"),
-    test: ["test/adapters/workflow/compensationGuard.test.ts", "a corrected program"]
+    test: ["test/adapters/workflow/compensationGuard.long.test.ts", "a corrected program"]
   },
   {
     id: "timeout-forgotten",
     what: "a replay runs an activity that a timeout has cut off",
     rule: "workflows",
     edits: edit("adapters/workflow/timeouts.ts", "endedSleeps.length === 0 ||", "true ||"),
-    test: ["test/adapters/workflow/compensationGuard.test.ts", "has timed out"]
+    test: ["test/adapters/workflow/compensationGuard.long.test.ts", "has timed out"]
   },
   {
     id: "resume-forgets-timeout",
@@ -138,7 +138,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a replay succeeds after the compensations of a failure have begun",
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "!succeedsOrSuspends ||", "true ||"),
-    test: ["test/adapters/workflow/compensationGuard.test.ts", "its end"]
+    test: ["test/adapters/workflow/compensationGuard.long.test.ts", "its end"]
   },
   {
     id: "ended-activity-uncompensated",

@@ -6,6 +6,7 @@ import { TestClock } from "effect/testing"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
+import { variants } from "../../support/variants.ts"
 import { harnessOn } from "./nodes.ts"
 
 const Bell = Process.make("Bell", { protocol: [Rpc.make("Ring")] })
@@ -55,7 +56,7 @@ const lostBy = (
   })
 
 describe("an outage of etcd", () => {
-  for (const fault of ["unreachable", "silent", "noLeader"] as const) {
+  for (const fault of variants(["unreachable", "silent", "noLeader"] as const)) {
     it.effect(`costs a node its lease if it lasts as long as the lease, but not if it lasts ${OUTAGE_MS} ms (${fault})`, () =>
       Effect.gen(function* () {
         for (let phaseMs = 0; phaseMs < RENEWED_EVERY_MS; phaseMs += 200) {

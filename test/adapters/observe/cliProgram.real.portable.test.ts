@@ -1,4 +1,4 @@
-// The command as a program of its own. `cli.io.test.ts` covers the subcommands.
+// The command as a program of its own. `cli.real.test.ts` covers the subcommands.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { sworm } from "./command.ts"

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest"
 import { Handoff, Placement } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { Counter, countersOf } from "../../support/counters.ts"
+import { variants } from "../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority(steer) })
@@ -27,11 +28,14 @@ const leaveAfterKill = (
   })
 
 describe("just after a crash,", { timeout: TIMEOUT_MS }, () => {
-  it.each([6000, 12_000])("a leaving node waits for a target, if `stopWithin` is %i ms", async (stopWithin) => {
-    const { count, tookMs } = await leaveAfterKill("e", { stopWithin }, (cluster) => cluster.stop("d"))
-    expect(count).toBe(2)
-    expect(tookMs).toBeLessThan(1.5 * stopWithin)
-  })
+  it.each(variants([6000, 12_000]))(
+    "a leaving node waits for a target, if `stopWithin` is %i ms",
+    async (stopWithin) => {
+      const { count, tookMs } = await leaveAfterKill("e", { stopWithin }, (cluster) => cluster.stop("d"))
+      expect(count).toBe(2)
+      expect(tookMs).toBeLessThan(1.5 * stopWithin)
+    }
+  )
 
   it("a leaving node waits no longer than its `shutdownTimeout`", async () => {
     const { tookMs } = await leaveAfterKill("e", { shutdownTimeout: 1000 }, (cluster) => cluster.stop("d"))
@@ -43,7 +47,7 @@ describe("just after a crash,", { timeout: TIMEOUT_MS }, () => {
     expect(tookMs).toBeLessThan(100)
   })
 
-  it.each([9000, 10_000, 11_000])(
+  it.each(variants([9000, 10_000, 11_000]))(
     "a leaving node waits for a target that has restarted with its id after %i ms",
     (downMs) =>
       TestCluster.run(Live, { nodes: ["d", "e"], database: false }, function* (cluster) {

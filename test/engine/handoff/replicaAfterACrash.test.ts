@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import { expect, it } from "vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
+import { variants } from "../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const protocol = [Rpc.make("Add", { success: Schema.Int })] as const
@@ -17,7 +18,7 @@ const cases = (["gossip", "etcd"] as const).flatMap((backend) =>
 // The first node that the replica tries has crashed as well, a little later.
 cases.push({ backend: "etcd", placement: steer, afterMs: 3000, killed: ["d", "b"] })
 
-it.each(cases)(
+it.each(variants(cases))(
   "the state survives a leave $afterMs ms after the crash, on $backend with $placement.name",
   ({ afterMs, backend, killed, placement }) => {
     class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false, placement }) {}

@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { TestCluster } from "../../../adapters/testing/mod.ts"
 import { Handoff, Placement, Process, Sworm } from "../../../mod.ts"
+import { variants } from "../../support/variants.ts"
 
 const Lamp = Process.make("Lamp", {
   state: Schema.Int,
@@ -79,7 +80,7 @@ const replaceOthersAndKill = Effect.fnUntraced(function* (cluster: Cluster) {
   yield* cluster.kill(holder)
 })
 
-describe.each(["gossip", "etcd"] as const)("a process that can't restart, on %s", (backend) => {
+describe.each(variants(["gossip", "etcd"] as const))("a process that can't restart, on %s", (backend) => {
   it("moves with its state during its backoff", () => whileLampsAreOffline(backend, refused, deploy))
 
   it("moves with its state while `acquire` hangs", () => whileLampsAreOffline(backend, Effect.never, deploy))

@@ -3,12 +3,13 @@ import { Effect, Stream } from "effect"
 import { describe, expect, it } from "vitest"
 import { Handoff } from "@sworm/sworm"
 import { internals, returnSend } from "../../support/operator.ts"
+import { variants } from "../../support/variants.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { Account, awaitQuarantine, Billing, Jobs, Office, RECEIVER, withPoison } from "./poisonMessagesFixtures.ts"
 
 const IDS = ["before", "poison", "after"]
 
-describe.each(["gossip", "postgres"] as const)(
+describe.each(variants(["gossip", "postgres"] as const))(
   "on %s, a message that kills its node",
   { timeout: TIMEOUT_MS },
   (backend) => {

@@ -33,7 +33,8 @@ const host = Effect.fnUntraced(
   }
 )
 
-describe("`Web.handlers`", () => {
+// Closing the handlers takes a second of real time.
+describe.concurrent("`Web.handlers`", () => {
   it.effect("serves its routes, and leaves other requests to the user's server", () =>
     Effect.gen(function* () {
       const { send, web } = yield* host()

@@ -8,7 +8,7 @@ import { protocols, until } from "../virtual/wire.ts"
 import { historyOf, outcomeOf, serveSite, statusOf, untilAll } from "./site.ts"
 
 describe.for(protocols)("over %s", (protocol) => {
-  for (const kind of ["cookie", "token"]) {
+  for (const kind of variants(["cookie", "token"])) {
     itVirtual(`stores stay live on the same connection when an old ${kind} expires`, () =>
       Effect.gen(function* () {
         const { hooks, open, process, revoked, setCookie } = yield* serveSite(protocol)
@@ -44,7 +44,7 @@ describe.for(protocols)("over %s", (protocol) => {
       })
   )
 
-  for (const delayMs of [0, 3000]) {
+  for (const delayMs of variants([0, 3000])) {
     itVirtual(
       `stores end and stop asking when \`allow\` denies the current login after ${delayMs} ms`,
       () =>
@@ -62,7 +62,7 @@ describe.for(protocols)("over %s", (protocol) => {
     )
   }
 
-  for (const [check, error] of [["allow", "NotAllowed"], ["a middleware", "Crashed"]]) {
+  for (const [check, error] of variants([["allow", "NotAllowed"], ["a middleware", "Crashed"]])) {
     itVirtual(
       `while ${check} dies, stores get no data, and afterwards they are live again`,
       () =>

@@ -5,6 +5,7 @@ import { Membership, Placement, type Transport } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { Counter, countersOf } from "../../../support/counters.ts"
 import { forget, internals } from "../../../support/operator.ts"
+import { variants } from "../../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { add, Counters, linesOfLoss, Live } from "./votesFixtures.ts"
 
@@ -109,18 +110,22 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
     }))
 })
 
-it.each(TestCluster.backends)("a fixed quorum on %s names its dead members for as long as it is lost", (backend) => {
-  const { Live } = countersOf({ durable: false, placement: Placement.quorum(2) })
-  return TestCluster.run(Live, { backend }, function* (cluster) {
-    for (const node of "ab") yield* cluster.kill(node)
-    yield* cluster.advance("3 minutes")
-    const obstacles = yield* cluster.on("c", Effect.map(internals, ({ obstacles }) => obstacles()))
-    expect(obstacles).toMatchObject([{ kind: "lost quorum" }])
-    expect(Object.values(obstacles[0]!).join()).toContain(`can't reach "a", "b"`)
-  })
-}, TIMEOUT_MS)
+it.each(variants(TestCluster.backends))(
+  "a fixed quorum on %s names its dead members for as long as it is lost",
+  (backend) => {
+    const { Live } = countersOf({ durable: false, placement: Placement.quorum(2) })
+    return TestCluster.run(Live, { backend }, function* (cluster) {
+      for (const node of "ab") yield* cluster.kill(node)
+      yield* cluster.advance("3 minutes")
+      const obstacles = yield* cluster.on("c", Effect.map(internals, ({ obstacles }) => obstacles()))
+      expect(obstacles).toMatchObject([{ kind: "lost quorum" }])
+      expect(Object.values(obstacles[0]!).join()).toContain(`can't reach "a", "b"`)
+    })
+  },
+  TIMEOUT_MS
+)
 
-describe.each(["etcd", "postgres"] as const)("a node on %s that can't reach its database", (backend) => {
+describe.each(variants(["etcd", "postgres"] as const))("a node on %s that can't reach its database", (backend) => {
   it.each([Placement.quorum(2, steer), Placement.keepMajority(steer)])(
     "stops nothing on the other nodes, and serves again afterwards: $name",
     (placement) => {

@@ -1,5 +1,5 @@
 // Nightly only.
-// Index queries of a node with `layerClient` while hosts and stores fail. `pages.test.ts` has the results of such queries.
+// Index queries of a node with `layerClient` while hosts and stores fail. `pages.long.test.ts` has the results of such queries.
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { vi } from "vitest"

@@ -2,7 +2,6 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Redacted, Schedule, Schema } from "effect"
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow } from "effect/workflow"
-import { variants } from "../../support/variants.ts"
 import { KEY, Notes, untilResult, workflowOf } from "./support.ts"
 import { timeline } from "./timelines.ts"
 import { backends, Cluster } from "./world.ts"
@@ -14,7 +13,7 @@ const Card = Schema.Struct({ key: Schema.String, pin: Schema.Redacted(Schema.Str
 const cardOf = (key: string) => ({ key, pin: Redacted.make("hunter2") })
 const shown = (key: string): string => JSON.stringify({ key, pin: "<redacted>" })
 
-it.each(variants(backends))(
+it.each(backends)(
   "a timeline has each step's duration and attempts, across a restart: %s",
   async (backend) => {
     const flaky = Effect.flatMap(

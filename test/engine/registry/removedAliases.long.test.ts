@@ -2,7 +2,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Handoff } from "@sworm/sworm"
-import { variants } from "../../support/variants.ts"
 import { Count, Desk, type Desks, openDesksOn } from "../storage/names/desks.ts"
 
 /** The alias "card" leads to "ada@a", whose count is 1. That of "bo@b" is 0. */
@@ -41,7 +40,7 @@ const open = async (backend: string) => {
   }
 }
 
-describe.each(variants(["strict", "gossip"], "gossip"))("an alias (on the %s backend)", (backend) => {
+describe.each(["strict", "gossip"])("an alias (on the %s backend)", (backend) => {
   it("delivers no more view values to its followers after it is removed", async () => {
     const { follow, run } = await open(backend)
     const first = await follow()

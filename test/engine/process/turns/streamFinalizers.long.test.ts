@@ -2,7 +2,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch, Stream } from "effect"
 import { Process } from "@sworm/sworm"
-import { variants } from "../../../support/variants.ts"
 import { add, die, NAME, openLists, OTHER, sleep, type Step } from "./lists.ts"
 
 const same = assert.deepStrictEqual
@@ -34,7 +33,7 @@ const open = async (isStrict = true, run?: () => Effect.Effect<void>) => {
   }
 }
 
-describe.each(variants([true, false]))("the state changes of a stream's finalizer (strict backend: %s)", (isStrict) => {
+describe.each([true, false])("the state changes of a stream's finalizer (strict backend: %s)", (isStrict) => {
   it.each(["a leave", "the last node's stop", "a move", "a failed move"])(
     "are stored when a move or a shutdown ends the stream (%s)",
     async (event) => {

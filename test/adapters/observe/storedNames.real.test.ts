@@ -5,7 +5,6 @@ import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import type { StoredResponse } from "../../../adapters/observe/responses.ts"
 import { waitUntil } from "../../cluster/wait.ts"
-import { variants } from "../../support/variants.ts"
 import { sworm } from "./inProcessCommand.ts"
 import { start } from "./support.ts"
 import { Hall, Hosting, Room, Rooms, startAsleep } from "./sleepingRooms.ts"
@@ -102,7 +101,7 @@ describe("durable names are filtered and counted", () => {
     )
   })
 
-  for (const isStrict of variants([false, true], true)) {
+  for (const isStrict of [false, true]) {
     it.live(`on ${isStrict ? "a strict backend" : "gossip"}`, () =>
       Effect.gen(function* () {
         const { address, ask, read } = yield* startWithHalls(isStrict)

@@ -6,7 +6,6 @@ import { Deliver } from "../../../src/messaging/calls/storedSendMessages.ts"
 import type { Receipt, SendBatch } from "../../../src/protocol/rules/sends.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
-import { variants } from "../../support/variants.ts"
 import { good, handledBy, openCluster, send, stateOf } from "./cluster.ts"
 import { removeRow, rowOf, spoilRow, spoilState } from "./rows.ts"
 
@@ -33,7 +32,7 @@ const deliverLate = (continuity: number) => {
   ) as Effect.Effect<Receipt, unknown>
 }
 
-describe.each(variants(["strict", "gossip"] as const))("on the %s backend, a late delivery is doubted", (backend) => {
+describe.each(["strict", "gossip"] as const)("on the %s backend, a late delivery is doubted", (backend) => {
   it.each(
     [
       ["after a restart", Effect.void, Effect.void],

@@ -1,7 +1,6 @@
 // A state that a living node has survives an outage. Whenever a running process does lose its state, an event and the log say so.
 import { assert, describe, it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
-import { variants } from "../../support/variants.ts"
 import { allAt, type FeedCluster, NAMES, startFeeds } from "../feeds.ts"
 
 const strict = () => ({})
@@ -67,7 +66,7 @@ describe("an event and the log report the lost state of a process", () => {
   })
 })
 
-describe.each(variants([1, 2, 3]))(
+describe.each([1, 2, 3])(
   "a state with replicas and no store survives an outage of a strict backend (seed %i)",
   (seed) => {
     it.for(

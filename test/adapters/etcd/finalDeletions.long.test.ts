@@ -5,7 +5,6 @@ import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { memoryHarness } from "../../conformance/suite.ts"
-import { variants } from "../../support/variants.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
@@ -73,7 +72,7 @@ const setUp = Effect.fnUntraced(function* (
   }
 })
 
-describe.each(variants(["etcd", "gossip"] as const))("on %s, a durable process that is being deleted", (backend) => {
+describe.each(["etcd", "gossip"] as const)("on %s, a durable process that is being deleted", (backend) => {
   itVirtual("keeps its state if its node is lost before the deletion is stored", () =>
     Effect.gen(function* () {
       const { a, cutOff, start } = yield* setUp(backend)

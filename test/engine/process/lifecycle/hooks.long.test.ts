@@ -1,14 +1,13 @@
 // What hooks can do while their process starts or stops, and what a stop keeps.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { variants } from "../../../support/variants.ts"
 import { type Code, die, type Init, inOrder, MINUTE_MS, NAME, note, onlyAt, openDiaries, sleep } from "./diaries.ts"
 
 const cast = (word: string): Code<unknown> => (_, tools) => tools.cast(word)
 const join: Init = ({ name }, { sworm }) => sworm.join("room", name)
 const publish: Code<unknown> = (_, { Diary, sworm }) => sworm.publish(Diary, "room", "Note", { word: "hello" })
 
-describe.each(variants(["strict", "gossip"] as const))("on %s,", (backend) => {
+describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
   const sleepy = { backend, idleTimeout: 2000 }
 
   describe.each([["cast", cast("hello")], ["publish", publish]])(

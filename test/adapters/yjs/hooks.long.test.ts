@@ -4,7 +4,6 @@ import { assert, expectTypeOf, it } from "vitest"
 import type * as Y from "yjs"
 import { TestCluster } from "@sworm/sworm/testing"
 import * as Yjs from "@sworm/sworm/yjs"
-import { variants } from "../../support/variants.ts"
 import { makeProgram, rowsOf, textOf, User } from "./programs.ts"
 import { onServers } from "./servers.ts"
 import { NAME, Site } from "./site.ts"
@@ -119,7 +118,7 @@ it("A slow `onChange` delays no edit, never overlaps itself, and runs again for 
   })
 })
 
-for (const backend of variants(TestCluster.backends)) {
+for (const backend of TestCluster.backends) {
   it(`\`onChange\` gets the last edit although the node is killed before or during the call, on ${backend}`, () => {
     let calls = 0
     const { has, onChange, texts } = recorder(() => (calls++, Effect.sleep("1 second")))

@@ -5,7 +5,6 @@ import { Membership } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { diagnose } from "../../../adapters/observe/doctor.ts"
 import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
-import { variants } from "../../support/variants.ts"
 import { Stage, thingsOf } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 
@@ -22,7 +21,7 @@ const doctor = Effect.gen(function* () {
     .map(({ advice, text }) => `${text}: ${advice}`).join("\n")
 })
 
-describe.each(variants(["gossip", "strict"]))("on %s", (backend) => {
+describe.each(["gossip", "strict"])("on %s", (backend) => {
   it.each([["without a relay", ["a", "b"]], ["with a relay", ["a", "b", "c"]]])(
     "a node whose address can't be reached is reported in the log (%s)",
     async (_, ids) => {

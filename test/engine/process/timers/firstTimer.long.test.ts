@@ -3,7 +3,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, type SnapshotStore, Sworm } from "@sworm/sworm"
-import { variants } from "../../../support/variants.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 
@@ -54,7 +53,7 @@ const EACH_CALL: typeof DURABLE = [
 const ALL: typeof DURABLE = [...EACH_CALL, ["periodic snapshots", { snapshot: { every: "1 minute" } }, {}]]
 
 describe("a timer that init sets at the first start of a process", { timeout: TIMEOUT_MS }, () => {
-  it.each(variants(ALL))("fires once if it comes due during a failover (%s)", async (_, storage, options) => {
+  it.each(ALL)("fires once if it comes due during a failover (%s)", async (_, storage, options) => {
     const { cluster, facts, finalCharges, register } = await shopOn(storage, options)
     await register()
     await cluster.pass(DELAY_MS - 100)
@@ -63,7 +62,7 @@ describe("a timer that init sets at the first start of a process", { timeout: TI
     assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 1])
   })
 
-  it.each(variants(EACH_CALL))(
+  it.each(EACH_CALL)(
     "commits once if its first attempt crashes the process (%s)",
     async (_, storage, options) => {
       const { facts, finalCharges, register } = await shopOn(storage, options)
@@ -73,7 +72,7 @@ describe("a timer that init sets at the first start of a process", { timeout: TI
     }
   )
 
-  it.each(variants(DURABLE))(
+  it.each(DURABLE)(
     "causes the first state to be stored in the same transaction as the registration (%s)",
     async (_, storage, options) => {
       const { cluster, facts, finalCharges } = await shopOn(storage, options)
@@ -85,7 +84,7 @@ describe("a timer that init sets at the first start of a process", { timeout: TI
     }
   )
 
-  it.each(variants(DURABLE))(
+  it.each(DURABLE)(
     "costs one commit for each of 10 or 100 registrations (%s)",
     async (_, storage, options) => {
       for (const count of [10, 100]) {

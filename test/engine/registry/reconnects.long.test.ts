@@ -1,7 +1,6 @@
 // An adoption with `replace` looks like a change of the holder, and not like an end.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Latch, Option, Scope, Stream } from "effect"
-import { variants } from "../../support/variants.ts"
 import { Device, type Gateways, socketOf, startGateways, who } from "./devices.ts"
 
 const same = assert.deepStrictEqual
@@ -27,7 +26,7 @@ const observe = async (cluster: Gateways, id: string) => {
   return seen
 }
 
-describe.each(variants([["strict", true], ["strict", false], ["gossip", true], ["gossip", false]] as const))(
+describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip", false]] as const)(
   "adopting a name again for a new connection (%s, durable: %s)",
   (backend, durable) => {
     describe.each([["the same node", "a"], ["another node", "b"]])("on %s", (_, next) => {
