@@ -36,7 +36,10 @@ const LATE_CONCURRENT_MOVES = 1024
  */
 const MAX_MEMORY_FULLNESS = 0.7
 
-/** How long the node waits for a joining member if no other member can take the processes. */
+/**
+ * How long the node waits for a joining member if no other member can take the processes, and for the fetch of its
+ * parked states once a quorum allows that. The fetch never ends if the process can't start anywhere.
+ */
 const TARGET_WAIT_MS = 5000
 
 /**
@@ -143,6 +146,7 @@ export const makeHandOffAll = (
       if (limitMs === MIN_STEP_MS && limitMs < options.shutdownTimeoutMs) return
       const lateAtMs = nowMs() + LATE_TIME_FRACTION * Math.min(limitMs, options.standstillMs)
       const targetUntilMs = nowMs() + TARGET_WAIT_MS
+      let fetchUntilMs = targetUntilMs
       while (true) {
         for (const process of remainingProcesses()) markAsForcedToLeave(process)
         const moving = movableProcesses()
@@ -150,7 +154,8 @@ export const makeHandOffAll = (
           // This node waits for instances that are still moving here (status "prepared"). Their source node is about to
           // drop its copy of the state, so they must serve before they can close.
           const awaitsSource = remainingProcesses().some(({ status }) => status === "prepared")
-          const awaitsOtherNodes = awaitsSource || awaitsDeadMembers() || awaitsFetch()
+          if (isDelayedByQuorum()) fetchUntilMs = nowMs() + TARGET_WAIT_MS
+          const awaitsOtherNodes = awaitsSource || awaitsDeadMembers() || (nowMs() < fetchUntilMs && awaitsFetch())
           if (!awaitsOtherNodes && (nowMs() >= targetUntilMs || !awaitsTarget())) return
           yield* Effect.sleep(RECHECK_INTERVAL_MS)
           continue

@@ -127,6 +127,24 @@ describe.each(variants(["gossip", "etcd"] as const))("a process that can't resta
       })
     ))
 
+  it("doesn't use up the shutdown of a node that has parked its state", () =>
+    whileLampsAreOffline(
+      backend,
+      refused,
+      Effect.fnUntraced(function* (cluster) {
+        const holder = yield* holderOf(cluster, "1")
+        const others = cluster.nodes.filter((node) => node !== holder)
+        yield* cluster.partition([holder], backend === "etcd" ? [...others, "database"] : others)
+        yield* cluster.advance("15 seconds")
+        yield* cluster.heal
+        yield* cluster.advance("30 seconds")
+        const beganMs = yield* Clock.currentTimeMillis
+        yield* cluster.stop(holder)
+        // The node waits five seconds for a start that can't succeed, and has ten seconds in all.
+        expect((yield* Clock.currentTimeMillis) - beganMs).toBeLessThan(10_000)
+      })
+    ))
+
   it("gets replicas after a move", () =>
     whileLampsAreOffline(backend, refused, (cluster) => Effect.andThen(deploy(cluster), replaceOthersAndKill(cluster))))
 
