@@ -51,7 +51,7 @@ export const stagesOn = (runtime: RuntimeName, files: Files): ReadonlyArray<Test
 const onOtherRuntimes = (files: Files): ReadonlyArray<TestStage> =>
   runtimeNames.flatMap((runtime) => runtime === "node" ? [] : stagesOn(runtime, files.filter(dependsOnRuntime)))
 
-/** The stages that `.ci/run` adds to `npm test`, which has run the quick suite on Node. */
+/** The stages that `.ci/run` adds to the quick suite, which it has run on Node. */
 export const ciPlan = (files: Files): ReadonlyArray<Stage> => {
   const inCi = files.filter((file) => !isNightlyOnly(file))
   const onNode = stagesOn("node", inCi.filter((file) => suiteOf(file) !== "quick"))

@@ -8,6 +8,7 @@ import * as Room from "@sworm/sworm/room"
 import * as Remote from "@sworm/sworm/remote"
 import type { ServedExtension } from "../../../adapters/web/extensions.ts"
 import { EngineCluster } from "../../engine/engineCluster.ts"
+import { variants } from "../../support/variants.ts"
 
 const Lines = Schema.Array(Schema.String)
 const [V1, V2] = [Schema.Struct({ user: Schema.String }), Schema.Struct({ name: Schema.String })]
@@ -118,18 +119,21 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
 const eventsIn = (frames: ReadonlyArray<string>): ReadonlyArray<string> =>
   (JSON.parse(`[${frames}]`) as ReadonlyArray<{ readonly event?: string }>).flatMap(({ event }) => event ?? [])
 
-it.each(["leave", "crash"] as const)("sockets and connections survive a %s of the room's node", async (fault) => {
-  const closes: Array<string> = []
-  const { cluster, host, join, others: [web], say } = await start(deployment(1, closes))
-  const [frames] = await join(web!)
-  await say(web!, "before")
-  cluster.world[fault](host)
-  await cluster.until("the room has moved", () => ![host, undefined].includes(cluster.whereis(web!, "r")))
-  await say(web!, "after")
-  await cluster.pass(40_000)
-  assert.deepStrictEqual([eventsIn(frames!), closes], [["before", "after"], []])
-  assert.strictEqual(frames!.join().includes('{"reachable":true}'), true)
-})
+it.each(variants(["leave", "crash"] as const, "crash"))(
+  "sockets and connections survive a %s of the room's node",
+  async (fault) => {
+    const closes: Array<string> = []
+    const { cluster, host, join, others: [web], say } = await start(deployment(1, closes))
+    const [frames] = await join(web!)
+    await say(web!, "before")
+    cluster.world[fault](host)
+    await cluster.until("the room has moved", () => ![host, undefined].includes(cluster.whereis(web!, "r")))
+    await say(web!, "after")
+    await cluster.pass(40_000)
+    assert.deepStrictEqual([eventsIn(frames!), closes], [["before", "after"], []])
+    assert.strictEqual(frames!.join().includes('{"reachable":true}'), true)
+  }
+)
 
 it("a room closes the connections of a web server that has died, after the grace period", async () => {
   const closes: Array<string> = []
@@ -165,7 +169,7 @@ it("a stored process survives when a deploy adds Room.from, and when a deploy re
   assert.deepStrictEqual(await audit("a"), { said: 3, timers: [], sweeps: false })
 })
 
-it.each(["before", "after"])(
+it.each(variants(["before", "after"]))(
   "a room leaves all 64 timers to a program that sets them %s a client has joined",
   async (when) => {
     const { audit, clientOf, join, run } = await start(deployment(1), ["a"])
