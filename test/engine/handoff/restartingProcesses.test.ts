@@ -81,6 +81,16 @@ const replaceOthersAndKill = Effect.fnUntraced(function* (cluster: Cluster) {
 })
 
 describe.each(variants(["gossip", "etcd"] as const))("a process that can't restart, on %s", (backend) => {
+  /** Cuts the node of the first lamp off until that node has parked its states. */
+  const cutOffHolder = Effect.fnUntraced(function* (cluster: Cluster) {
+    const holder = yield* holderOf(cluster, "1")
+    const others = cluster.nodes.filter((node) => node !== holder)
+    yield* cluster.partition([holder], backend === "etcd" ? [...others, "database"] : others)
+    yield* cluster.advance("15 seconds")
+    yield* cluster.heal
+    return { holder, others }
+  })
+
   it("moves with its state during its backoff", () => whileLampsAreOffline(backend, refused, deploy))
 
   it("moves with its state while `acquire` hangs", () => whileLampsAreOffline(backend, Effect.never, deploy))
@@ -116,11 +126,7 @@ describe.each(variants(["gossip", "etcd"] as const))("a process that can't resta
       backend,
       refused,
       Effect.fnUntraced(function* (cluster) {
-        const holder = yield* holderOf(cluster, "1")
-        const others = cluster.nodes.filter((node) => node !== holder)
-        yield* cluster.partition([holder], backend === "etcd" ? [...others, "database"] : others)
-        yield* cluster.advance("15 seconds")
-        yield* cluster.heal
+        const { holder, others } = yield* cutOffHolder(cluster)
         yield* cluster.advance("10 seconds")
         for (const node of ["x", "y"]) yield* cluster.add(node)
         for (const node of [...others, holder]) yield* cluster.stop(node)
@@ -132,11 +138,7 @@ describe.each(variants(["gossip", "etcd"] as const))("a process that can't resta
       backend,
       refused,
       Effect.fnUntraced(function* (cluster) {
-        const holder = yield* holderOf(cluster, "1")
-        const others = cluster.nodes.filter((node) => node !== holder)
-        yield* cluster.partition([holder], backend === "etcd" ? [...others, "database"] : others)
-        yield* cluster.advance("15 seconds")
-        yield* cluster.heal
+        const { holder } = yield* cutOffHolder(cluster)
         yield* cluster.advance("30 seconds")
         const beganMs = yield* Clock.currentTimeMillis
         yield* cluster.stop(holder)
