@@ -1,4 +1,5 @@
 // The transport imports its timers from `node:timers`, which fake timers can't replace on Deno, so these timers are real.
+import { EventEmitter, once } from "node:events"
 import { expect, it } from "vitest"
 import type { Connection } from "../../../adapters/websocket/connection.ts"
 import { Heartbeats } from "../../../adapters/websocket/heartbeats.ts"
@@ -29,15 +30,15 @@ it("Each connection gets the action of its own verdict, until the stop", async (
       socket: { ping: (data: string) => actions.push(`ping ${id} with ${data}`) }
     })
   )
-  const ticked = Promise.withResolvers<unknown>()
+  const ticks = new EventEmitter()
   const heartbeats = new Heartbeats({
     timeoutMs: 32,
     connections: () => connections,
-    onTick: () => ticked.resolve(actions.push("tick")),
+    onTick: () => ticks.emit("tick", actions.push("tick")),
     onDoubt: ({ peer }) => actions.push(`doubt ${peer.id}`),
     onSilence: ({ peer }) => (connections.shift(), actions.push(`drop ${peer.id}`))
   })
-  await ticked.promise
+  await once(ticks, "tick")
   heartbeats.stop()
   await afterTimers(16)
   expect(actions).toEqual(["drop 0", "ping 1 with data", "doubt 3", "tick"])
