@@ -14,7 +14,7 @@ export interface StoreClientOptions {
   /**
    * The timeout of a database request.
    *
-   * It grows by up to 2.5 times while the server is slow. If a write times out, Sworm queries the database to learn its
+   * This timeout grows by up to 2.5 times while the server is slow. If a write times out, Sworm queries the database to learn its
    * outcome. Default: a quarter of `leaseTtl`, at most 2 seconds.
    */
   readonly requestTimeout?: Duration.Input | undefined

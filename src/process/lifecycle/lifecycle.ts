@@ -85,7 +85,7 @@ interface Stop {
    */
   mustNotEnd?: boolean
   /**
-   * What a restart is doing, once the old instance has closed: it waits for its backoff or its pause, or it runs
+   * The phase of a restart, once the old instance has closed. The restart waits for its backoff or its pause, or runs
    * `acquire` and `init`.
    */
   restartPhase?: "waiting" | "starting"

@@ -1,4 +1,4 @@
-// One node's side of replication, against peers whose messages the tests write.
+// Tests one node's side of replication, against peers whose messages the tests write.
 import { describe, expect, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import type { SyncMessage } from "../../../adapters/gossip/frames.ts"

@@ -1,4 +1,4 @@
-// What each message does to the state, the journal and the timers of an execution.
+// Tests what each message does to the state, the journal and the timers of an execution.
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Deferred, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"

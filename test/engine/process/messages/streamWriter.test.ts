@@ -1,4 +1,4 @@
-// What becomes of the changes that a reply stream makes to its process.
+// Tests what becomes of the changes that a reply stream makes to its process.
 import { describe, expect, it } from "@effect/vitest"
 import { ImmediateWriter, type StreamingProcess, StreamWriter } from "../../../../src/process/messages/streamWriter.ts"
 import { CallError } from "../../../../src/SwormError.ts"
