@@ -14,6 +14,8 @@ export interface TestStage {
   readonly files: Files
   /** Whether each scenario runs in only one of its variants (test/support/variants.ts). */
   readonly hasOneVariant?: boolean
+  /** The number of files that run at the same time. By default, that is one for each core, and at most four. */
+  readonly workers?: number
 }
 
 /** A series of seeds, given as arguments of `scripts/sim.ts`. */
@@ -51,11 +53,14 @@ export const stagesOn = (runtime: RuntimeName, files: Files): ReadonlyArray<Test
 const onOtherRuntimes = (files: Files): ReadonlyArray<TestStage> =>
   runtimeNames.flatMap((runtime) => runtime === "node" ? [] : stagesOn(runtime, files.filter(dependsOnRuntime)))
 
+/** The real tests of CI spend about half of their time waiting, so two of them can share a core. */
+const withSharedCores = (stage: TestStage): TestStage => stage.title === "real" ? { ...stage, workers: 4 } : stage
+
 /** The stages that `.ci/run` adds to the quick suite, which it has run on Node. */
 export const ciPlan = (files: Files): ReadonlyArray<Stage> => {
   const inCi = files.filter((file) => !isNightlyOnly(file))
   const onNode = stagesOn("node", inCi.filter((file) => suiteOf(file) !== "quick"))
-  return [...onNode, ...onOtherRuntimes(inCi), generatedPrograms(600), rooms(50)]
+  return [...[...onNode, ...onOtherRuntimes(inCi)].map(withSharedCores), generatedPrograms(600), rooms(50)]
 }
 
 /** The stages of `npm test -- --suite all`. */

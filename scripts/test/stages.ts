@@ -46,6 +46,7 @@ export const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<strin
       ...caches,
       ...colors,
       ...stage.hasOneVariant ? { SWORM_VARIANTS: "one" } : {},
+      ...stage.workers === undefined ? {} : { VITEST_MAX_WORKERS: `${stage.workers}` },
       SWORM_RESULT: file,
       SWORM_WORKER_FLAGS: JSON.stringify(workerFlags(stage))
     }
