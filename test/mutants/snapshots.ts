@@ -121,6 +121,24 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/snapshots/faults.long.test.ts", "supplies"]
   },
   {
+    id: "orphans-not-copied",
+    what: "the snapshot of a process without an instance gets no further replica",
+    rule: "R4",
+    edits: edit(
+      "src/storage/snapshots/heldReplicas.ts",
+      "if (isOrphan) this.#orphaned.add",
+      "if (false) this.#orphaned.add"
+    ),
+    test: ["test/engine/storage/snapshots/orphanedSnapshots.long.test.ts", "survives the loss of all nodes"]
+  },
+  {
+    id: "spare-copy-stays",
+    what: "a spare copy stays, and becomes outdated, after the process's node has returned",
+    rule: "H23",
+    edits: edit("src/storage/snapshots/heldReplicas.ts", "this.table.isSpare(heldSnapshot)", "false"),
+    test: ["test/engine/storage/snapshots/orphanedSnapshots.long.test.ts", "The spare copies are dropped"]
+  },
+  {
     id: "nothing-found-is-all",
     what: "the lack of a state at one epoch counts for earlier epochs, too",
     rule: "H23, R7",

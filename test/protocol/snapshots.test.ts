@@ -160,6 +160,35 @@ describe("a table of snapshots", () => {
     assert.strictEqual(table.put("other", snapshot()), "kept")
   })
 
+  it("keeps spare copies in its free room, whatever it has promised, and drops them for other snapshots", () => {
+    const table = new SnapshotTable(1000)
+    const ofSize = (bytes: number) => snapshot({ state: new Uint8Array(bytes), handled: [] })
+    table.promise("a", 5)
+    assert.deepStrictEqual([..."abcd"].map((name) => table.putSpare(name, ofSize(300))), [
+      "kept",
+      "kept",
+      "kept",
+      "full"
+    ])
+    assert.strictEqual(table.put("n", ofSize(1001)), "full")
+    assert.strictEqual(table.size, 3, "a rejected snapshot displaces nothing")
+    assert.strictEqual(table.put("n", ofSize(500)), "kept")
+    assert.deepStrictEqual([table.size, table.bytes, table.promised("a")], [2, 800, 5])
+    assert.strictEqual(table.put("c", ofSize(500)), "kept")
+    assert.strictEqual(table.put("m", ofSize(1)), "full")
+  })
+
+  it("never turns an ordinary snapshot into a spare copy", () => {
+    const table = new SnapshotTable(1000)
+    const held = () => table.of("n").map((one) => [one.seq, table.isSpare(one)])
+    for (const seq of [1, 3, 2]) table.putSpare("n", snapshot({ seq }))
+    assert.deepStrictEqual(held(), [[3, true]])
+    table.inherit("n", snapshot({ seq: 3 }))
+    assert.deepStrictEqual(held(), [[3, false]])
+    table.putSpare("n", snapshot({ seq: 4 }))
+    assert.deepStrictEqual(held(), [[4, false]])
+  })
+
   it("is bounded, counts the remembered responses, and has room again after a snapshot is dropped", () => {
     const table = new SnapshotTable(1000)
     assert.strictEqual(table.put("n", snapshot({ state: new Uint8Array(400) })), "kept")

@@ -31,10 +31,12 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
     while (core.parts.nowMs() < untilMs && isStillListedAsReplica(core, table)) yield* Effect.sleep(POLL_MS)
     // A holder may have crashed before it has listed its replicas, so all holders are asked.
     const holders = remoteHolders(core, table).filter((holder) => !goneBefore.has(holder))
-    yield* Effect.forEach(holders, (holder) => awaitAliveOrGone(core, holder), { concurrency: "unbounded" })
-    if (holders.some((holder) => core.parts.directory.isGone(holder))) {
-      yield* handOverSnapshotsWithoutInstance(core, table)
-    }
+    const handOverIfGone = (holder: SectionId): Effect.Effect<void> =>
+      Effect.flatMap(
+        awaitAliveOrGone(core, holder),
+        () => core.parts.directory.isGone(holder) ? handOverSnapshotsWithoutInstance(core, table) : Effect.void
+      )
+    yield* Effect.forEach(holders, handOverIfGone, { concurrency: "unbounded" })
   }
 )
 
@@ -56,12 +58,13 @@ const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Eff
     // it for the write of an outdated instance.
     const rankOf = (id: string): number => id === nodeOf(snapshot.holder) ? 1 : 0
     const ids = [...new Set([...hostIds, ...others.map((other) => other.id)])].sort((a, b) => rankOf(a) - rankOf(b))
-    // Another node may have crashed as well, or have no room.
+    const method = table.isSpare(snapshot) ? Method.spare : Method.keep
+    // Another node may have crashed as well, have no room, or not know yet that the process has no instance.
     for (const id of ids) {
-      if (silentIds.has(id)) continue
-      const reply = yield* Effect.option(requests.ask(id, Method.keep, { sworm, name, snapshot }, TIMEOUT_MS))
+      if (silentIds.has(id) || requests.peers.can(id, method.number) === false) continue
+      const reply = yield* Effect.option(requests.ask(id, method, { sworm, name, snapshot }, TIMEOUT_MS))
       if (reply._tag === "None") silentIds.add(id)
-      else if (reply.value.outcome !== "full") return
+      else if (reply.value.outcome === "kept") return
     }
   })
   const handOverName = ([sworm, name]: typeof names[number]): Effect.Effect<void> =>

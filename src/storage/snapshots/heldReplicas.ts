@@ -1,7 +1,7 @@
 /** Holds the snapshots that other nodes have replicated to this node, and drops those that are no longer needed. */
 import { Effect } from "effect"
 import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
-import { Method } from "../../messaging/requests/table.ts"
+import { type BodyOf, Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
 import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
@@ -13,6 +13,7 @@ import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../../protocol/wire/patches.ts"
 import { makeRescan } from "../../util/pacing/timeSlicing.ts"
 import { awaitsFailover, hasHolderStopped } from "./formerHolders.ts"
+import { OrphanedSnapshots } from "./orphanedSnapshots.ts"
 
 /**
  * The delay before this replica tells a process's node about a snapshot that the process hasn't merged. The delay is
@@ -29,6 +30,7 @@ type MergeSnapshot = (sworm: string, name: string, unmerged: Snapshot) => Effect
 export class HeldReplicas {
   readonly #core: Core
   readonly table: SnapshotTable
+  readonly #orphaned: OrphanedSnapshots
   readonly #mergeSnapshot: MergeSnapshot
   /**
    * The names for which this node is telling the process's node about a snapshot that the process may not have merged.
@@ -41,6 +43,7 @@ export class HeldReplicas {
     this.#core = core
     this.#mergeSnapshot = mergeUnmerged
     this.table = table
+    this.#orphaned = new OrphanedSnapshots(core, table)
     this.look = makeRescan(() => this.table.names(), (name) => this.#checkName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(
@@ -48,6 +51,7 @@ export class HeldReplicas {
       ({ name, snapshot, sworm }, from) =>
         Effect.sync(() => this.#onSnapshot(sworm, name, snapshot, sectionId(from.id, from.boot) !== snapshot.holder))
     )
+    requests.answer(Method.spare, (body) => Effect.sync(() => this.#onSpare(body)))
     requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
     requests.answer(Method.patchParts, (body) => Effect.sync(() => this.#onPatch(body)))
     requests.answer(
@@ -71,10 +75,25 @@ export class HeldReplicas {
     const key = keyOf(sworm, name)
     const result = isFromReplica ? this.table.inherit(key, snapshot) : this.table.put(key, snapshot)
     if (result === "full") return { outcome: "full", promised: 0 }
+    // No change of the registry may follow that would start the spare copies of this snapshot.
+    if (isFromReplica && awaitsFailover(directory, view)) this.#orphaned.add(sworm, name)
     const promised = this.table.promised(key)
     return result === "stale" && promised > snapshot.epoch
       ? { outcome: "promised", promised }
       : { outcome: "kept", promised: 0 }
+  }
+
+  /** Holds a spare copy, provided that the process has no instance in this node's view either. */
+  #onSpare({ name, snapshot, sworm }: BodyOf<typeof Method.spare>): ReplicaReply {
+    const { directory, memory } = this.#core.parts
+    const view = directory.view(sworm, name)
+    if (!awaitsFailover(directory, view) || snapshot.epoch <= view.deletedEpoch) {
+      return { outcome: "superseded", promised: 0 }
+    }
+    const isFull = memory.isFull(snapshot.state.byteLength)
+    const outcome = isFull ? "full" : this.table.putSpare(keyOf(sworm, name), snapshot)
+    if (outcome === "kept") this.#orphaned.add(sworm, name)
+    return { outcome, promised: 0 }
   }
 
   /**
@@ -111,12 +130,12 @@ export class HeldReplicas {
     const { directory } = this.#core.parts
     const { view } = slot
     const topClaim = view.claims[0]
+    const isOrphan = awaitsFailover(directory, view)
+    if (isOrphan) this.#orphaned.add(sworm, name)
+    else this.#orphaned.delete(key)
     if (topClaim === undefined) return this.table.drop(key)
     for (const heldSnapshot of this.table.of(key)) {
-      if (
-        heldSnapshot.epoch <= view.deletedEpoch ||
-        (!awaitsFailover(directory, view) && this.#isObsolete(heldSnapshot, topClaim, sworm))
-      ) {
+      if (heldSnapshot.epoch <= view.deletedEpoch || (!isOrphan && this.#isObsolete(heldSnapshot, topClaim, sworm))) {
         this.table.drop(key, heldSnapshot.holder)
       } else if (this.#isUnmerged(slot, heldSnapshot)) {
         this.#notifySoon(slot)
@@ -136,6 +155,9 @@ export class HeldReplicas {
    */
   #isObsolete(heldSnapshot: Snapshot, { claim, section }: Held, sworm: string): boolean {
     const { node, processes } = this.#core.parts
+    // The process's node has turned out to be alive. That node never updates a spare copy, which a later failover
+    // could take for the latest state.
+    if (heldSnapshot.holder === section && this.table.isSpare(heldSnapshot)) return true
     const listedReplicas = extrasOf(claim).replicas
     if (listedReplicas === undefined) {
       const type = processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")

@@ -69,10 +69,18 @@ export class SnapshotSender {
     return this.#inFlightPermits.size
   }
 
-  #sendWhole(node: string, { bytes, whole }: SnapshotSending): Effect.Effect<ReplicaReply, NoResponse> {
-    if (bytes < MIB) return this.#requests.ask(node, Method.keep, whole(), REPLICA_TIMEOUT_MS)
-    const send = Effect.suspend(() => this.#requests.ask(node, Method.keep, whole(), LARGE_TIMEOUT_MS))
+  #sendWhole(
+    node: string,
+    { bytes, whole }: Omit<SnapshotSending, "changes">,
+    method = Method.keep
+  ): Effect.Effect<ReplicaReply, NoResponse> {
+    if (bytes < MIB) return this.#requests.ask(node, method, whole(), REPLICA_TIMEOUT_MS)
+    const send = Effect.suspend(() => this.#requests.ask(node, method, whole(), LARGE_TIMEOUT_MS))
     return this.#inFlightPermits.withPermits(node, Math.min(MAX_IN_FLIGHT_MIB, Math.ceil(bytes / MIB)), send)
+  }
+
+  sendSpare(section: SectionId, body: BodyOf<typeof Method.spare>): Effect.Effect<ReplicaReply, NoResponse> {
+    return this.#sendWhole(nodeOf(section), { bytes: body.snapshot.state.byteLength, whole: () => body }, Method.spare)
   }
 
   send(section: SectionId, sending: SnapshotSending): Effect.Effect<ReplicaReply, NoResponse> {

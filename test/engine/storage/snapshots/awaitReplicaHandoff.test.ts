@@ -5,7 +5,7 @@ import type { Core } from "../../../../src/node/core.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { stub } from "../../../support/stubs.ts"
 
-it.effect("a leaving replica passes an orphaned snapshot to the first node that responds and has room, hosts first", () =>
+it.effect("a leaving replica passes an orphaned snapshot to the first node that keeps it, hosts first", () =>
   Effect.gen(function* () {
     const asked: Array<string> = []
     const ask = (id: string) => {
@@ -14,11 +14,11 @@ it.effect("a leaving replica passes an orphaned snapshot to the first node that 
     }
     const active = ["self", "silent", "kept", "spare", "full"].map((id) => ({ id }))
     const core = stub<Core>({
-      hosts: { of: () => [{ id: "self" }, { id: "full" }] },
+      hosts: { of: () => [{ id: "self" }, { id: "full" }, { id: "promised" }] },
       parts: {
         nowMs: () => 0,
         node: { id: "self" },
-        requests: { ask },
+        requests: { ask, peers: { can: () => true } },
         members: { view: () => ({ active }) },
         directory: {
           whyNot: () => undefined,
@@ -28,6 +28,6 @@ it.effect("a leaving replica passes an orphaned snapshot to the first node that 
       }
     })
     const snapshots = [1, 2].map((boot) => ({ holder: sectionId("dead", boot) }))
-    yield* awaitReplicaHandoff(core, stub({ names: () => [["s", "p"]], of: () => snapshots }))
-    expect(asked).toEqual(["full", "silent", "kept", "full", "kept"])
+    yield* awaitReplicaHandoff(core, stub({ names: () => [["s", "p"]], of: () => snapshots, isSpare: () => false }))
+    expect(asked).toEqual(["full", "promised", "silent", "kept", "full", "promised", "kept"])
   }))
