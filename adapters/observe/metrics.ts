@@ -36,6 +36,9 @@ const membersGauge = Metric.gauge("sworm_members", {
 const missingNodesGauge = Metric.gauge("sworm_members_missing", {
   description: "Dead nodes that no other node has replaced"
 })
+const deadVotersGauge = Metric.gauge("sworm_dead_voters", {
+  description: "Dead nodes that still count towards a majority"
+})
 const readyGauge = Metric.gauge("sworm_ready", { description: "1 while this node is ready for work, otherwise 0" })
 const namesGauge = Metric.gauge("sworm_names", { description: "Names that are registered, in the whole cluster" })
 const sleepingNamesGauge = Metric.gauge("sworm_sleeping_names", {
@@ -219,6 +222,7 @@ const makeRefresh = (
     yield* Metric.update(readyGauge, isReady ? 1 : 0)
     yield* gauges.kept.set(Object.entries(yield* registry.tables).map(([of, count]) => [{ of }, count] as const))
     if (nodeInternals === undefined) return
+    yield* Metric.update(deadVotersGauge, nodeInternals.deadVoters().length)
     yield* Metric.update(memoryGauge, nodeInternals.memoryFull())
     for (const sworm of nodeInternals.sworms()) {
       if (initializedSworms.has(sworm)) continue

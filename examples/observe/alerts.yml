@@ -27,6 +27,12 @@ groups:
         annotations:
           summary: "{{ $value }} nodes have died, and none has come in their place"
           action: "sworm status says which: start them again, or others instead"
+      - alert: SwormDeadNodeVotes
+        expr: max by (job) (sworm_dead_voters) > 0
+        for: 15m
+        annotations:
+          summary: "{{ $value }} dead nodes still count towards the majority, so the cluster tolerates fewer crashes"
+          action: "sworm doctor names them. Start them again with their ids, or use sworm forget if their machines are confirmed as stopped"
       # `increase` misses what a node has counted before its first scrape, so these two rules also look at new series
       - alert: SwormProcessesLost
         expr: |

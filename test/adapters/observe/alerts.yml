@@ -105,6 +105,19 @@ tests:
           - { labels: 'ALERTS{alertname="SwormNodeMissing",alertstate="firing",job="sworm"}', value: 1 }
       - { expr: "count(ALERTS) or vector(0)", eval_time: 24m, exp_samples: [{ labels: "{}", value: 0 }] }
 
+  - name: a replaced node keeps its vote until an operator evicts it
+    interval: 1m
+    input_series:
+      - { series: 'up{job="sworm",instance="a"}', values: "1x60" }
+      - { series: 'sworm_ready{job="sworm",instance="a"}', values: "1x60" }
+      - { series: 'sworm_dead_voters{job="sworm",instance="a"}', values: "0x9 1x30 0x20" }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"}) or vector(0)', eval_time: 20m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30m
+        exp_samples: [{ labels: 'ALERTS{alertname="SwormDeadNodeVotes",alertstate="firing",job="sworm"}', value: 1 }]
+      - { expr: "count(ALERTS) or vector(0)", eval_time: 45m, exp_samples: [{ labels: "{}", value: 0 }] }
+
   - name: a target that has no metrics of Sworm
     interval: 1m
     input_series:

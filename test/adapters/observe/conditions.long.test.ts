@@ -81,6 +81,7 @@ const cases: ReadonlyArray<Case> = [
       for (const id of "cde") cluster.world.crash(id)
       await cluster.pass(15_000)
       assert.match(await cluster.read("/doctor"), /can't reach \\"c\\", \\"d\\", \\"e\\".*confirmed as stopped/)
+      assert.include(await cluster.read("/metrics"), "\nsworm_dead_voters 3\n")
     },
     remedy: (cluster) => cluster.get(Effect.forEach(["c", "d"], forget))
   },
