@@ -31,10 +31,11 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
     while (core.parts.nowMs() < untilMs && isStillListedAsReplica(core, table)) yield* Effect.sleep(POLL_MS)
     // A holder may have crashed before it has listed its replicas, so all holders are asked.
     const holders = remoteHolders(core, table).filter((holder) => !goneBefore.has(holder))
+    const sent = new Set<Snapshot>()
     const handOverIfGone = (holder: SectionId): Effect.Effect<void> =>
       Effect.flatMap(
         awaitAliveOrGone(core, holder),
-        () => core.parts.directory.isGone(holder) ? handOverSnapshotsWithoutInstance(core, table) : Effect.void
+        () => core.parts.directory.isGone(holder) ? handOverSnapshotsWithoutInstance(core, table, sent) : Effect.void
       )
     yield* Effect.forEach(holders, handOverIfGone, { concurrency: "unbounded" })
   }
@@ -42,9 +43,14 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
 
 /**
  * Sends to another node the snapshots of processes that wait for their failover, or for a node that can decode their
- * state. Such a process has no instance that would replicate these snapshots again.
+ * state. Such a process has no instance that would replicate these snapshots again. Calls that share `sent` send each
+ * snapshot once.
  */
-const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
+const handOverSnapshotsWithoutInstance = (
+  core: Core,
+  table: SnapshotTable,
+  sent = new Set<Snapshot>()
+): Effect.Effect<void> => {
   const { directory, members, node, requests } = core.parts
   const names = [...table.names()].filter(([sworm, name]) =>
     directory.whyNot(sworm, name) !== undefined || awaitsFailover(directory, directory.view(sworm, name))
@@ -53,6 +59,8 @@ const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Eff
   if (names.length === 0 || others.length === 0) return Effect.void
   const silentIds = new Set<string>()
   const send = Effect.fnUntraced(function* (sworm: string, name: string, snapshot: Snapshot) {
+    if (sent.has(snapshot)) return
+    sent.add(snapshot)
     const hostIds = core.hosts.of(sworm).map(({ id }) => id).filter((id) => id !== node.id)
     // The node that took the snapshot comes last. If that node passed the snapshot on in turn, the receiver would take
     // it for the write of an outdated instance.

@@ -83,17 +83,12 @@ export class HeldReplicas {
       : { outcome: "kept", promised: 0 }
   }
 
-  /** Holds a spare copy, provided that the process has no instance in this node's view either. */
+  /** Holds a spare copy, unless the process has an instance in this node's view. The sender then tries again later. */
   #onSpare({ name, snapshot, sworm }: BodyOf<typeof Method.spare>): ReplicaReply {
-    const { directory, memory } = this.#core.parts
+    const { directory } = this.#core.parts
     const view = directory.view(sworm, name)
-    if (!awaitsFailover(directory, view) || snapshot.epoch <= view.deletedEpoch) {
-      return { outcome: "superseded", promised: 0 }
-    }
-    const isFull = memory.isFull(snapshot.state.byteLength)
-    const outcome = isFull ? "full" : this.table.putSpare(keyOf(sworm, name), snapshot)
-    if (outcome === "kept") this.#orphaned.add(sworm, name)
-    return { outcome, promised: 0 }
+    const isNeeded = awaitsFailover(directory, view) && snapshot.epoch > view.deletedEpoch
+    return { outcome: isNeeded ? this.#orphaned.accept(sworm, name, snapshot) : "superseded", promised: 0 }
   }
 
   /**
@@ -154,10 +149,7 @@ export class HeldReplicas {
    * snapshot's content, or if the running process takes no snapshots.
    */
   #isObsolete(heldSnapshot: Snapshot, { claim, section }: Held, sworm: string): boolean {
-    const { node, processes } = this.#core.parts
-    // The process's node has turned out to be alive. That node never updates a spare copy, which a later failover
-    // could take for the latest state.
-    if (heldSnapshot.holder === section && this.table.isSpare(heldSnapshot)) return true
+    const { directory, node, processes } = this.#core.parts
     const listedReplicas = extrasOf(claim).replicas
     if (listedReplicas === undefined) {
       const type = processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")
@@ -166,9 +158,11 @@ export class HeldReplicas {
       return type !== undefined && type.options.snapshot === undefined && claim.mode === "live" &&
         claim.epoch >= heldSnapshot.epoch
     }
-    return heldSnapshot.holder === section
-      ? !isNewer(heldSnapshot, listedReplicas) && !listedReplicas.nodes.includes(node.section)
-      : includesState(listedReplicas.after, heldSnapshot)
+    if (heldSnapshot.holder !== section) return includesState(listedReplicas.after, heldSnapshot)
+    // The process's node has turned out to be alive. That node never updates a spare copy, which a later failover
+    // could take for the latest state.
+    if (this.table.isSpare(heldSnapshot)) return listedReplicas.nodes.some((replica) => !directory.isGone(replica))
+    return !isNewer(heldSnapshot, listedReplicas) && !listedReplicas.nodes.includes(node.section)
   }
 
   /**

@@ -16,7 +16,13 @@ import { SnapshotSender } from "./snapshotSender.ts"
 /** An ordinary failover ends within this time, even with the quorum's wait of `Setup`, and needs no spare copy. */
 const FIRST_COPY_DELAY_MS = 10_000
 const ROUND_MS = 5000
+/** A host without room is asked again after this time, since each attempt sends whole states. */
+const FULL_HOST_PAUSE_MS = 60_000
 const CONCURRENCY = 16
+/** A node accepts spare copies below this share of its memory limit, so that they never keep a process from running. */
+const MAX_FULLNESS_TO_ACCEPT = 0.7
+/** A node drops its spare copies from this share of its memory limit on. */
+const MAX_FULLNESS_TO_KEEP = 0.9
 
 /** A process without an instance, of which this node holds snapshots. */
 interface Orphan {
@@ -27,8 +33,11 @@ interface Orphan {
   readonly copies: WeakMap<Snapshot, ReadonlyArray<SectionId>>
 }
 
-/** For each node that has rejected a snapshot in one round, the size from which it gets no more snapshots in that round. */
-type Rejections = Map<SectionId, number>
+/** Until `untilMs`, a host that has rejected a snapshot gets only snapshots that are smaller than `bytes`. */
+interface Rejection {
+  readonly bytes: number
+  readonly untilMs: number
+}
 
 /** Keeps each snapshot of a process without an instance on as many other hosts as that process had replicas. */
 export class OrphanedSnapshots {
@@ -38,7 +47,8 @@ export class OrphanedSnapshots {
   readonly #orphans = new Map<string, Orphan>()
   /** The orphans that may lack copies. */
   readonly #pending = new Set<Orphan>()
-  readonly #poll = polling(ROUND_MS, () => this.#pending.size > 0, () => this.#runRound())
+  readonly #rejections = new Map<SectionId, Rejection>()
+  readonly #poll = polling(ROUND_MS, () => this.#pending.size > 0 || this.#table.hasSpares, () => this.#runRound())
 
   constructor(core: Core, table: SnapshotTable) {
     this.#core = core
@@ -64,33 +74,43 @@ export class OrphanedSnapshots {
     this.#pending.delete(orphan)
   }
 
+  /** Holds a spare copy that another node has sent, if this node has room to spare. */
+  accept(sworm: string, name: string, snapshot: Snapshot): "kept" | "full" {
+    if (this.#core.parts.memory.usageRatio(snapshot.state.byteLength) >= MAX_FULLNESS_TO_ACCEPT) return "full"
+    const outcome = this.#table.putSpare(keyOf(sworm, name), snapshot)
+    if (outcome === "kept") this.add(sworm, name)
+    return outcome
+  }
+
   #runRound(): Effect.Effect<void> {
-    const dueSinceMs = this.#core.parts.nowMs() - FIRST_COPY_DELAY_MS
+    const { memory, nowMs } = this.#core.parts
+    if (memory.usageRatio() >= MAX_FULLNESS_TO_KEEP) this.#table.dropSpares(0)
+    for (const [section, { untilMs }] of this.#rejections) if (untilMs <= nowMs()) this.#rejections.delete(section)
+    const dueSinceMs = nowMs() - FIRST_COPY_DELAY_MS
     const remaining = [...this.#pending].reverse()
-    const rejections: Rejections = new Map()
     // A fiber for each orphan would block the event loop, whereas these loops yield.
     const work = repeatWhile(() => remaining.length > 0, () => {
       const orphan = remaining.pop()!
-      return orphan.sinceMs <= dueSinceMs ? this.#replicate(orphan, rejections) : Effect.void
+      return orphan.sinceMs <= dueSinceMs ? this.#replicate(orphan) : Effect.void
     })
     return Effect.replicateEffect(work, CONCURRENCY, { concurrency: "unbounded", discard: true })
   }
 
-  #replicate(orphan: Orphan, rejections: Rejections): Effect.Effect<void> {
+  #replicate(orphan: Orphan): Effect.Effect<void> {
     const key = keyOf(orphan.sworm, orphan.name)
     if (!this.#pending.delete(orphan)) return Effect.void
     const snapshots = this.#table.of(key)
     if (snapshots.length === 0) this.#orphans.delete(key)
-    const copies = Effect.forEach(snapshots, (snapshot) => this.#copy(orphan, snapshot, rejections))
+    const copies = Effect.forEach(snapshots, (snapshot) => this.#copy(orphan, snapshot))
     return Effect.map(copies, (results) => {
       if (results.includes(false) && this.#orphans.get(key) === orphan) this.#pending.add(orphan)
     })
   }
 
   /** Sends a snapshot to one host after another, and returns whether enough of them have it in the end. */
-  #copy(orphan: Orphan, snapshot: Snapshot, rejections: Rejections): Effect.Effect<boolean> {
+  #copy(orphan: Orphan, snapshot: Snapshot): Effect.Effect<boolean> {
     const { copies, name, sworm } = orphan
-    const { hosts, parts: { directory, node, requests } } = this.#core
+    const { hosts, parts: { directory, node, nowMs, requests } } = this.#core
     const holders = copies.get(snapshot)?.filter((section) => !directory.isGone(section)) ?? []
     const listedCounts = directory.view(sworm, name).claims.map(({ claim }) =>
       extrasOf(claim).replicas?.nodes.length ?? 0
@@ -98,7 +118,8 @@ export class OrphanedSnapshots {
     if (holders.length >= Math.max(1, ...listedCounts)) return Effect.succeed(true)
     const bytes = snapshot.state.byteLength
     const receivers = hosts.of(sworm).filter(({ id, section }) =>
-      section !== node.section && !holders.includes(section) && bytes < (rejections.get(section) ?? Infinity) &&
+      section !== node.section && !holders.includes(section) &&
+      bytes < (this.#rejections.get(section)?.bytes ?? Infinity) &&
       requests.peers.can(id, Method.spare.number) !== false
     )
     const section = rendezvous(hash32(name), receivers)?.section
@@ -106,8 +127,9 @@ export class OrphanedSnapshots {
     return Effect.flatMap(Effect.option(this.#sender.sendSpare(section, { sworm, name, snapshot })), (reply) => {
       const outcome = reply._tag === "Some" ? reply.value.outcome : undefined
       if (outcome === "kept") copies.set(snapshot, [...holders, section])
-      else rejections.set(section, Math.min(outcome === "full" ? bytes : 0, rejections.get(section) ?? Infinity))
-      return this.#copy(orphan, snapshot, rejections)
+      else if (outcome === "full") this.#rejections.set(section, { bytes, untilMs: nowMs() + FULL_HOST_PAUSE_MS })
+      else this.#rejections.set(section, { bytes: 0, untilMs: nowMs() })
+      return this.#copy(orphan, snapshot)
     })
   }
 }

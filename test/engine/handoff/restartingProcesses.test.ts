@@ -147,6 +147,20 @@ describe.each(variants(["gossip", "etcd"] as const))("a process that can't resta
       })
     ))
 
+  it("keeps its state if its replica crashes some time after its node", () =>
+    whileLampsAreOffline(
+      backend,
+      refused,
+      Effect.fnUntraced(function* (cluster) {
+        const { keptBy } = yield* cluster.client(Lamps).explain("1")
+        for (const node of [yield* holderOf(cluster, "1"), ...keptBy]) {
+          yield* cluster.kill(node)
+          yield* cluster.advance("25 seconds")
+          yield* cluster.add(node)
+        }
+      })
+    ))
+
   it("gets replicas after a move", () =>
     whileLampsAreOffline(backend, refused, (cluster) => Effect.andThen(deploy(cluster), replaceOthersAndKill(cluster))))
 

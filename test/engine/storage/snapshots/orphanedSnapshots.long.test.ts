@@ -1,3 +1,4 @@
+// Nightly only.
 // A process that can't start after the loss of its node has no instance to replace its replicas, possibly for hours.
 import { Effect, Layer, Ref, Schedule, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -35,6 +36,8 @@ interface Street {
   readonly sentCount: () => number
   /** The number of lamps on the node "a". */
   readonly lampsOnA: number
+  /** The replica of one of those lamps. */
+  readonly replicaOfA: string
 }
 
 const onStreet = (
@@ -54,6 +57,7 @@ const onStreet = (
     const addToAll = Effect.map(Effect.forEach(names, add, { concurrency: "unbounded" }), (all) => [...new Set(all)])
     yield* Effect.andThen(addToAll, addToAll)
     const holders = yield* Effect.forEach(names, (name) => cluster.nodeOf(Lamps, name))
+    const { keptBy } = yield* cluster.client(Lamps).explain(names[holders.indexOf("a")]!)
     let sentCount = 0
     cluster.world.network.trace(({ body, channel }) => {
       // The channels of a strict backend begin at 16.
@@ -69,7 +73,8 @@ const onStreet = (
         Effect.map(Effect.forEach(nodes, tablesOf), (all) => all.reduce((sum, { snapshots }) => sum + snapshots, 0)),
       setOffline: (value) => void (isOffline = value),
       sentCount: () => sentCount,
-      lampsOnA: holders.filter((node) => node === "a").length
+      lampsOnA: holders.filter((node) => node === "a").length,
+      replicaOfA: keptBy[0]!
     }
     yield* Effect.gen(() => test(street))
   })
@@ -103,13 +108,28 @@ describe.each(["gossip", "etcd"] as const)("the snapshot of a process that can't
 })
 
 it("A spare copy that has become the last copy survives a deploy", () =>
-  onStreet({ size: 20 }, function* ({ addToAll, cluster, setOffline }) {
+  onStreet({ size: 20 }, function* ({ addToAll, cluster, replicaOfA, setOffline }) {
     setOffline(true)
     yield* cluster.kill("a")
     yield* cluster.advance("15 seconds")
-    yield* cluster.kill("b")
+    yield* cluster.kill(replicaOfA)
+    const oldNodes = cluster.nodes
     for (const node of "wxyz") yield* cluster.add(node)
-    for (const node of "cde") yield* cluster.stop(node)
+    for (const node of oldNodes) yield* cluster.stop(node)
+    setOffline(false)
+    expect(yield* addToAll).toEqual([3])
+  }))
+
+it("The spare copies stay when a node returns that has lost its replica, and can't start its processes", () =>
+  onStreet({ size: 20 }, function* ({ addToAll, cluster, replicaOfA, setOffline }) {
+    setOffline(true)
+    yield* cluster.partition(["a"], [..."bcde"])
+    yield* cluster.advance("25 seconds")
+    yield* cluster.kill(replicaOfA)
+    yield* cluster.advance("20 seconds")
+    yield* cluster.heal
+    yield* cluster.advance("20 seconds")
+    yield* cluster.kill("a")
     setOffline(false)
     expect(yield* addToAll).toEqual([3])
   }))

@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import type { Core } from "../../../../src/node/core.ts"
 import { nodeOf, type SectionId, sectionId } from "../../../../src/protocol/rules/ids.ts"
+import { type Snapshot, SnapshotTable } from "../../../../src/protocol/rules/snapshots.ts"
 import { keyOf } from "../../../../src/protocol/table/keyOf.ts"
 import { OrphanedSnapshots } from "../../../../src/storage/snapshots/orphanedSnapshots.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
@@ -26,6 +27,7 @@ const replicaBeside = Effect.fnUntraced(function* (hostIds: ReadonlyArray<string
     parts: {
       ...yield* timeParts,
       node: hosts[0],
+      memory: { usageRatio: () => 0 },
       requests: { ask, peers: { can: (id: string) => id !== "old" } },
       directory: {
         isGone: (section: SectionId) => goneIds.has(nodeOf(section)),
@@ -66,4 +68,30 @@ it.effect("a host without room for large snapshots still gets the small ones", (
     const { asked } = yield* replicaBeside(["small"], [50, 50, 1, 50, 1])
     yield* TestClock.adjust("10 seconds")
     expect(asked).toEqual(["rejected", "small", "small"])
+    yield* TestClock.adjust("1 minute")
+    expect(asked.slice(3)).toEqual(["rejected"])
+  }))
+
+it.effect("a node accepts spare copies only well below its memory limit, and drops them before it is full", () =>
+  Effect.gen(function* () {
+    let usageRatio = 0.6
+    const parts = {
+      ...yield* timeParts,
+      node: {},
+      memory: { usageRatio: () => usageRatio },
+      directory: { view: () => ({ claims: [] }) }
+    }
+    const table = new SnapshotTable(1000)
+    const orphaned = new OrphanedSnapshots(stub<Core>({ hosts: { of: () => [] }, parts }), table)
+    const snapshot = () =>
+      stub<Snapshot>({ holder: sectionId("dead", 1), epoch: 1, state: new Uint8Array(1), handled: [] })
+    table.put(keyOf("s", "ordinary"), snapshot())
+    expect(orphaned.accept("s", "first", snapshot())).toBe("kept")
+    usageRatio = 0.8
+    expect(orphaned.accept("s", "second", snapshot())).toBe("full")
+    yield* TestClock.adjust("1 minute")
+    expect(table.size).toBe(2)
+    usageRatio = 0.9
+    yield* TestClock.adjust("5 seconds")
+    expect([table.size, table.hasSpares]).toEqual([1, false])
   }))
