@@ -79,9 +79,7 @@ describe("a release", () => {
 it.each(["ci", "nightly", "release", "site"])("the workflow %s calls scripts that exist", (name) => {
   const { scripts } = JSON.parse(read("package.json"))
   const workflow = read(`.github/workflows/${name}.yml`)
-  const matrix: Array<string> = JSON.parse(/script: (\[.*\])/.exec(workflow)?.[1] ?? "[]")
-  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(matrix))
-  const calls = [...workflow.matchAll(/run: (?:npm run (\w\S*)|(\.ci\/\w+))/g)]
+  const calls = [...workflow.matchAll(/npm run (\w\S*)|(\.ci\/[\w-]+)/g)]
   expect(calls).not.toEqual([])
   for (const [call, task, file] of calls) expect(task === undefined ? read(file!) : scripts[task], call).toBeTruthy()
 })
