@@ -56,7 +56,7 @@ const backendOf = Effect.fnUntraced(
     backend: Backend,
     place: string,
     endpoints: ReadonlyArray<string>,
-    seesMark: boolean
+    { hasSeed, seesMark }: { readonly hasSeed: boolean; readonly seesMark: boolean }
   ): Effect.fn.Return<BackendLayer> {
     const sql = load<typeof Sql>(version, "adapters/sql")
     const prepare = seesMark ? () => Effect.void : hideMark
@@ -67,9 +67,11 @@ const backendOf = Effect.fnUntraced(
         Layer.provide(Postgres.layerSqlClient({ url: place }))
       )
     }
+    // A node whose first dial times out on a busy machine would otherwise form a cluster of its own.
+    const expect = hasSeed ? 2 : 1
     const layer: BackendLayer = backend === "etcd"
       ? (yield* load<typeof Etcd>(version, "adapters/etcd")).layer({ endpoints, leaseTtl: "20 seconds" })
-      : (yield* load<typeof Gossip>(version, "adapters/gossip")).layer({ preset: "wan" })
+      : (yield* load<typeof Gossip>(version, "adapters/gossip")).layer({ preset: "wan", expect })
     return hasSql(version) ? Layer.provide(layer, Layer.tap((yield* sql).layerSqlite({ file: place }), prepare)) : layer
   }
 )
@@ -100,9 +102,10 @@ export const makeCounting = Effect.fnUntraced(
         })
         const discovery = Discovery.seeds(seed === undefined ? [] : [(yield* seed.self).address])
         const logger = Logger.make(({ logLevel, message }) => logLevel === "Warn" && warnings.push(String(message)))
+        const facts = { hasSeed: seed !== undefined, seesMark: showsMark || version !== "today" }
         const App = Counters.layer.pipe(
           Layer.provide(CounterLayer),
-          Layer.provideMerge(yield* backendOf(version, backend, place, endpoints, showsMark || version !== "today")),
+          Layer.provideMerge(yield* backendOf(version, backend, place, endpoints, facts)),
           Layer.provide(transport.layer({ id, listen: "127.0.0.1:0", discovery })),
           Layer.provide(Logger.layer([logger]))
         )
