@@ -42,11 +42,13 @@ export const PlaceListener: Context.Reference<OnPlace | undefined> = Context.Ref
 export interface CurrentDeletions {
   /** Returns the lowest version that a row must have to be deleted. A row without a version counts as version 0. */
   readonly minVersionOf: (name: string) => number
+  /** A row with this version or a higher one was written by the projection. */
+  readonly ownRowsFrom: number
   readonly onSurvivor: (name: string) => void
 }
 
 /** The writer provides this beside the changes, so that the changes remain the same for custom stores. */
 export const CurrentDeletions: Context.Reference<CurrentDeletions> = Context.Reference<CurrentDeletions>(
   "sworm/projection/deletions",
-  { defaultValue: () => ({ minVersionOf: () => 0, onSurvivor: () => {} }) }
+  { defaultValue: () => ({ minVersionOf: () => 0, ownRowsFrom: Number.MAX_SAFE_INTEGER, onSurvivor: () => {} }) }
 )

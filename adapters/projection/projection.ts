@@ -173,11 +173,11 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
         encode(row)
         return row
       },
-      write: (rows, version, { keepsRowsBelow, onSurvivor }) => {
+      write: (rows, version, { keepsRowsBelow, onSurvivor, ownRowsFrom }) => {
         const changes = rows.map(([name, row]) => ({ name, key: orUndefined(() => keyOf(name)), row, version }))
         const unregisteredNames = new Set(rows.flatMap(([name, , isUnregistered]) => isUnregistered ? [name] : []))
         const minVersionOf = (name: string): number => unregisteredNames.has(name) ? 0 : keepsRowsBelow
-        const context = Context.add(services, CurrentDeletions, { minVersionOf, onSurvivor })
+        const context = Context.add(services, CurrentDeletions, { minVersionOf, onSurvivor, ownRowsFrom })
         return abandonable(Effect.provideContext(table.write(changes as Array<ProjectedChange<Row, Key>>), context))
       },
       names: Stream.transformPull(

@@ -89,8 +89,8 @@ export class RowWrites {
 
   /**
    * Fails unless the table can take the projection's rows. Any other table is the wrong one, and must lose no row. The
-   * test offers one of these rows again, with only the projection's columns. It updates nothing, because a trigger may
-   * forbid changes to a row that can still be deleted.
+   * test offers one of these rows again, with only the projection's columns. Without a row, it still checks the columns,
+   * the key and the privileges. It updates nothing, because a trigger may forbid changes to a row that can be deleted.
    */
   #requireWritable(rows: Statement.Fragment): TableRequest<unknown> {
     const sql = this.#sql
@@ -126,7 +126,7 @@ export class RowWrites {
     { self: this },
     function* (this: RowWrites, all: ReadonlyArray<string>, version: number) {
       const [sql, { nameColumn, table, versionColumn }] = [this.#sql, this.#layout]
-      const { minVersionOf, onSurvivor } = yield* CurrentDeletions
+      const { minVersionOf, onSurvivor, ownRowsFrom } = yield* CurrentDeletions
       // A driver would send half of a surrogate pair as U+FFFD, which makes another name.
       const storable = all.filter((name) => name.isWellFormed() && (isSqlite(sql) || !name.includes("\0")))
       const groups = Array.groupBy(yield* this.#possibleNames(storable), (name) => String(minVersionOf(name)))
@@ -134,7 +134,8 @@ export class RowWrites {
         const [rowVersion, minVersion] = [sql`coalesce(t.${sql(versionColumn)}, 0)`, minVersionOf(names[0])]
         const rows = sql`${sql(table)} AS t WHERE ${this.#hasName(names)} AND ${rowVersion} <= ${version}
           ${minVersion > 0 ? sql`AND ${rowVersion} >= ${minVersion}` : sql``}`
-        yield* this.#requireWritable(rows)
+        // The table has accepted the projection's own rows before, even if a trigger or a check would reject them now.
+        yield* this.#requireWritable(sql`${rows} AND ${rowVersion} < ${ownRowsFrom}`)
         yield* sql`DELETE FROM ${rows}`.unprepared
         const [survivor] = yield* sql<NameRow>`SELECT CAST(t.${sql(nameColumn)} AS TEXT) AS name FROM ${rows} LIMIT 1`
           .unprepared

@@ -12,6 +12,8 @@ export type NamedRow = readonly [name: string, row: unknown, isUnregistered: boo
 
 /** How a SQL table handles the deletions of one write. */
 export interface DeletionRules {
+  /** A row with this version or a higher one was written by the projection. */
+  readonly ownRowsFrom: number
   /** A row with a lower version, or with none, is deleted only if its process was unregistered. */
   readonly keepsRowsBelow: number
   /** Is called with the name of a row that still exists after its deletion. */

@@ -120,7 +120,8 @@ export class TableAccess {
           `has deleted the row of "${name}", but the row is still in the table. Unless a trigger keeps it on purpose, ` +
             "check that row-level security permits DELETE, and then rebuild the projection"
         )
-      yield* target.write(rows, version, { keepsRowsBelow: keepsOlderRows ? record.sinceVersion : 0, onSurvivor })
+      const ownRowsFrom = record.sinceVersion
+      yield* target.write(rows, version, { ownRowsFrom, keepsRowsBelow: keepsOlderRows ? ownRowsFrom : 0, onSurvivor })
       this.#hasAcceptedRow ||= rows.some(([, row]) => row !== undefined)
     }
   )

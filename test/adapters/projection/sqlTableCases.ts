@@ -54,7 +54,7 @@ export const sqlTableCases = (
     yield* Effect.all([put("below", 4), put("at", 5), put("free", 1), put("\ufffd", 1)])
     const minVersionOf = (name: string): number => name === "below" || name === "at" ? 5 : 0
     const deletion = table.write(["below", "at", "free", "\ud800"].map((name) => change<never>(name, 9)))
-    yield* Effect.provideService(deletion, CurrentDeletions, { minVersionOf, onSurvivor: assert.fail })
+    yield* Effect.provideService(deletion, CurrentDeletions, { minVersionOf, ownRowsFrom: 5, onSurvivor: assert.fail })
     same(yield* tableTotals, { below: 4, "\ufffd": 1 })
   })
 

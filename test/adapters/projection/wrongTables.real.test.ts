@@ -65,6 +65,20 @@ describe.each(["SQLite", "PostgreSQL"])("a table in %s", (kind) => {
     same(yield* namesIn("frozen"), [])
   })
 
+  test("loses the rows that Sworm has written, even if a trigger would reject them now", function* () {
+    yield* create("guarded")
+    const { run } = yield* startNode(open.writingTo(tableOf("guarded")))
+    yield* run(Effect.andThen(open.add("closed", "erased", "open"), open.caughtUp))
+    const trigger = "CREATE TRIGGER guard BEFORE INSERT ON guarded FOR EACH ROW"
+    if (kind === "SQLite") yield* query(`${trigger} BEGIN SELECT RAISE(ABORT, 'no such user'); END`)
+    else {
+      yield* query("CREATE FUNCTION guard() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'no such user'; END$$")
+      yield* query(`${trigger} EXECUTE FUNCTION guard()`)
+    }
+    yield* run(Effect.all([open.add("closed"), open.end("erased"), open.caughtUp]))
+    same(yield* namesIn("guarded"), ["open"])
+  })
+
   test("gets no DELETE if it can't take the projection's rows", function* () {
     const definitions = {
       lacks_field: "name TEXT PRIMARY KEY, version BIGINT, invoice TEXT",
