@@ -42,14 +42,16 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
     const rejectCalls = (): void => void closedFiberSets.add(callFibers).add(runFibers).add(streamPullFibers)
     const awaitNewCalls = (...sets: ReadonlyArray<FiberSet.FiberSet>): Effect.Effect<unknown> =>
       awaitCalls(sets.flatMap((calls) => [...calls]).filter((call) => !awaitedCalls?.has(call)))
-    const endStreams = Effect.suspend(() => {
+    /** An endless response, which forwards a stream or polls a sworm, would hold its server for the whole `leaveTimeout`. */
+    const endStreamedResponses = Effect.gen(function* () {
       closedFiberSets.add(streamPullFibers)
-      return FiberSet.clear(streamPullFibers)
+      yield* FiberSet.clear(streamPullFibers)
+      yield* runDrainStep(servers, "beginResponses")
+      rejectCalls()
     })
     const drain = yield* Effect.cached(Effect.gen(function* () {
       yield* runDrainStep(servers, "giveNotice")
-      // A route that forwards an endless stream would make its server wait for the whole `leaveTimeout`.
-      yield* Effect.forkIn(Effect.delay(endStreams, FINISH_CALLS_MS), callScope)
+      yield* Effect.forkIn(Effect.delay(endStreamedResponses, FINISH_CALLS_MS), callScope)
       yield* runDrainStep(servers, "finishRequests")
       rejectCalls()
       yield* awaitNewCalls(callFibers, runFibers)

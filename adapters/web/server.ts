@@ -112,7 +112,7 @@ const makeServer = Effect.fnUntraced(function* (
     return isServing ? applyFilters(filters, request) : notServingResponse(request)
   }
 
-  const { untilAllResponded, server, stopAccepting } = yield* openServer({
+  const { untilAllResponded, untilResponsesBegin, server, stopAccepting } = yield* openServer({
     address,
     maxConnections,
     idleMs,
@@ -143,7 +143,7 @@ const makeServer = Effect.fnUntraced(function* (
   })
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>
-    Effect.andThen(server.serve(app, middleware as never), drainOnClose({ giveNotice, finishRequests }))
+    Effect.andThen(server.serve(app, middleware as never), drainOnClose({ giveNotice, finishRequests, beginResponses: untilResponsesBegin }))
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(
     Context.add(CurrentShutdown, leaving),

@@ -2,12 +2,14 @@
 import { Context, Effect, type Scope } from "effect"
 import { withShutdownClock } from "./time/shutdownClock.ts"
 
-/** The two steps in which a web server shuts down. */
+/** The steps in which a web server shuts down. */
 export interface ServerDrain {
   /** Gives load balancers time to notice the shutdown, while the server still accepts requests. */
   readonly giveNotice: Effect.Effect<void>
   /** Stops accepting requests, and waits a limited time for those in flight. */
   readonly finishRequests: Effect.Effect<void>
+  /** Waits until the response to each request in flight has begun. Only streamed bodies remain afterwards. */
+  readonly beginResponses: Effect.Effect<void>
 }
 
 /** What web servers and sworms know of the node that has built them. */
@@ -26,17 +28,23 @@ export const NodeDrains: Context.Reference<DrainingNode | undefined> = /* @__PUR
 export const outlastDrain = (): Effect.Effect<void, never, Scope.Scope> =>
   NodeDrains.use((node) => node === undefined ? Effect.void : Effect.addFinalizer(() => node.drainIfClosing))
 
-/** Drains a server once: together with the other servers of a closing node, or when the scope closes. */
-export const drainOnClose = (steps: ServerDrain): Effect.Effect<void, never, Scope.Scope> =>
+/**
+ * Drains a server once: together with the other servers of a closing node, or when the scope closes. Without the step
+ * `beginResponses`, a response counts as begun only when it has ended.
+ */
+export const drainOnClose = (
+  steps: Omit<ServerDrain, "beginResponses"> & Partial<ServerDrain>
+): Effect.Effect<void, never, Scope.Scope> =>
   Effect.gen(function* () {
     const [drains, context] = [(yield* NodeDrains)?.servers, yield* Effect.context<never>()]
     const once = (step: Effect.Effect<void>) => Effect.cached(Effect.provideContext(withShutdownClock(step), context))
-    const drain = { giveNotice: yield* once(steps.giveNotice), finishRequests: yield* once(steps.finishRequests) }
+    const [giveNotice, finishRequests] = [yield* once(steps.giveNotice), yield* once(steps.finishRequests)]
+    const drain = { giveNotice, finishRequests, beginResponses: steps.beginResponses ?? finishRequests }
     yield* Effect.acquireRelease(
       Effect.sync(() => drains?.add(drain)),
       () =>
         Effect.ensuring(
-          Effect.andThen(drain.giveNotice, drain.finishRequests),
+          Effect.andThen(giveNotice, finishRequests),
           Effect.sync(() => drains?.delete(drain))
         )
     )

@@ -26,8 +26,10 @@ export interface AppRunner {
 /** The parts of a server that a request needs. */
 export interface RequestHost {
   readonly run: RunApp
-  /** The requests that have no response yet. The handshake counts as the response of a WebSocket. */
+  /** The requests whose responses are not complete yet. The handshake counts as the response of a WebSocket. */
   readonly requests: Pick<ActiveRequests, "begin">
+  /** The ordinary requests whose responses have not begun yet. */
+  readonly unanswered?: Pick<ActiveRequests, "begin">
   /** Whether responses must close their connections, so that clients reconnect elsewhere. */
   readonly isLeaving: () => boolean
 }
@@ -84,19 +86,21 @@ export const makeAppRunner = (
 
 /** Serves an ordinary request, and interrupts the app if the client disconnects. */
 export const serveRequest = (
-  { isLeaving, requests, run }: RequestHost,
+  { isLeaving, requests, run, unanswered }: RequestHost,
   incoming: IncomingMessage,
   outgoing: ServerResponse,
   body: IncomingBody
 ): void => {
   incoming.on("error", ignoreError)
   const markResponded = requests.begin()
+  const markAnswered = unanswered?.begin()
   const isHead = incoming.method === "HEAD"
-  const fiber = run(
-    makeRequest(incoming, body),
-    (response) => respond({ outgoing, body, isHead, isLast: isLeaving() }, response)
-  )
+  const fiber = run(makeRequest(incoming, body), (response) => {
+    markAnswered?.()
+    return respond({ outgoing, body, isHead, isLast: isLeaving() }, response)
+  })
   whenClosed(incoming, outgoing, () => {
+    markAnswered?.()
     markResponded()
     if (!outgoing.writableEnded) abort(fiber)
   })

@@ -61,6 +61,8 @@ export interface OpenPort {
    * WebSocket.
    */
   readonly untilAllResponded: Effect.Effect<void>
+  /** Completes when the response to each ordinary request has begun, although its body may still be streaming. */
+  readonly untilResponsesBegin: Effect.Effect<void>
 }
 
 const unavailableResponse = HttpServerResponse.empty({ status: 503 })
@@ -92,7 +94,7 @@ export const openServer = Effect.fnUntraced(function* (
   { address, idleMs, isLeaving = () => false, maxConnections, receiveMs, intercept, webSockets }: PortOptions
 ): Effect.fn.Return<OpenPort, TransportError, Scope.Scope> {
   let runApp: RunApp | undefined
-  const requestsInFlight = new ActiveRequests()
+  const [requestsInFlight, unanswered] = [new ActiveRequests(), new ActiveRequests()]
   const upgradedStreams = new Set<Duplex>()
 
   const handle: RunApp = (request, reply) => {
@@ -101,7 +103,7 @@ export const openServer = Effect.fnUntraced(function* (
     return runApp === undefined ? Effect.runFork(reply(unavailableResponse)) : runApp(screeningResult, reply)
   }
 
-  const host: RequestHost = { run: handle, requests: requestsInFlight, isLeaving }
+  const host: RequestHost = { run: handle, requests: requestsInFlight, unanswered, isLeaving }
 
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void =>
     serveRequest(host, incoming, outgoing, new IncomingBody(incoming, sendContinue))
@@ -158,6 +160,7 @@ export const openServer = Effect.fnUntraced(function* (
     server: HttpServer.make({ serve, address: NetAddress.inetAddressFromIpStringUnsafe(ip, port) }),
     port,
     stopAccepting: closePort(server),
-    untilAllResponded: requestsInFlight.untilIdle
+    untilAllResponded: requestsInFlight.untilIdle,
+    untilResponsesBegin: unanswered.untilIdle
   }
 })

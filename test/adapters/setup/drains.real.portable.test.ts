@@ -33,6 +33,29 @@ it("Calls and mounted handlers work during the notice, and the handlers' streams
   await closed
 })
 
+it("A response that polls a sworm doesn't hold up the drain, and a slow request can call the sworm until it responds", async () => {
+  const { node, url } = await serve((request) => request.url.endsWith("/slow") ? respondSlowly() : streamDeposits())
+  const deposit = () => node.sworm(Bank).client(Account, "ada").Deposit({ cents: 1 })
+  let hasSlowRequest = false
+  const respondSlowly = async (): Promise<Response> => {
+    hasSlowRequest = true
+    // The stream fails when the node's five seconds for streamed responses are over.
+    await Array.fromAsync(node.sworm(Bank).follow(Cents, "ada")).catch(() => {})
+    return new Response(await deposit().then(() => "deposited", String))
+  }
+  const streamDeposits = (): Promise<Response> => {
+    const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
+      await Effect.runPromise(Effect.sleep("50 millis"))
+      await deposit().then(() => controller.enqueue(Uint8Array.of(46)), () => controller.close())
+    }
+    return Promise.resolve(new Response(new ReadableStream({ pull })))
+  }
+  const [polling, slow] = [await fetch(url), fetch(`${url}/slow`)]
+  await until("the slow request", () => hasSlowRequest)
+  await node.close()
+  expect([await polling.text(), await (await slow).text()]).toEqual([expect.stringMatching(/^\.+$/), "deposited"])
+})
+
 it("A route that reads an endless stream doesn't hold up the drain", async () => {
   const values: Array<number> = []
   const { node, url } = await serve(async (): Promise<Response> => {
