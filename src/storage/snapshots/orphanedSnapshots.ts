@@ -34,7 +34,7 @@ interface Orphan {
 }
 
 /** Until `untilMs`, a host that has rejected a snapshot gets only snapshots that are smaller than `bytes`. */
-interface Rejection {
+interface SizeLimit {
   readonly bytes: number
   readonly untilMs: number
 }
@@ -47,7 +47,7 @@ export class OrphanedSnapshots {
   readonly #orphans = new Map<string, Orphan>()
   /** The orphans that may lack copies. */
   readonly #pending = new Set<Orphan>()
-  readonly #rejections = new Map<SectionId, Rejection>()
+  readonly #rejections = new Map<SectionId, SizeLimit>()
   readonly #poll = polling(ROUND_MS, () => this.#pending.size > 0 || this.#table.hasSpares, () => this.#runRound())
 
   constructor(core: Core, table: SnapshotTable) {
