@@ -57,9 +57,9 @@ export class SendRouter {
   }
 
   /**
-   * Returns the lineage that a receiver has reported in a receipt. A receiver sends a receipt only once its name is
-   * stored. The registry isn't used, because it has the lineage earlier, while other nodes may still find the name
-   * absent and return a send.
+   * Returns the lineage that a receiver has reported in a receipt, or that it got when a send started it. In both cases,
+   * its name was already stored. The registry isn't used, because it has the lineage earlier, while other nodes may still
+   * find the name absent and return a send.
    */
   lineageOf(receiver: SendAddress): number | undefined {
     const continuity = this.#lineages.get(keyOf(receiver.sworm, receiver.name))
@@ -124,7 +124,9 @@ export class SendRouter {
     const registration = { sworm, name, spec, metadata: undefined, leaseMs: undefined, isForSends: true }
     return Effect.map(registerClient.register(registration), ({ epoch, node }) => {
       const location = core.parts.directory.find(sworm, name)
-      return location?.epoch === epoch && nodeOf(location.section) === node ? location.continuity : undefined
+      if (location?.epoch !== epoch || nodeOf(location.section) !== node) return undefined
+      this.recordLineage({ sworm, name }, location.continuity)
+      return location.continuity
     })
   }
 
