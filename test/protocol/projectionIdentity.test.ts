@@ -3,11 +3,13 @@ import { expect, it } from "vitest"
 import {
   admitWriter,
   beginRebuild,
+  firstOwnVersion,
   type IdentityRecord,
   isDeployUnfinished,
   NO_IDENTITY_RECORD,
   observeHosts,
   type ProjectionHost,
+  recordAcceptedRow,
   requestRebuild,
   UNKNOWN_IDENTITY
 } from "../../src/protocol/rules/projectionIdentity.ts"
@@ -41,6 +43,14 @@ it("a writer of another table or database outdates the identity, and owns only t
     { isOutdated: true, sinceVersion: 9 },
     { isOutdated: true, sinceVersion: 5, schema: "s" }
   ])
+})
+
+it("a version shows that a row is the projection's own only after the same table has accepted a row", () => {
+  const [accepted, other] = [recordAcceptedRow(built, writer), { ...writer, table: "x" }]
+  const moved = admitWriter(accepted, other)
+  const records = [built, accepted, admitWriter(accepted, writer), moved, recordAcceptedRow(moved, writer)]
+  const NONE = Number.MAX_SAFE_INTEGER
+  expect(records.map(firstOwnVersion)).toEqual([NONE, 5, 5, NONE, NONE])
 })
 
 it("a request confirms only the rebuild that is already due", () => {

@@ -38,6 +38,8 @@ export interface IdentityRecord extends ProjectionIdentity {
   readonly place: string | null
   /** Rows with a lower version were in the table before the projection began to write there. */
   readonly sinceVersion: number
+  /** Whether the table has ever accepted a row of the projection. Until then, all its rows have other writers. */
+  readonly hasAcceptedRow: boolean
   /** Whether the table needs a rebuild that has not begun. */
   readonly isOutdated: boolean
   /** Whether that rebuild may begin although the table looks foreign. */
@@ -51,6 +53,7 @@ export const NO_IDENTITY_RECORD: IdentityRecord = {
   ...UNKNOWN_IDENTITY,
   place: null,
   sinceVersion: 0,
+  hasAcceptedRow: false,
   isOutdated: false,
   isConfirmed: false,
   hasChanged: false,
@@ -135,9 +138,18 @@ export const admitWriter = (record: IdentityRecord, writer: WriterIdentity): Ide
     table,
     place,
     sinceVersion: hasMoved || record.table === null ? writer.sinceVersion : record.sinceVersion,
+    hasAcceptedRow: record.hasAcceptedRow && !hasMoved,
     isOutdated: record.isOutdated || hasMoved || identitiesDiffer(record, writer)
   }
 }
+
+/** Returns the record after the writer's table has accepted a row. */
+export const recordAcceptedRow = (record: IdentityRecord, writer: WriterIdentity): IdentityRecord =>
+  isOtherTable(record, writer) ? record : { ...record, hasAcceptedRow: true }
+
+/** Returns the lowest version that shows that the projection has written a row itself. */
+export const firstOwnVersion = (record: IdentityRecord): number =>
+  record.hasAcceptedRow ? record.sinceVersion : Number.MAX_SAFE_INTEGER
 
 /** Returns the record after a writer has started the rebuild. */
 export const beginRebuild = (record: IdentityRecord, writer: WriterIdentity): IdentityRecord => ({

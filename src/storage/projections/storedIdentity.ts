@@ -30,6 +30,7 @@ const ItemJson = Schema.fromJsonString(Schema.Struct({
     table: Schema.NullOr(Schema.String),
     place: Schema.NullOr(Schema.String),
     sinceVersion: Schema.Int,
+    hasAcceptedRow: Schema.Boolean,
     isOutdated: Schema.Boolean,
     isConfirmed: Schema.Boolean,
     hasChanged: Schema.Boolean,

@@ -4,7 +4,13 @@
  */
 import { Effect } from "effect"
 import type { NamedRow } from "../../model/hosted/projections.ts"
-import { admitWriter, isOtherTable, type WriterIdentity } from "../../protocol/rules/projectionIdentity.ts"
+import {
+  admitWriter,
+  firstOwnVersion,
+  isOtherTable,
+  recordAcceptedRow,
+  type WriterIdentity
+} from "../../protocol/rules/projectionIdentity.ts"
 import type { ProjectionId } from "../../protocol/rules/projections.ts"
 import { isEmptyRow } from "../../protocol/rules/rows.ts"
 import { makeMarkerCheck, type MarkerCheck } from "./markerCheck.ts"
@@ -120,9 +126,13 @@ export class TableAccess {
           `has deleted the row of "${name}", but the row is still in the table. Unless a trigger keeps it on purpose, ` +
             "check that row-level security permits DELETE, and then rebuild the projection"
         )
-      const ownRowsFrom = record.sinceVersion
-      yield* target.write(rows, version, { ownRowsFrom, keepsRowsBelow: keepsOlderRows ? ownRowsFrom : 0, onSurvivor })
-      this.#hasAcceptedRow ||= rows.some(([, row]) => row !== undefined)
+      const keepsRowsBelow = keepsOlderRows ? record.sinceVersion : 0
+      yield* target.write(rows, version, { ownRowsFrom: firstOwnVersion(record), keepsRowsBelow, onSurvivor })
+      if (rows.every(([, row]) => row === undefined)) return
+      this.#hasAcceptedRow = true
+      if (record.hasAcceptedRow) return
+      const writer = yield* this.identity
+      yield* updateIdentity(stored, (latest) => recordAcceptedRow(latest, writer))
     }
   )
 

@@ -1,6 +1,6 @@
 // A node whose projection is pointed at a table that is not its own, or is shared, on SQLite and on PostgreSQL.
 import { assert, describe, it } from "@effect/vitest"
-import { type Context, Effect, Layer, Logger, Schema, type Scope, Stream } from "effect"
+import { type Context, Effect, Exit, Layer, Logger, Schema, type Scope, Stream } from "effect"
 import { SqlClient } from "effect/sql"
 import type { Memory } from "@sworm/sworm"
 import * as Postgres from "@sworm/sworm/postgres"
@@ -77,6 +77,24 @@ describe.each(["SQLite", "PostgreSQL"])("a table in %s", (kind) => {
     }
     yield* run(Effect.all([open.add("closed"), open.end("erased"), open.caughtUp]))
     same(yield* namesIn("guarded"), ["open"])
+  })
+
+  test("keeps another writer's recent row if it has never accepted a row of the projection", function* () {
+    yield* query("CREATE TABLE live (name TEXT PRIMARY KEY, version BIGINT NOT NULL, total INT, id INT NOT NULL)")
+    const table = tableOf("live")
+    const deletions: Array<boolean> = []
+    const write: typeof table.write = (changes) =>
+      Effect.onExit(
+        table.write(changes),
+        (exit) =>
+          Effect.sync(() => changes.some(({ row }) => row === undefined) && deletions.push(Exit.isSuccess(exit)))
+      )
+    const { run } = yield* startNode(open.writingTo({ ...table, write }))
+    yield* run(open.caughtUp)
+    yield* query(`INSERT INTO live VALUES ('fresh', ${Date.now()}, 1, 1)`)
+    yield* run(Effect.andThen(open.add("fresh"), open.end("fresh")))
+    yield* waitUntil("a deletion", () => deletions.length > 0)
+    same([deletions[0], yield* namesIn("live")], [false, ["fresh"]])
   })
 
   test("gets no DELETE if it can't take the projection's rows", function* () {
