@@ -46,7 +46,7 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
     const endStreamedResponses = Effect.gen(function* () {
       closedFiberSets.add(streamPullFibers)
       yield* FiberSet.clear(streamPullFibers)
-      yield* runDrainStep(servers, "beginResponses")
+      yield* runDrainStep(servers, "awaitHeaders")
       rejectCalls()
     })
     const drain = yield* Effect.cached(Effect.gen(function* () {

@@ -133,7 +133,7 @@ export const serveNativeUpgrade = (
   new Promise((respond) => {
     // The routes get a copy, because Deno and Bun invalidate a request when they upgrade it.
     const copy = HttpServerRequest.fromWeb(new Request(request.url, { headers: request.headers }))
-    const markResponded = requests.begin()
+    const markCompleted = requests.begin()
     const scope = Scope.makeUnsafe()
     let hasBegunHandshake = false
     const accept = sockets.acceptWith(scope, (maxBytes, onOpen, onFailure) => {
@@ -145,7 +145,7 @@ export const serveNativeUpgrade = (
       }, OPEN_TIMEOUT_MS)
       socket.once("open", () => {
         clearTimeout(timer)
-        markResponded()
+        markCompleted()
         onOpen(socket)
       })
       socket.once("close", (code) => {
@@ -170,7 +170,7 @@ export const serveNativeUpgrade = (
         )
     )
     fiber.addObserver((exit) => {
-      markResponded()
+      markCompleted()
       Effect.runFork(Scope.close(scope, exit))
     })
   })

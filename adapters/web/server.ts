@@ -145,7 +145,7 @@ const makeServer = Effect.fnUntraced(function* (
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>
     Effect.andThen(
       server.serve(app, middleware as never),
-      drainOnClose({ giveNotice, finishRequests, beginResponses: untilResponsesBegin })
+      drainOnClose({ giveNotice, finishRequests, awaitHeaders: untilResponsesBegin })
     )
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(

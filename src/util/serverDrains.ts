@@ -9,7 +9,7 @@ export interface ServerDrain {
   /** Stops accepting requests, and waits a limited time for those in flight. */
   readonly finishRequests: Effect.Effect<void>
   /** Waits until the response to each request in flight has begun. Only streamed bodies remain afterwards. */
-  readonly beginResponses: Effect.Effect<void>
+  readonly awaitHeaders: Effect.Effect<void>
 }
 
 /** What web servers and sworms know of the node that has built them. */
@@ -30,16 +30,16 @@ export const outlastDrain = (): Effect.Effect<void, never, Scope.Scope> =>
 
 /**
  * Drains a server once: together with the other servers of a closing node, or when the scope closes. Without the step
- * `beginResponses`, a response counts as begun only when it has ended.
+ * `awaitHeaders`, a response counts as begun only when it has ended.
  */
 export const drainOnClose = (
-  steps: Omit<ServerDrain, "beginResponses"> & Partial<ServerDrain>
+  steps: Omit<ServerDrain, "awaitHeaders"> & Partial<ServerDrain>
 ): Effect.Effect<void, never, Scope.Scope> =>
   Effect.gen(function* () {
     const [drains, context] = [(yield* NodeDrains)?.servers, yield* Effect.context<never>()]
     const once = (step: Effect.Effect<void>) => Effect.cached(Effect.provideContext(withShutdownClock(step), context))
     const [giveNotice, finishRequests] = [yield* once(steps.giveNotice), yield* once(steps.finishRequests)]
-    const drain = { giveNotice, finishRequests, beginResponses: steps.beginResponses ?? finishRequests }
+    const drain = { giveNotice, finishRequests, awaitHeaders: steps.awaitHeaders ?? finishRequests }
     yield* Effect.acquireRelease(
       Effect.sync(() => drains?.add(drain)),
       () =>

@@ -29,7 +29,7 @@ export interface RequestHost {
   /** The requests whose responses are not complete yet. The handshake counts as the response of a WebSocket. */
   readonly requests: Pick<ActiveRequests, "begin">
   /** The ordinary requests whose responses have not begun yet. */
-  readonly unanswered?: Pick<ActiveRequests, "begin">
+  readonly pendingHeaders?: Pick<ActiveRequests, "begin">
   /** Whether responses must close their connections, so that clients reconnect elsewhere. */
   readonly isLeaving: () => boolean
 }
@@ -86,22 +86,22 @@ export const makeAppRunner = (
 
 /** Serves an ordinary request, and interrupts the app if the client disconnects. */
 export const serveRequest = (
-  { isLeaving, requests, run, unanswered }: RequestHost,
+  { isLeaving, requests, run, pendingHeaders }: RequestHost,
   incoming: IncomingMessage,
   outgoing: ServerResponse,
   body: IncomingBody
 ): void => {
   incoming.on("error", ignoreError)
-  const markResponded = requests.begin()
-  const markAnswered = unanswered?.begin()
+  const markCompleted = requests.begin()
+  const markBegun = pendingHeaders?.begin()
   const isHead = incoming.method === "HEAD"
   const fiber = run(makeRequest(incoming, body), (response) => {
-    markAnswered?.()
+    markBegun?.()
     return respond({ outgoing, body, isHead, isLast: isLeaving() }, response)
   })
   whenClosed(incoming, outgoing, () => {
-    markAnswered?.()
-    markResponded()
+    markBegun?.()
+    markCompleted()
     if (!outgoing.writableEnded) abort(fiber)
   })
 }
@@ -113,13 +113,13 @@ export const serveUpgrade = (
   { head, incoming, stream }: Pick<UpgradeRequest, "head" | "incoming" | "stream">
 ): void => {
   stream.on("error", ignoreError)
-  const markResponded = requests.begin()
+  const markCompleted = requests.begin()
   const scope = Scope.makeUnsafe()
   const body = new IncomingBody(incoming)
   let isOpen = false
   const onOpen = (): void => {
     isOpen = true
-    markResponded()
+    markCompleted()
   }
   const socket = webSockets.accept({ incoming, stream, head, scope, onOpen })
   const fiber = run(makeRequest(incoming, body, socket), (response) => {
@@ -132,7 +132,7 @@ export const serveUpgrade = (
   // handshake.
   stream.on("end", () => isOpen || stream.destroy())
   stream.on("close", () => {
-    markResponded()
+    markCompleted()
     if (!stream.writableEnded) abort(fiber)
   })
 }

@@ -94,7 +94,7 @@ export const openServer = Effect.fnUntraced(function* (
   { address, idleMs, isLeaving = () => false, maxConnections, receiveMs, intercept, webSockets }: PortOptions
 ): Effect.fn.Return<OpenPort, TransportError, Scope.Scope> {
   let runApp: RunApp | undefined
-  const [requestsInFlight, unanswered] = [new ActiveRequests(), new ActiveRequests()]
+  const [requestsInFlight, pendingHeaders] = [new ActiveRequests(), new ActiveRequests()]
   const upgradedStreams = new Set<Duplex>()
 
   const handle: RunApp = (request, reply) => {
@@ -103,7 +103,7 @@ export const openServer = Effect.fnUntraced(function* (
     return runApp === undefined ? Effect.runFork(reply(unavailableResponse)) : runApp(screeningResult, reply)
   }
 
-  const host: RequestHost = { run: handle, requests: requestsInFlight, unanswered, isLeaving }
+  const host: RequestHost = { run: handle, requests: requestsInFlight, pendingHeaders, isLeaving }
 
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void =>
     serveRequest(host, incoming, outgoing, new IncomingBody(incoming, sendContinue))
@@ -161,6 +161,6 @@ export const openServer = Effect.fnUntraced(function* (
     port,
     stopAccepting: closePort(server),
     untilAllResponded: requestsInFlight.untilIdle,
-    untilResponsesBegin: unanswered.untilIdle
+    untilResponsesBegin: pendingHeaders.untilIdle
   }
 })

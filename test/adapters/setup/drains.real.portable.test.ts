@@ -37,10 +37,15 @@ it("A response that polls a sworm doesn't hold up the drain, and a slow request 
   const { node, url } = await serve((request) => request.url.endsWith("/slow") ? respondSlowly() : streamDeposits())
   const deposit = () => node.sworm(Bank).client(Account, "ada").Deposit({ cents: 1 })
   let hasSlowRequest = false
+  const readStream = async (): Promise<void> => {
+    for await (const _ of node.sworm(Bank).follow(Cents, "ada")) continue
+  }
   const respondSlowly = async (): Promise<Response> => {
     hasSlowRequest = true
     // The stream fails when the node's five seconds for streamed responses are over.
-    await Array.fromAsync(node.sworm(Bank).follow(Cents, "ada")).catch(() => {})
+    await readStream().catch(() => {})
+    // Calls would be rejected by now, if the node didn't wait for this response.
+    await Effect.runPromise(Effect.sleep("1 second"))
     return new Response(await deposit().then(() => "deposited", String))
   }
   const streamDeposits = (): Promise<Response> => {

@@ -48,6 +48,8 @@ needing(withEtcd).live(
         )
       )
       assert.deepStrictEqual<unknown>(balances, [100, 200, "NotRegistered"])
+      yield* runNode((bank) => deposit(bank, "deleted", 5))
+      assert.strictEqual(yield* runNode((bank) => bank.client(Account, "deleted").Balance()), 205)
     }),
   timeout_ms
 )
