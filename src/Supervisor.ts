@@ -144,7 +144,8 @@ export type SupervisorEvent =
   | { readonly _tag: "StateDropped"; readonly ref: ProcessRef; readonly detail: string }
   /**
    * This node dropped a cast, or `count` casts did not arrive in time, in which case `message` is unknown. `ref` has
-   * the recipient's name and this node's id. Its epoch is 0 unless the recipient runs on this node.
+   * the recipient's name and this node's id. Its epoch is 0 unless the recipient runs on this node. After a failover,
+   * `count` can include casts that the earlier instance has handled since its last snapshot.
    */
   | {
     readonly _tag: "CastDropped"
