@@ -39,6 +39,17 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     ]
   },
   {
+    id: "unlisted-replica-not-awaited",
+    what: "a failover waits only a second for a replica that the claim doesn't list yet",
+    rule: "H23",
+    edits: edit(
+      "src/storage/snapshots/snapshotCollector.ts",
+      "new Set([...listedReplicas, ...possibleReplicas])",
+      "new Set([...listedReplicas, ...possibleReplicas.slice(0, 0)])"
+    ),
+    test: ["test/engine/storage/snapshots/unlistedReplica.test.ts", "waits for a stalled replica"]
+  },
+  {
     id: "snapshot-newest-only",
     what: "only the newest snapshot of both sides of a split counts",
     rule: "H23, R7",

@@ -1,7 +1,7 @@
 /**
- * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that the claim
- * lists as replicas, and each node that responds rejects snapshots of earlier epochs from then on. It asks other nodes
- * too, since the replicas may have been chosen under another view of the members (failure history H23 in protocol.md).
+ * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that may be its
+ * replicas, and each node that responds rejects snapshots of earlier epochs from then on. It asks other nodes too, since
+ * the replicas may have been chosen under another view of the members (failure history H23 in protocol.md).
  * It also fetches the state that the last instance has parked on its node (`finalStates.ts`).
  */
 import { Effect } from "effect"
@@ -26,10 +26,10 @@ import { type FinalStates, isParkable } from "./finalStates.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { StoreRequestFailure } from "./storeRequests.ts"
 
-/** How long a request for snapshots waits for a member that is not listed as a replica of the process. */
+/** How long a request for snapshots waits for a member that doesn't count as a replica of the process. */
 const MEMBER_TIMEOUT_MS = 1000
 /**
- * How long a request for snapshots waits for a listed replica, which may have to send a large state over a slow link.
+ * How long a request for snapshots waits for a replica, which may have to send a large state over a slow link.
  * Only the replica's death ends the wait earlier.
  */
 const REPLICA_TIMEOUT_MS = 20_000
@@ -93,22 +93,27 @@ export class SnapshotCollector {
     return members.view().present.filter(({ id }) => id !== node.id).map(sectionOf)
   }
 
-  /** Collects the snapshots of a name from `nodes`, from this node and from the store. */
+  /**
+   * Collects the snapshots of a name from `nodes`, from this node and from the store. `possibleReplicas` get as much
+   * time as the replicas that the claims list.
+   */
   gather(
     slot: NameSlot,
     epoch: number,
     nodes: ReadonlyArray<SectionId>,
+    possibleReplicas: ReadonlyArray<SectionId> = [],
     load: RowLoad | undefined = this.#rows?.load(slot)
   ): Effect.Effect<Gathered> {
     const { name, sworm, view } = slot
     const { node, nowMs, options } = this.#core.parts
-    const listedReplicas = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
+    const listedReplicas = view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? [])
+    const replicas = new Set([...listedReplicas, ...possibleReplicas])
     const untilMs = nowMs() + options.handoffTimeoutMs
     return Effect.suspend(() => {
       const ownSnapshots = this.#table.promise(keyOf(sworm, name), epoch)
       const others = nodes.filter((other) => other !== node.section)
       const requestSnapshots = (other: SectionId) =>
-        this.#requestSnapshots(other, { sworm, name, epoch }, listedReplicas.has(other) ? untilMs : 0)
+        this.#requestSnapshots(other, { sworm, name, epoch }, replicas.has(other) ? untilMs : 0)
       const remoteRequests = Effect.forEach(others, requestSnapshots, { concurrency: "unbounded" })
       const read = Effect.result(load ?? Effect.undefined)
       const remoteAndStored = Effect.all([remoteRequests, read], { concurrency: others.length === 0 ? 1 : 2 })
@@ -122,18 +127,18 @@ export class SnapshotCollector {
 
   #requestSnapshots(section: SectionId, body: BodyOf<typeof Method.recall>, untilMs: number): Effect.Effect<Snapshots> {
     const { members, nowMs, requests } = this.#core.parts
-    const isListedReplica = untilMs > 0
+    const isReplica = untilMs > 0
     const response = requests.ask(
       nodeOf(section),
       Method.recall,
       body,
-      isListedReplica ? REPLICA_TIMEOUT_MS : MEMBER_TIMEOUT_MS
+      isReplica ? REPLICA_TIMEOUT_MS : MEMBER_TIMEOUT_MS
     )
     const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
     const retryOrGiveUp = (): Effect.Effect<Snapshots> =>
       nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.delay(requestSnapshots, RETRY_MS)
     const requestSnapshots = Effect.catch(
-      isListedReplica ? Effect.raceFirst(response, awaitGone) : response,
+      isReplica ? Effect.raceFirst(response, awaitGone) : response,
       retryOrGiveUp
     )
     return requestSnapshots

@@ -4,6 +4,7 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { Acquired } from "../../membership/backend.ts"
+import { sectionOf } from "../../membership/memberViews.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { Core } from "../../node/core.ts"
@@ -42,7 +43,7 @@ import { backUpUndecodable } from "./backUpUndecodable.ts"
 import { DedupPruner } from "./dedupPruner.ts"
 import { reportDropped } from "./droppedStates.ts"
 import { outdatesMove, snapshotOfMove } from "./finalSnapshots.ts"
-import { isClusterWhole } from "./formerHolders.ts"
+import { isClusterWhole, possibleHosts } from "./formerHolders.ts"
 import { erase } from "./rowDeletion.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import {
@@ -245,9 +246,10 @@ export class StateRestorer {
       : Effect.flatMap(prefetchedRow, (row) => hasState(row) ? Exit.succeed(row) : this.#rows!.load(slot))
     const isReplicated = isStoreBacked ? this.listedReplicas(slot).length > 0 : this.#mayHaveReplicas(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
-      ? Effect.suspend(() =>
-        this.#collector.gather(slot, epoch, isReplicated ? this.#collector.others() : this.#moveSources(slot), load)
-      )
+      ? Effect.suspend(() => {
+        const nodes = isReplicated ? this.#collector.others() : this.#moveSources(slot)
+        return this.#collector.gather(slot, epoch, nodes, this.#possibleReplicas(sworm, type), load)
+      })
       : Effect.succeed<Gathered>({ found: [] })
     const withParked = (parked: Snapshots) =>
       Effect.map(snapshots, (gathered) => {
@@ -353,6 +355,17 @@ export class StateRestorer {
    */
   #mayHaveReplicas(slot: NameSlot, spec: Spec): boolean {
     return this.takesSnapshots(slot.sworm, spec) || this.listedReplicas(slot).length > 0
+  }
+
+  /**
+   * Returns the nodes that may have the only copy of an acknowledged change. A call is acknowledged before other nodes
+   * learn which replicas the claim lists, so any host may have that copy, unless a common store has every change.
+   */
+  #possibleReplicas(sworm: string, type: HostedType | undefined): ReadonlyArray<SectionId> {
+    const hasCommonStore = this.#rows !== undefined && !this.#sharing.doHostsUseDifferentStores(sworm)
+    return type?.options.snapshot?.everyMs !== 0 || hasCommonStore
+      ? []
+      : possibleHosts(this.#core, sworm).map(sectionOf)
   }
 
   /** Returns the replica nodes that the claims of a name list. */
