@@ -44,8 +44,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit(
       "src/storage/snapshots/snapshotCollector.ts",
-      "new Set([...listedReplicas, ...possibleReplicas])",
-      "new Set([...listedReplicas, ...possibleReplicas.slice(0, 0)])"
+      "const POSSIBLE_REPLICA_SILENCE_MS = 5000",
+      "const POSSIBLE_REPLICA_SILENCE_MS = 1000"
     ),
     test: ["test/engine/storage/snapshots/unlistedReplica.test.ts", "waits for a stalled replica"]
   },

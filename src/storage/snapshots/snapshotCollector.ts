@@ -33,6 +33,11 @@ const MEMBER_TIMEOUT_MS = 1000
  * Only the replica's death ends the wait earlier.
  */
 const REPLICA_TIMEOUT_MS = 20_000
+/**
+ * How long an unlisted host that may be a replica can be silent. This exceeds the stall that a node survives by default.
+ * A host that is cut off can keep its lease, so waiting for its death would make the callers time out.
+ */
+const POSSIBLE_REPLICA_SILENCE_MS = 5000
 const RETRY_MS = 100
 /**
  * A node that last ran a process, and doesn't respond to a request for its state for this long, is presumed dead.
@@ -73,6 +78,8 @@ export class SnapshotCollector {
   readonly #rows: RowStore | undefined
   readonly #deadlines: Alarms
   readonly #skippedUntilMs = new Map<SectionId, number>()
+  /** How many requests for snapshots each member has responded to. */
+  readonly #responseCountsByNode = new Map<SectionId, number>()
   #responseCount = 0
   /** When this node last had no lease. */
   #lastWithoutLeaseMs = -Infinity
@@ -94,8 +101,8 @@ export class SnapshotCollector {
   }
 
   /**
-   * Collects the snapshots of a name from `nodes`, from this node and from the store. `possibleReplicas` get as much
-   * time as the replicas that the claims list.
+   * Collects the snapshots of a name from `nodes`, from this node and from the store. `possibleReplicas` count as
+   * replicas until they fall silent.
    */
   gather(
     slot: NameSlot,
@@ -106,14 +113,19 @@ export class SnapshotCollector {
   ): Effect.Effect<Gathered> {
     const { name, sworm, view } = slot
     const { node, nowMs, options } = this.#core.parts
-    const listedReplicas = view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? [])
-    const replicas = new Set([...listedReplicas, ...possibleReplicas])
+    const listedReplicas = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
     const untilMs = nowMs() + options.handoffTimeoutMs
     return Effect.suspend(() => {
       const ownSnapshots = this.#table.promise(keyOf(sworm, name), epoch)
       const others = nodes.filter((other) => other !== node.section)
-      const requestSnapshots = (other: SectionId) =>
-        this.#requestSnapshots(other, { sworm, name, epoch }, replicas.has(other) ? untilMs : 0)
+      const body = { sworm, name, epoch }
+      const requestSnapshots = (other: SectionId): Effect.Effect<Snapshots> => {
+        if (listedReplicas.has(other)) return this.#requestSnapshots(other, body, untilMs)
+        if (possibleReplicas.includes(other)) {
+          return this.#untilSilent(other, this.#requestSnapshots(other, body, untilMs))
+        }
+        return this.#requestSnapshots(other, body, 0)
+      }
       const remoteRequests = Effect.forEach(others, requestSnapshots, { concurrency: "unbounded" })
       const read = Effect.result(load ?? Effect.undefined)
       const remoteAndStored = Effect.all([remoteRequests, read], { concurrency: others.length === 0 ? 1 : 2 })
@@ -125,6 +137,25 @@ export class SnapshotCollector {
     })
   }
 
+  /** Gives up a request once its node has responded to no request for snapshots for a while. A busy node gets more time. */
+  #untilSilent(section: SectionId, request: Effect.Effect<Snapshots>): Effect.Effect<Snapshots> {
+    const limit = {
+      deadlines: this.#deadlines,
+      responseCount: () => this.#responseCountsByNode.get(section) ?? 0,
+      limitMs: POSSIBLE_REPLICA_SILENCE_MS,
+      orElse: () => "silent"
+    }
+    return Effect.orElseSucceed(withProgressTimeout(request, limit), () => [])
+  }
+
+  #countResponse(section: SectionId): void {
+    const counts = this.#responseCountsByNode
+    if (!counts.has(section)) {
+      for (const other of counts.keys()) if (this.#core.parts.members.isGone(other)) counts.delete(other)
+    }
+    counts.set(section, (counts.get(section) ?? 0) + 1)
+  }
+
   #requestSnapshots(section: SectionId, body: BodyOf<typeof Method.recall>, untilMs: number): Effect.Effect<Snapshots> {
     const { members, nowMs, requests } = this.#core.parts
     const isReplica = untilMs > 0
@@ -133,7 +164,7 @@ export class SnapshotCollector {
       Method.recall,
       body,
       isReplica ? REPLICA_TIMEOUT_MS : MEMBER_TIMEOUT_MS
-    )
+    ).pipe(Effect.tap(() => Effect.sync(() => this.#countResponse(section))))
     const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
     const retryOrGiveUp = (): Effect.Effect<Snapshots> =>
       nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.delay(requestSnapshots, RETRY_MS)

@@ -247,8 +247,8 @@ export class StateRestorer {
     const isReplicated = isStoreBacked ? this.listedReplicas(slot).length > 0 : this.#mayHaveReplicas(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
       ? Effect.suspend(() => {
-        const nodes = isReplicated ? this.#collector.others() : this.#moveSources(slot)
-        return this.#collector.gather(slot, epoch, nodes, this.#possibleReplicas(sworm, type), load)
+        if (!isReplicated) return this.#collector.gather(slot, epoch, this.#moveSources(slot), [], load)
+        return this.#collector.gather(slot, epoch, this.#collector.others(), this.#possibleReplicas(slot, type), load)
       })
       : Effect.succeed<Gathered>({ found: [] })
     const withParked = (parked: Snapshots) =>
@@ -359,13 +359,11 @@ export class StateRestorer {
 
   /**
    * Returns the nodes that may have the only copy of an acknowledged change. A call is acknowledged before other nodes
-   * learn which replicas the claim lists, so any host may have that copy, unless a common store has every change.
+   * learn which replicas the claim lists, so any host may have that copy, unless a shared store has every change.
    */
-  #possibleReplicas(sworm: string, type: HostedType | undefined): ReadonlyArray<SectionId> {
-    const hasCommonStore = this.#rows !== undefined && !this.#sharing.doHostsUseDifferentStores(sworm)
-    return type?.options.snapshot?.everyMs !== 0 || hasCommonStore
-      ? []
-      : possibleHosts(this.#core, sworm).map(sectionOf)
+  #possibleReplicas({ sworm, view }: NameSlot, type: HostedType | undefined): ReadonlyArray<SectionId> {
+    const needsReplicas = type?.options.snapshot?.everyMs === 0 && !this.#sharing.isShared(sworm, view.claims)
+    return needsReplicas ? possibleHosts(this.#core, sworm).map(sectionOf) : []
   }
 
   /** Returns the replica nodes that the claims of a name list. */

@@ -1,5 +1,5 @@
 // [H23] A call is acknowledged before other nodes know its replica, so a failover must not overlook a slow member.
-import { assert, it } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
@@ -20,22 +20,25 @@ const Live = Layer.provide(
   })
 )
 
-it(
-  "a failover waits for a stalled replica that etcd doesn't list yet",
-  { timeout: TIMEOUT_MS },
-  () =>
-    TestCluster.run(Live, { backend: "etcd", database: false }, function* (cluster) {
+describe("on etcd without a database, a failover", { timeout: TIMEOUT_MS }, () => {
+  const options = { backend: "etcd", database: false } as const
+  const registerOnC = (counters: Counters["Service"]) =>
+    Effect.map(
+      Effect.forEach(Array(40).keys(), (n) => counters.register(`counter-${n}`, Counter, {})),
+      (refs) => refs.flatMap(({ name, node }) => node === "c" ? [name] : [])
+    )
+  const addToAll = (counters: Counters["Service"], names: ReadonlyArray<string>) =>
+    Effect.forEach(names, (name) => counters.client(Counter, name).Add(), { concurrency: "unbounded" })
+
+  it("waits for a stalled replica that etcd doesn't list yet", () =>
+    TestCluster.run(Live, options, function* (cluster) {
       const counters = cluster.client(Counters, "a")
-      const refs = yield* Effect.forEach(Array(40).keys(), (n) => counters.register(`counter-${n}`, Counter, {}))
-      const names = refs.flatMap(({ name, node }) => node === "c" ? [name] : [])
-      const addToAll = Effect.forEach(names, (name) => counters.client(Counter, name).Add(), {
-        concurrency: "unbounded"
-      })
+      const names = yield* registerOnC(counters)
       yield* cluster.partition(["c"], ["database"])
-      yield* addToAll
+      yield* addToAll(counters, names)
       yield* cluster.kill("c")
       yield* cluster.heal
-      const waitingCalls = yield* Effect.forkChild(addToAll)
+      const waitingCalls = yield* Effect.forkChild(addToAll(counters, names))
       // The new node takes over processes whose replica is "b". That replica stalls while the lease of "c" ends.
       yield* Effect.forkChild(cluster.add("d"))
       yield* cluster.advance("9500 millis")
@@ -44,5 +47,23 @@ it(
       yield* cluster.advance("2500 millis")
       cluster.world.hold("b", false)
       assert.deepStrictEqual(yield* Fiber.join(waitingCalls), names.map(() => 2))
-    })
-)
+    }))
+
+  it("ends before the calls time out, although another host is cut off and keeps its lease", () =>
+    TestCluster.run(Live, options, function* (cluster) {
+      const counters = cluster.client(Counters, "a")
+      yield* cluster.add("d")
+      const namesOnC = yield* registerOnC(counters)
+      yield* addToAll(counters, namesOnC)
+      yield* cluster.advance("1 second")
+      const names = yield* Effect.filter(
+        namesOnC,
+        (name) => Effect.map(counters.explain(name), ({ keptBy }) => !keptBy.includes("b"))
+      )
+      assert.isNotEmpty(names)
+      yield* cluster.partition(["b"], ["a", "c", "d"])
+      yield* cluster.kill("c")
+      assert.deepStrictEqual(yield* addToAll(counters, names), names.map(() => 2))
+      yield* cluster.heal
+    }))
+})
