@@ -55,7 +55,7 @@ export class DroppedCasts {
    */
   addMissed(sworm: string, name: string, count: number): void {
     const detail = "it did not arrive in time, and later ones of its sender were handled without it. " +
-      "After a failover, the earlier instance may have handled it since its last snapshot"
+      "After a failover, the previous instance may have handled the cast since the last snapshot"
     Effect.runFork(Metric.update(lost, count))
     this.#onDropped(sworm, name, { message: undefined, count, detail })
     this.#queueForLog(sworm, name, count, `one to "${name}" of "${sworm}": ${detail}`)

@@ -38,7 +38,7 @@ export interface IdentityRecord extends ProjectionIdentity {
   readonly place: string | null
   /** Rows with a lower version were in the table before the projection began to write there. */
   readonly sinceVersion: number
-  /** Whether the table has ever accepted a row of the projection. Until then, all its rows have other writers. */
+  /** Whether the table has ever accepted a row of the projection. Until then, a version doesn't show who wrote a row. */
   readonly hasAcceptedRow: boolean
   /** Whether the table needs a rebuild that has not begun. */
   readonly isOutdated: boolean
