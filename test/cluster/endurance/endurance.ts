@@ -62,5 +62,6 @@ export const runEndurance = (minutes: number, journal: Journal): Effect.Effect<R
     yield* takeSample
     const { failures, ordered } = workload
     const crashes = [...nodes.crashes]
-    return { minutes, ordered, recounted, retries: clients.retries, faults, failures, crashes, living, samples }
+    const [runtimes, { retries }] = [nodes.steady.map(({ runtime }) => runtime.name), clients]
+    return { minutes, runtimes, ordered, recounted, retries, faults, failures, crashes, living, samples }
   }))

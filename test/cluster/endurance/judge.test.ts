@@ -22,6 +22,7 @@ const sampleAt = (atMs: number): Sample => {
 
 const healthyFor = (minutes: number): Run => ({
   minutes,
+  runtimes: ["deno", "bun", "node"],
   ordered: talliesOf(minutes),
   recounted: talliesOf(minutes),
   retries: 5,

@@ -2,7 +2,7 @@
  * Judges a finished endurance run. The first third of a run is its warm-up. A measurement has _levelled off_ if the last
  * third exceeds the second third by no more than a margin. Each of those thirds has one deploy and one kill.
  */
-import { runtimeNames } from "../../../scripts/runtimes.ts"
+import type { RuntimeName } from "../../../scripts/runtimes.ts"
 import { OFFERED, PERMANENT } from "./plan.ts"
 import type { Measurements, NodeSample, TableSample } from "./samples.ts"
 import { isSame, kinds, type Tallies } from "./tally.ts"
@@ -18,6 +18,8 @@ export interface Sample extends Measurements {
 
 export interface Run {
   readonly minutes: number
+  /** The runtimes that the machine has, and on which nodes have run. */
+  readonly runtimes: ReadonlyArray<RuntimeName>
   readonly ordered: Tallies
   readonly recounted: Tallies
   readonly retries: number
@@ -133,7 +135,7 @@ function* shortfalls(run: Run): Generator<string> {
       yield `only ${length} samples in third ${third + 1}`
     }
   }
-  for (const runtime of runtimeNames) {
+  for (const runtime of run.runtimes) {
     const isMeasured = samples.every(({ nodes }) => (nodes[`${runtime}-steady`]?.sessions ?? 0) > 0)
     if (!isMeasured) yield `no node on ${runtime} was connected in all samples`
   }

@@ -1,4 +1,4 @@
-/** The six nodes of the endurance run. Each runtime has one node that is replaced, and one that is never restarted. */
+/** The nodes of the endurance run. Three nodes are replaced, and each available runtime has one that is never restarted. */
 import { Effect, type Scope } from "effect"
 import { fileURLToPath } from "node:url"
 import type { Runtime } from "../../../scripts/runtimes.ts"
@@ -55,7 +55,7 @@ export const startNodes = Effect.fnUntraced(function* (
     return node
   }, Effect.provideContext(scope))
 
-  const steady = yield* Effect.forEach(three, (runtime) => start(runtime, true))
+  const steady = yield* Effect.forEach(new Set(three), (runtime) => start(runtime, true))
   const replaceable = yield* Effect.forEach(three, (runtime) => start(runtime))
 
   const replace = Effect.fnUntraced(function* (at: number, how: "terminate" | "kill") {

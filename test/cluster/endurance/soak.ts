@@ -43,6 +43,7 @@ for (const { detail, kind } of violations.slice(0, MAX_SHOWN)) console.error(`${
 console.log(JSON.stringify({
   kind: "endurance",
   minutes: run.minutes,
+  runtimes: run.runtimes,
   ...Object.fromEntries(kinds.map((kind) => [kind, run.recounted[kind].count])),
   faults: run.faults.length,
   retried: run.retries,
