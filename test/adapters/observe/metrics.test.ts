@@ -35,7 +35,7 @@ const servicesOf = ({ changes = [], events = [], internals, members = [], moves 
       [internalsKey]: {
         ...{ sworms: () => ["S"], names: () => 3, isReady: () => true, memoryFull: () => 0.5 },
         ...{ totalTimes: () => [], processes: () => [], sends: () => [], projections: { monitored: () => [] } },
-        ...{ obstacles: () => [], setObstacles: () => {}, observeCalls: () => {} },
+        ...{ obstacles: () => [], setObstacles: () => {}, observeCalls: () => {}, deadVoters: () => [] },
         ...internals
       }
     } as never)
@@ -80,6 +80,12 @@ describe("the metrics", () => {
     "show a node as ready only if nothing is in its way (%#)",
     ([state, ready]) => Effect.map(start(state), ({ read }) => expect(read("ready")).toEqual({ "": ready }))
   )
+
+  it.effect("count the dead nodes that still vote", () =>
+    Effect.map(
+      start({ internals: { deadVoters: () => ["b", "c"] } }),
+      ({ read }) => expect(read("dead_voters")).toEqual({ "": 2 })
+    ))
 
   it.effect("show the backlogs of sends and projections, with their ages in seconds", () =>
     Effect.gen(function* () {
