@@ -7,6 +7,8 @@ import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { usedBytes } from "../support/heap.ts"
 
 const WAITS = 20_000
+/** A leak grows in every interval, whereas a single allocation of the runtime or of another test affects only one. */
+const INTERVALS = 3
 const user = new AsyncLocalStorage<number>()
 const wait = Effect.callback<void>((resume) => queueMicrotask(() => resume(Effect.void)))
 const startNode = () => Effect.runPromise(Effect.scoped(Effect.asVoid(Layer.build(Memory.layer))))
@@ -23,15 +25,17 @@ const shapes: Record<string, (step: Effect.Effect<void>) => Effect.Effect<unknow
 }
 
 it.each(Object.keys(shapes))("the waits of %s leave nothing in the heap", async (shape) => {
-  let [waits, before] = [0, 0]
-  const growth = await new Promise<number>((done) =>
+  let waits = 0
+  const sizes: Array<number> = []
+  await new Promise<void>((done) =>
     Effect.runFork(shapes[shape]!(Effect.suspend(() => {
-      if (waits++ === 0) before = usedBytes()
-      if (waits <= WAITS) return wait
-      done(usedBytes() - before)
+      if (waits++ % WAITS === 0) sizes.push(usedBytes())
+      if (sizes.length <= INTERVALS) return wait
+      done()
       return Effect.interrupt
     })))
   )
+  const growth = Math.min(...sizes.slice(1).map((size, at) => size - sizes[at]!))
   assert.isBelow(growth / WAITS, 100)
 })
 
