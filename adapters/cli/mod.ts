@@ -36,7 +36,7 @@ const Environment = Layer.mergeAll(
 )
 
 /** Runs the command with the given command-line arguments, and returns the exit code. */
-export const main = (args: ReadonlyArray<string>, version = "0.6.0"): Effect.Effect<number> =>
+export const main = (args: ReadonlyArray<string>, version = "0.7.0"): Effect.Effect<number> =>
   Command.runWith(sworm, { version })(args).pipe(
     Effect.provide(Environment),
     Effect.exit,

@@ -16,7 +16,7 @@ const names = named("name", 12)
 
 const rejectionOf = (id: string): RegExp =>
   new RegExp(
-    `"${id}" runs a release before 0\\.5\\.0.*Upgrade all nodes to 0\\.5\\.0 first, or stop all older nodes once`
+    `"${id}" runs a release before 0\\.6\\.0.*Upgrade all nodes to 0\\.6\\.0 first, or stop all older nodes once`
   )
 
 const warns = (node: Counting, id = "old") =>

@@ -19,7 +19,7 @@ const newSchema = Effect.map(startServer(), ({ url }) => {
 })
 
 for (const release of releasesSince("7753f74")) {
-  const reasonOn = (backend: string) => release === "7753f74" ? "runs a release before 0.5.0" : `it runs on ${backend}`
+  const reasonOn = (backend: string) => release === "7753f74" ? "runs a release before 0.6.0" : `it runs on ${backend}`
 
   tests.live(
     `two gossip clusters of ${release} on one database keep a strict node out, which has all their data after a kill`,

@@ -9,17 +9,17 @@ export interface Versions {
 
 /**
  * The protocol versions that this node supports. All versions have the same messages, and only identify the release:
- * version 5 is 0.5.0, and version 6 is 0.6.0.
+ * version 6 is 0.6.0, and version 7 is 0.7.0.
  */
-export const SUPPORTED_VERSIONS: Versions = { oldest: 1, newest: 6 }
+export const SUPPORTED_VERSIONS: Versions = { oldest: 1, newest: 7 }
 
 /**
  * The protocol version of the previous release. Older nodes may still connect, so that `node/olderNodes.ts` can reject
  * them.
  */
-export const OLDEST_COMPATIBLE_VERSION = 5
+export const OLDEST_COMPATIBLE_VERSION = 6
 
-const LAST_RELEASE = "0.5.0"
+const LAST_RELEASE = "0.6.0"
 
 /**
  * The phrase by which a rejection of an older release is recognized. The phrase has no release number, since the

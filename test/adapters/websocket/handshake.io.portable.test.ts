@@ -89,8 +89,8 @@ describe("before the handshake", () => {
       const hello = helloOf({ id: "x" })
       const saying = (change: object) => says((peer) => peer.text(JSON.stringify({ ...hello, ...change })))
       yield* refuses(node, saying({ cluster: "other" }), /cluster.*"other".*"default"|cluster.*"default".*"other"/)
-      yield* refuses(node, saying({ version: 99, newest: 99 }), /versions 99 and 1 to 6 of/)
-      yield* refuses(node, saying({ version: 7, newest: 8 }), /versions 7 to 8 and 1 to 6 of/)
+      yield* refuses(node, saying({ version: 99, newest: 99 }), /versions 99 and 1 to 7 of/)
+      yield* refuses(node, saying({ version: 8, newest: 9 }), /versions 8 to 9 and 1 to 7 of/)
       yield* refuses(node, saying({ hash: "md5" }), /hash.*"md5"/)
       yield* refuses(node, saying({ id: "node" }), /two nodes run as "node"/)
       yield* takesFriends(node)
@@ -100,7 +100,7 @@ describe("before the handshake", () => {
     Effect.gen(function* () {
       const node = yield* open({ id: "node" })
       const { newest: _, ...first } = helloOf({ id: "first" })
-      for (const hello of [first, { ...helloOf({ id: "later" }), newest: 7 }]) {
+      for (const hello of [first, { ...helloOf({ id: "later" }), newest: 8 }]) {
         const peer = yield* dialRaw(node.address)
         const greeted = yield* greet(peer, hello)
         assert.isTrue(isProof(greeted.proof, "", "acceptor", greeted.mine, greeted.theirs))

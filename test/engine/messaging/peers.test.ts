@@ -64,7 +64,7 @@ describe("a node that has announced its supported features", () => {
 })
 
 it("the names of supported features never change, since nodes announce them to each other", () => {
-  assert.includeMembers([...PEER_CAPABILITIES], ["sleepingNames", "version5", "version6"])
+  assert.includeMembers([...PEER_CAPABILITIES], ["sleepingNames", "version5", "version6", "version7"])
 })
 
 it.effect.each([{ reply: [3] }, { reply: [3, {}] }])(

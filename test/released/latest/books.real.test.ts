@@ -1,4 +1,4 @@
-// Large states, processes with `run`, `sworm return` and `publish` work beside real nodes of 0.5.0, which lack the repairs of 0.6.0.
+// Large states, processes with `run`, `sworm return` and `publish` work beside real nodes of the latest release.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { survivors, timeout_ms } from "../../cluster/harness.ts"
@@ -7,7 +7,6 @@ import { makeNetwork } from "../../cluster/proxy.ts"
 import { startServer, withPostgres } from "../../adapters/postgres/servers.ts"
 import { newFile } from "../../adapters/setup/support.ts"
 import { needing } from "../../support/needs.ts"
-import { failureOf } from "../banks.ts"
 import {
   addReader,
   formCluster,
@@ -19,56 +18,58 @@ import {
   startLibrary
 } from "../libraries.ts"
 import type { Version } from "../mixed.ts"
-import { latest } from "../version.ts"
+import { latest, type Release, releasesSince } from "../version.ts"
 
 const BYTES = 2_000_000
 const versionOf = (id: string) => id === "old" ? latest : "today"
 
 describe(`beside a node of ${latest},`, { timeout: timeout_ms }, () => {
   needing(withPostgres).live(
-    "a leaving node gives a large state to a node of this version, although the placement prefers the old node",
+    "a leaving node gives a large state to a node of the other version, in both directions",
     () =>
       Effect.gen(function* () {
-        const options = { sworm: "Plain", setup: { database: (yield* startServer()).url } } as const
-        const old = yield* startLibrary("a", { ...options, version: latest })
-        const [b, c] = [yield* startLibrary("b", options), yield* startLibrary("c", options)]
-        yield* formCluster([old, b, c])
-        yield* c.ask("register", { name: "book@c" })
-        yield* c.ask("append", { name: "book@c", line: "large", bytes: BYTES })
-        yield* c.terminate
-        assert.deepInclude(yield* b.ask("read", { name: "book@c" }), { node: "b", bytes: BYTES })
+        const setup = { database: (yield* startServer()).url }
+        const start = (id: string) => startLibrary(id, { sworm: "Plain", setup, version: versionOf(id) })
+        const [old, a] = [yield* start("old"), yield* start("a")]
+        yield* formCluster([old, a])
+        yield* a.ask("register", { name: "book@a" })
+        yield* a.ask("append", { name: "book@a", line: "large", bytes: BYTES })
+        yield* a.terminate
+        assert.deepInclude(yield* old.ask("read", { name: "book@a" }), { node: "old", bytes: BYTES })
+        const b = yield* start("b")
+        yield* formCluster([old, b])
+        yield* old.terminate
+        assert.deepInclude(yield* b.ask("read", { name: "book@a" }), { node: "b", bytes: BYTES })
       }),
     timeout_ms
   )
 
   needing(withPostgres).live(
-    "a durable state above maxKeptBytes moves only between nodes of this version",
+    "a durable state above maxKeptBytes moves in both directions",
     () =>
       Effect.gen(function* () {
         const setup = { database: (yield* startServer()).url }
         const start = (id: string) => startLibrary(id, { sworm: "Durable", setup, version: versionOf(id) })
-        const [old, a, b] = [yield* start("old"), yield* start("a"), yield* start("b")]
-        yield* formCluster([old, a, b])
+        const [old, a] = [yield* start("old"), yield* start("a")]
+        yield* formCluster([old, a])
         for (const [from, to] of [[a, old], [old, a]] as const) {
           const name = `book@${from.id}`
           yield* from.ask("register", { name })
           yield* from.ask("append", { name, line: "large", bytes: BYTES })
-          assert.strictEqual(yield* failureOf(from.ask("move", { name, to: to.id })), "StateTooLarge")
+          yield* from.ask("move", { name, to: to.id })
           assert.strictEqual(yield* to.ask("append", { name, line: "small" }), 2)
-          assert.deepInclude(yield* to.ask("read", { name }), { node: from.id, bytes: BYTES })
+          assert.deepInclude(yield* from.ask("read", { name }), { node: to.id, bytes: BYTES })
         }
-        yield* a.ask("move", { name: "book@a", to: "b" })
-        assert.deepInclude(yield* old.ask("read", { name: "book@a" }), { node: "b", bytes: BYTES })
       }),
     timeout_ms
   )
 
-  it.live("`sworm return` says that the node of the process has to be upgraded", () =>
+  it.live("`sworm return` gets a response from the node of the process", () =>
     Effect.gen(function* () {
       const [a] = yield* startCluster(["a", "old"], (id) => ({ sworm: "Plain", version: versionOf(id) }))
       yield* a.ask("register", { name: "book@old" })
       const { code, err } = yield* a.sworm("return", "book@old")
-      assert.include(err, 'its node "old" runs a release without this command. Finish the upgrade')
+      assert.include(err, "it is not in quarantine")
       assert.notStrictEqual(code, 0)
     }))
 
@@ -97,16 +98,18 @@ describe("a process with `run` in a SQLite file", { timeout: timeout_ms }, () =>
     newFile,
     (database) => (version: Version) => startLibrary(version, { sworm: "Durable", setup: { database }, version })
   )
+  const casesSince = (first: Release) =>
+    releasesSince(first).flatMap((release) => (["terminate", "kill"] as const).map((end) => ({ release, end })))
   /** Lets a timer fire, which gives a spurious timer the chance to fire first. */
   const ring = (node: Library, title: typeof feed | typeof planned, line: string) =>
     Effect.andThen(node.ask("remind", { ...title, line, inMs: 100 }), hasNoted(node, [line]))
 
   it.live.each(["terminate", "kill"] as const)(
-    `that ${latest} has stored resumes from its next wake on: %s`,
+    "that 0.5.0 has stored resumes from its next wake on: %s",
     (end) =>
       Effect.gen(function* () {
         const start = yield* newStore
-        const old = yield* start(latest)
+        const old = yield* start("3fa003e5")
         yield* old.ask("register", feed)
         yield* old.ask("append", { ...feed, line: "old" })
         yield* old[end]
@@ -120,9 +123,24 @@ describe("a process with `run` in a SQLite file", { timeout: timeout_ms }, () =>
       })
   )
 
-  it.live.each(["terminate", "kill"] as const)(
-    `works after a rollback to ${latest}, with only its own timers, and after the next upgrade: %s`,
-    (end) =>
+  it.live.each(casesSince("57b42866"))(
+    "that $release has stored resumes without a wake: $end",
+    ({ end, release }) =>
+      Effect.gen(function* () {
+        const start = yield* newStore
+        const old = yield* start(release)
+        yield* old.ask("register", feed)
+        yield* old.ask("append", { ...feed, line: "old" })
+        yield* old[end]
+        const upgraded = yield* start("today")
+        yield* hasBegunRuns(upgraded, ["feed"])
+        assert.deepInclude(yield* upgraded.ask("read", feed), { lines: ["old"], timers: 0 })
+      })
+  )
+
+  it.live.each(casesSince("3fa003e5"))(
+    "works after a rollback to $release, with only its own timers, and after the next upgrade: $end",
+    ({ end, release }) =>
       Effect.gen(function* () {
         const start = yield* newStore
         const first = yield* start("today")
@@ -132,7 +150,7 @@ describe("a process with `run` in a SQLite file", { timeout: timeout_ms }, () =>
         yield* first[end]
 
         const lines = ["new"]
-        for (const [at, version] of ([latest, latest, "today"] as const).entries()) {
+        for (const [at, version] of ([release, release, "today"] as const).entries()) {
           const node = yield* start(version)
           lines.push(`ring ${at}`)
           assert.deepInclude(yield* node.ask("read", planned), { lines: [], timers: 1 })

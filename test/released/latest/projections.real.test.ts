@@ -1,4 +1,5 @@
 // Projections and the index queries of clients, in a simulated cluster with nodes of the latest release.
+// The stored identities of projections are also tested with earlier releases, which run alone.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
@@ -6,11 +7,13 @@ import * as today from "@sworm/sworm"
 import type * as Backend from "@sworm/sworm/backend"
 import * as Rows from "../../../src/model/rows/transactions.ts"
 import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "../../adapters/projection/billing.ts"
-import { type Library, open } from "../../adapters/projection/cluster.ts"
-import { importWithRelease, latest } from "../version.ts"
+import type * as Billing from "../../adapters/projection/billing.ts"
+import { type Library, open, type Program } from "../../adapters/projection/cluster.ts"
+import { importWithRelease, latest, type Release, releasesSince } from "../version.ts"
 
 const same = assert.deepStrictEqual
 const { add, end, writingTo } = billing
+const timesTen = (total: number) => ({ total: 10 * total })
 
 const SOURCES = {
   "billing.ts": readFileSync(new URL("../../adapters/projection/billing.ts", import.meta.url), "utf8"),
@@ -18,10 +21,17 @@ const SOURCES = {
   "backend.ts": 'export * from "@sworm/sworm/backend"',
   "rows.ts": 'export * from "./node_modules/@sworm/sworm/src/model/rows/transactions.js"'
 }
-const released = await importWithRelease<typeof today>(latest, "library.ts", SOURCES)
-const { Engine } = await importWithRelease<typeof Backend>(latest, "backend.ts", SOURCES)
-const { withTransactions } = await importWithRelease<typeof Rows>(latest, "rows.ts", SOURCES)
-const OLD: Library = { ...released, Engine, prepare: (store) => withTransactions(store, Rows.transactionsOf(store)!) }
+
+/** Imports the library of a release, and `billing.ts` as a program of that release. */
+const importProgram = async (release: Release) => {
+  const released = await importWithRelease<typeof today>(release, "library.ts", SOURCES)
+  const { Engine } = await importWithRelease<typeof Backend>(release, "backend.ts", SOURCES)
+  const { withTransactions } = await importWithRelease<typeof Rows>(release, "rows.ts", SOURCES)
+  const prepare: Library["prepare"] = (store) => withTransactions(store, Rows.transactionsOf(store)!)
+  const program = await importWithRelease<typeof Billing>(release, "billing.ts", SOURCES)
+  return { released, library: { ...released, Engine, prepare } satisfies Library, program }
+}
+const { library: OLD, program: oldProgram, released } = await importProgram(latest)
 
 describe.each(["strict", "gossip"] as const)(
   `with nodes of ${latest} on the %s backend`,
@@ -49,7 +59,7 @@ describe.each(["strict", "gossip"] as const)(
 
     it("a projection's table follows the changes during a rolling upgrade, and during its rollback", async () => {
       const table = new MemoryTable()
-      const old = (await importWithRelease<{ billing: typeof billing }>(latest, "billing.ts", SOURCES)).billing
+      const old = oldProgram.billing
       const { deploy, matches, run } = await open(backend, old.writingTo(table), ["a", "b"], OLD)
       for (const [step, host] of ["a", "b", "a", "b"].entries()) {
         await run(Effect.all([add(...namesOf(30, 10 * step)), end(...namesOf(5, 10 * step))]))
@@ -59,36 +69,27 @@ describe.each(["strict", "gossip"] as const)(
       }
     })
 
-    it("the upgrade rebuilds a projection only if it has a version, and only after the last old host", async () => {
-      const old = (await importWithRelease<{ billing: typeof billing }>(latest, "billing.ts", SOURCES)).billing
-      for (const version of [undefined, 1]) {
-        const table = new MemoryTable()
-        const { deploy, matches, run } = await open(backend, old.writingTo(table), ["a", "b"], OLD)
-        await run(add(...namesOf(10)))
-        await matches(table)
-        const before = new Map(table.rows)
-        const next = projectedProgram((total) => ({ total: version === undefined ? total : 10 * total }), { version })
-        await deploy(next.writingTo(table), ["a"])
-        same(await run(Effect.isSuccess(billing.caughtUp)), version === undefined)
-        await deploy(next.writingTo(table), ["b"])
-        await run(billing.caughtUp)
-        if (version === undefined) same(table.rows, before)
-        else same(Object.values(table.totals), new Array(10).fill(10))
-      }
-    })
-
-    it("a projection with a version is rebuilt again if the old release has run in between, unseen by any host", async () => {
-      const old = (await importWithRelease<{ billing: typeof billing }>(latest, "billing.ts", SOURCES)).billing
+    it("an upgrade and a rollback rebuild a projection only for a new version, and only after the last host", async () => {
       const table = new MemoryTable()
-      const next = projectedProgram((total) => ({ total: 10 * total }), { version: 2 }).writingTo(table)
-      const { deploy, run } = await open(backend, next, ["a"])
-      await run(Effect.andThen(add("n0"), billing.caughtUp))
-      await deploy(old.writingTo(table), ["a"], OLD)
-      await run(Effect.andThen(add("n0"), Effect.sleep("20 seconds")))
-      same(table.totals, { n0: 2 })
-      await deploy(next, ["a"])
-      await run(billing.caughtUp)
-      same(table.totals, { n0: 20 })
+      const old = oldProgram.projectedProgram(undefined, { version: 1 }).writingTo(table)
+      const { deploy, matches, run } = await open(backend, old, ["a", "b"], OLD)
+      await run(add(...namesOf(10)))
+      await matches(table)
+      const steps = [
+        { program: projectedProgram(undefined, { version: 1 }).writingTo(table) },
+        { program: old, library: OLD },
+        { program: projectedProgram(timesTen, { version: 2 }).writingTo(table), rebuiltTotal: 10 },
+        { program: old, library: OLD, rebuiltTotal: 1 }
+      ]
+      for (const { library, program, rebuiltTotal } of steps) {
+        const before = new Map(table.rows)
+        await deploy(program, ["a"], library)
+        same(await run(Effect.isSuccess(billing.caughtUp)), rebuiltTotal === undefined)
+        await deploy(program, ["b"], library)
+        await run(billing.caughtUp)
+        if (rebuiltTotal === undefined) same(table.rows, before)
+        else same(Object.values(table.totals), new Array(10).fill(rebuiltTotal))
+      }
     })
 
     it("a client of either version queries an index through the hosts of the other version", async () => {
@@ -109,3 +110,46 @@ describe.each(["strict", "gossip"] as const)(
     })
   }
 )
+
+describe("[U2] after a restart with another release,", { timeout: 180_000 }, () => {
+  /** Opens a cluster whose only node is "a", so that a deploy can replace any release with any other. */
+  const openSingleNode = async (first: Program) => {
+    const cluster = await open("gossip", first, ["a"])
+    const left = cluster.world.leave("web")!
+    await cluster.until(() => left.exit !== undefined)
+    cluster.world.crash("web")
+    return cluster
+  }
+
+  it.each(releasesSince("3fa003e5"))("a projection of %s is rebuilt only if its version changes", async (release) => {
+    const { library, program } = await importProgram(release)
+    // Release 0.5.0 has no option `version`.
+    const storedVersion = release === "3fa003e5" ? undefined : 1
+    const old = program.projectedProgram(undefined, { version: storedVersion })
+    for (const version of [storedVersion, 2]) {
+      const table = new MemoryTable()
+      const { deploy, run } = await openSingleNode(plainProgram().layer)
+      await deploy(old.writingTo(table), ["a"], library)
+      await run(Effect.andThen(old.add(...namesOf(10)), old.caughtUp), "a")
+      const before = new Map(table.rows)
+      await deploy(projectedProgram(timesTen, { version }).writingTo(table))
+      await run(billing.caughtUp, "a")
+      if (version === storedVersion) same(table.rows, before)
+      else same(Object.values(table.totals), new Array(10).fill(10))
+    }
+  })
+
+  it("a projection with a version is rebuilt again if 0.5.0 has run in between, unseen by any host", async () => {
+    const { library, program: { billing: old } } = await importProgram("3fa003e5")
+    const table = new MemoryTable()
+    const next = projectedProgram(timesTen, { version: 2 }).writingTo(table)
+    const { deploy, run } = await openSingleNode(next)
+    await run(Effect.andThen(add("n0"), billing.caughtUp), "a")
+    await deploy(old.writingTo(table), ["a"], library)
+    await run(Effect.andThen(old.add("n0"), old.caughtUp), "a")
+    same(table.totals, { n0: 2 })
+    await deploy(next)
+    await run(billing.caughtUp, "a")
+    same(table.totals, { n0: 20 })
+  })
+})

@@ -1,60 +1,42 @@
-// `reschedule` and `status` beside hosts of 0.5.0, which lack both, and through a rollback to that release.
+// `reschedule` and `status` beside hosts of the latest release, and through a rollback to that release.
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, DateTime, Effect, Layer } from "effect"
-import { SwormError } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../../engine/support.ts"
-import {
-  allHandled,
-  good,
-  idsUpTo,
-  inbox,
-  openCluster,
-  reschedule,
-  send,
-  stateOf
-} from "../../adapters/inbox/cluster.ts"
+import { allHandled, good, idsUpTo, inbox, openCluster, reschedule, send } from "../../adapters/inbox/cluster.ts"
 import { releasedProgram } from "../../adapters/inbox/releasedProgram.ts"
 import { becomes } from "../banks.ts"
 import { describeHandovers } from "../handovers.ts"
 import * as today from "../usage.ts"
-import { releasesSince } from "../version.ts"
+import { latest, releasesSince } from "../version.ts"
 
 const HOUR_MS = 3_600_000
 const names = idsUpTo(8, "account")
 
 describe.each(["strict", "gossip"] as const)("[U3] on the %s backend", { timeout: TIMEOUT_MS }, (backend) => {
-  it("reschedule and status fail on a host of 0.5.0 without a change, and work after its upgrade", async () => {
+  it(`reschedule and status work on hosts of ${latest}, and during their upgrade`, async () => {
     const { deploy, get, log, setClocksAhead, until } = await openCluster(await releasedProgram({ hasInbox: true }), {
       backend
     })
     const at = DateTime.makeUnsafe(Math.ceil(await get(Clock.currentTimeMillis)) + HOUR_MS)
     await get(Effect.forEach(names, (id) => inbox.send(id, "Add", { id }, { id, at, start: {} })))
-    const [first = ""] = names
-    const requests = {
-      reschedule: Effect.flip(reschedule(first, first, 0, "!")),
-      status: Effect.flip(stateOf(first, first))
+    const moved: Array<string> = []
+    for (const host of ["a", "b"]) {
+      const waiting = names.slice(moved.length)
+      for (const id of waiting) assert.deepStrictEqual(await get(inbox.status(id, id)), { state: "Waiting", at })
+      for (const id of waiting.slice(0, 3)) {
+        assert.strictEqual(await get(reschedule(id, id, 0, "!")), "Rescheduled")
+        moved.push(id)
+      }
+      await until(allHandled, moved.map((id) => `${id}!`))
+      await deploy(good, [host])
     }
-    for (const [operation, error] of Object.entries(await get(Effect.all(requests)))) {
-      assert.instanceOf(error, SwormError.CallError)
-      assert.deepInclude(error, { reason: "UnknownMessage", mayHaveRun: false })
-      assert.include(error.message, `a node of Sworm 0.5.0, which lacks ${operation}. Upgrade all nodes`)
-    }
-
-    await deploy(good, ["a"])
-    const moved = await get(Effect.filter(names, (id) => Effect.isSuccess(reschedule(id, id, 0, "!"))))
-    const unmoved = names.filter((id) => !moved.includes(id))
-    assert.isTrue(moved.length > 0 && unmoved.length > 0, "each release hosts some of the inboxes")
-    await until(allHandled, moved.map((id) => `${id}!`))
-
-    await deploy(good, ["b"])
-    for (const id of unmoved) assert.deepStrictEqual(await get(inbox.status(id, id)), { state: "Waiting", at })
     setClocksAhead(HOUR_MS)
     await until(allHandled, names.map((id) => moved.includes(id) ? `${id}!` : id), 120_000)
     assert.notMatch(log(), /Reschedule|Status/)
   })
 
   it.each(["a rollback", "a kill"])(
-    "a host of 0.5.0 delivers rescheduled messages at their new times after %s",
+    `a host of ${latest} delivers rescheduled messages at their new times after %s`,
     async (how) => {
       const released = await releasedProgram({ hasInbox: true })
       const { deploy, get, pass, setClocksAhead, until, world } = await openCluster(good, { backend })

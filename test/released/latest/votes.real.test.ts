@@ -1,4 +1,4 @@
-// A sworm with `keepMajority` runs on nodes of the latest release and of this version, which count dead members differently.
+// A sworm with `keepMajority` runs on nodes of the latest release and of this version.
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { survivors, timeout_ms, waitUntil } from "../../cluster/harness.ts"
