@@ -55,6 +55,13 @@ export interface VirtualEndpoint {
 
 export type VirtualFrame = readonly [channel: number, body: Uint8Array]
 
+/** A frame that was sent, and that its receiver hasn't read yet. */
+interface UnreadFrame {
+  readonly frame: VirtualFrame
+  /** The time at which the frame reaches the receiver's machine. A stalled or busy receiver reads the frame later. */
+  readonly arrivalMs: number
+}
+
 /** A connection in one direction. */
 interface VirtualLink {
   readonly to: VirtualEndpoint
@@ -66,7 +73,8 @@ interface VirtualLink {
   isForgotten: boolean
   /** The arrival time of the last frame in flight, which later frames must not overtake. */
   lastArrivalMs: number
-  queue: Array<VirtualFrame>
+  /** Invariant: sorted by `arrivalMs`. */
+  queue: Array<UnreadFrame>
 }
 
 /**
@@ -85,7 +93,8 @@ export class VirtualLinks {
   readonly #options: VirtualLinksOptions
   readonly #random: () => number
   readonly #cutLinks = new Set<string>()
-  readonly #stalledHosts = new Set<string>()
+  /** The current stall of each stalled host. The symbol distinguishes that stall from the host's other stalls. */
+  readonly #stalls = new Map<string, symbol>()
   weather: Weather
   delivered = 0
   #deliveries = 0
@@ -130,12 +139,12 @@ export class VirtualLinks {
     if (station === undefined) return
     this.stations.delete(station.peer.address)
     station.events.clear()
-    for (const { to } of [...station.links.values()]) this.close(station, to)
+    for (const link of [...station.links.values()]) this.#closeAfterArrivedFrames(station, link)
   }
 
   stall(host: string, isStalled: boolean): void {
-    if (!isStalled) return void this.#stalledHosts.delete(host)
-    this.#stalledHosts.add(host)
+    if (!isStalled) return void this.#stalls.delete(host)
+    if (!this.#stalls.has(host)) this.#stalls.set(host, Symbol())
     for (const { to } of this.stations.get(SCHEME + host)?.links.values() ?? []) this.#armSilenceTimeouts(to.host, host)
   }
 
@@ -146,7 +155,7 @@ export class VirtualLinks {
   }
 
   isUnreachable(from: string, to: string): boolean {
-    return this.isCut(from, to) || this.isCut(to, from) || this.#stalledHosts.has(to)
+    return this.isCut(from, to) || this.isCut(to, from) || this.#stalls.has(to)
   }
 
   #happens(probability: number | undefined): boolean {
@@ -159,17 +168,26 @@ export class VirtualLinks {
     })
   }
 
-  #deliver(from: VirtualEndpoint, link: VirtualLink, channel: number, body: Uint8Array): void {
-    if (!link.open || link.isForgotten || this.isCut(from.host, link.to.host)) return
+  #carriesFrames(from: VirtualEndpoint, link: VirtualLink): boolean {
+    return link.open && !link.isForgotten && !this.isCut(from.host, link.to.host)
+  }
+
+  #deliver(from: VirtualEndpoint, link: VirtualLink, frame: VirtualFrame): void {
+    // A peer that violates the protocol is disconnected, as on a socket.
+    if (this.#carriesFrames(from, link) && !this.#read(from, link.to, frame)) this.close(from, link.to)
+  }
+
+  /** Passes a frame to its receiver. Returns `false` if the receiver rejects the frame. */
+  #read(from: VirtualEndpoint, to: VirtualEndpoint, [channel, body]: VirtualFrame): boolean {
     this.delivered++
-    this.observe({ from: from.host, to: link.to.host, channel, body })
+    this.observe({ from: from.host, to: to.host, channel, body })
     try {
-      const receiver = link.to.receivers.get(channel)
-      if (receiver !== undefined) return receiver(from.peer, body)
-      for (const events of link.to.events) events.unreceived?.(from.peer, channel)
+      const receiver = to.receivers.get(channel)
+      if (receiver !== undefined) receiver(from.peer, body)
+      else for (const events of to.events) events.unreceived?.(from.peer, channel)
+      return true
     } catch {
-      // A peer that violates the protocol is disconnected, as on a socket.
-      this.close(from, link.to)
+      return false
     }
   }
 
@@ -178,7 +196,8 @@ export class VirtualLinks {
     // The bytes are copied, as they would be on a real network.
     const frame: VirtualFrame = [channel, body.slice()]
     if (this.weather.delay === undefined) {
-      link.queue.push(frame)
+      // Without delays, a frame is on its way until it is read.
+      link.queue.push({ frame, arrivalMs: Infinity })
       if (link.queue.length > 1) return
       const mustYield = this.#options.pace === undefined && ++this.#deliveries % DELIVERIES_PER_YIELD === 0
       // The yield uses a real `setTimeout`, because the clock of a test may stand still.
@@ -192,15 +211,15 @@ export class VirtualLinks {
     for (let copies = this.#happens(this.weather.duplication) ? 2 : 1; copies > 0; copies--) {
       const arrivalMs = now + minMs + this.#random() * (maxMs - minMs)
       if (copies > 1 || this.#happens(this.weather.reordering)) {
-        this.pace.later(to, arrivalMs - now, () => this.#deliver(from, link, ...frame))
+        this.pace.later(to, arrivalMs - now, () => this.#deliver(from, link, frame))
         continue
       }
       link.lastArrivalMs = Math.max(link.lastArrivalMs, arrivalMs)
-      link.queue.push(frame)
+      link.queue.push({ frame, arrivalMs: link.lastArrivalMs })
       // Frames are taken from the queue, so that they arrive in order whichever timer fires first.
       this.pace.later(to, link.lastArrivalMs - now, () => {
         const next = link.queue.shift()
-        if (next !== undefined) this.#deliver(from, link, ...next)
+        if (next !== undefined) this.#deliver(from, link, next.frame)
       })
     }
   }
@@ -208,7 +227,7 @@ export class VirtualLinks {
   #drain(from: VirtualEndpoint, link: VirtualLink): void {
     const frames = link.queue
     link.queue = []
-    for (const [channel, body] of frames) this.#deliver(from, link, channel, body)
+    for (const { frame } of frames) this.#deliver(from, link, frame)
   }
 
   /**
@@ -278,10 +297,13 @@ export class VirtualLinks {
       const station = this.stations.get(SCHEME + id)
       const link = station === undefined ? undefined : this.#linkTo(station, other)
       if (station === undefined || link === undefined) continue
+      const stall = this.#stalls.get(other)
       this.pace.later(id, silenceTimeoutMs * (0.5 + 0.5 * this.#random()), () => {
         const reverseLink = this.#linkTo(link.to, id)
-        const isSilent = this.isUnreachable(id, other) || link.isForgotten || reverseLink?.isForgotten !== false ||
-          !reverseLink.open
+        // A later stall has its own timeout, because frames got through between the two stalls.
+        const isStillStalled = stall !== undefined && this.#stalls.get(other) === stall
+        const isSilent = isStillStalled || this.isCut(id, other) || this.isCut(other, id) || link.isForgotten ||
+          reverseLink?.isForgotten !== false || !reverseLink.open
         if (this.#linkTo(station, other) !== link || !isSilent) return
         this.#closeSide(station, link.to)
         // The other side notices the close only if frames can reach it.
@@ -296,6 +318,22 @@ export class VirtualLinks {
     this.#closeSide(b, a)
   }
 
+  /**
+   * Closes a connection of a node that has ended. The frames that have reached the peer's machine are in a socket's
+   * buffer, so even a stalled peer reads them before it notices the close. The frames that are still on their way are
+   * lost.
+   */
+  #closeAfterArrivedFrames(from: VirtualEndpoint, link: VirtualLink): void {
+    const now = this.pace.nowMs()
+    const arrived = link.queue.splice(0).filter(({ arrivalMs }) => arrivalMs <= now)
+    if (arrived.length > 0 && this.#carriesFrames(from, link)) {
+      this.pace.tell(link.to.host, () => {
+        for (const { frame } of arrived) if (!this.#read(from, link.to, frame)) return
+      })
+    }
+    this.close(from, link.to)
+  }
+
   /** Removes a station, and closes its connections as sockets do: the frames that were already sent still arrive. */
   depart(station: VirtualEndpoint): void {
     if (this.stations.get(station.peer.address) !== station) return
@@ -304,7 +342,7 @@ export class VirtualLinks {
     for (const link of [...station.links.values()]) {
       if (this.weather.delay === undefined) this.#drain(station, link)
       const end = (): void => {
-        if (station.links.get(link.to.peer.id) === link) this.close(station, link.to)
+        if (station.links.get(link.to.peer.id) === link) this.#closeAfterArrivedFrames(station, link)
       }
       if (link.lastArrivalMs > now) this.pace.later(link.to.host, link.lastArrivalMs - now + 1, end)
       else end()

@@ -48,7 +48,9 @@ const transportOf = (links: VirtualLinks, station: VirtualEndpoint, maxFrameByte
         return links.notify(station, (events) => events.unreachable(to, remote === undefined))
       }
       const link = station.links.get(to)
-      if (link !== undefined) { for (const [channel, body] of frames) links.transmit(station, link, channel, body) }
+      // The link is missing if a node with another id has taken the address.
+      if (link === undefined) return links.notify(station, (events) => events.unreachable(to, false))
+      for (const [channel, body] of frames) links.transmit(station, link, channel, body)
     }
     if (target !== undefined && links.isUnreachable(host, target.host)) {
       links.pace.later(host, DIAL_TIMEOUT_MS, finishDial)

@@ -13,10 +13,22 @@ const DELAY = { delay: { minMs: 10, maxMs: 10 } }
 /** Starts the nodes a and b. `pass` returns their events, with the ms since the call. */
 const open = Effect.fnUntraced(function* (weather: Weather = DELAY) {
   const { fork, nowMs } = yield* timeParts
+  const waitingTasks = new Map<string, Array<() => void>>()
+  const tell = (host: string, run: () => void) => void (waitingTasks.get(host)?.push(run) ?? run())
   const links = new VirtualLinks({ ...weather, silenceTimeoutMs: 4000 }, {
     nowMs,
-    later: (_, ms, run) => fork(later(ms, run)),
-    tell: (_, run) => run()
+    later: (host, ms, run) => fork(later(ms, () => tell(host, run))),
+    tell
+  })
+  /** Suspends a host while an effect runs, as a simulated machine does. */
+  const whileStalled = Effect.fnUntraced(function* (host: string, effect: Effect.Effect<unknown>) {
+    const tasks: Array<() => void> = []
+    waitingTasks.set(host, tasks)
+    links.stall(host, true)
+    yield* effect
+    links.stall(host, false)
+    waitingTasks.delete(host)
+    for (const run of tasks) run()
   })
   const events: Array<readonly [what: string, atMs: number]> = []
   const join = Effect.fnUntraced(function* (id: string, host = id) {
@@ -44,7 +56,7 @@ const open = Effect.fnUntraced(function* (weather: Weather = DELAY) {
   })
   const [a, b] = [yield* join("a"), yield* join("b")]
   const connect = Effect.suspend(() => (a.send("b", 0), pass()))
-  return { a, b, connect, join, links, pass }
+  return { a, b, connect, join, links, pass, whileStalled }
 })
 
 const namesOf = (events: ReadonlyArray<readonly [string, number]>) => events.map(([what]) => what)
@@ -78,6 +90,14 @@ describe("a dial", () => {
       a.transport.learn("c", "virtual:elsewhere")
       expect(a.send("c", 1, 2)).toEqual([true, true])
       expect(yield* pass()).toEqual([["elsewhere gets 1", 20], ["elsewhere gets 2", 20]])
+    }))
+
+  it.effect("reports its node as unreachable if a node with another id has taken the address", () =>
+    Effect.gen(function* () {
+      const { connect, join, links } = yield* open()
+      links.kill("b")
+      yield* join("successor", "b")
+      expect(yield* connect).toEqual([["a can't reach b", 10]])
     }))
 
   it.effect.each([["a", "twin is contested by a"], ["b", "twin is contested by a peer"]] as const)(
@@ -157,6 +177,52 @@ describe("a connection", () => {
         yield* connect
         a.send("b", 1)
         yield* how === "leaves" ? a.leave : Effect.sync(() => links.kill("a"))
+        expect(namesOf(yield* pass())).toEqual(events)
+      })
+  )
+
+  it.effect.each(
+    [
+      ["leaves", [1, 2], ["b gets 1", "b gets 2", "b gets 3", "b loses a"]],
+      ["is killed", [1, 2], ["b gets 1", "b gets 2", "b loses a"]],
+      ["is killed", [1, 255, 2], ["b gets 1", "b loses a"]]
+    ] as const
+  )(
+    "keeps the frames that have reached a stalled node, but a kill loses those on their way: %j",
+    ([how, arrived, events]) =>
+      Effect.gen(function* () {
+        const { a, connect, links, pass, whileStalled } = yield* open()
+        yield* connect
+        yield* whileStalled(
+          "b",
+          Effect.gen(function* () {
+            a.send("b", ...arrived)
+            yield* TestClock.adjust(10)
+            a.send("b", 3)
+            yield* how === "leaves" ? a.leave : Effect.sync(() => links.kill("a"))
+            yield* TestClock.adjust(100)
+          })
+        )
+        expect(namesOf(yield* pass()).filter((what) => what.startsWith("b"))).toEqual(events)
+      })
+  )
+
+  it.effect("keeps the frames that a stalled node hasn't read when their sender leaves later", () =>
+    Effect.gen(function* () {
+      const { a, connect, pass, whileStalled } = yield* open()
+      yield* connect
+      a.send("b", 1)
+      yield* whileStalled("b", Effect.andThen(TestClock.adjust(100), a.leave))
+      expect(namesOf(yield* pass())).toEqual(["a loses b", "b gets 1", "b loses a"])
+    }))
+
+  it.effect.each([[[1999, 1999, 1999], []], [[4000], ["a loses b", "b loses a"]]] as const)(
+    "ends only if a single stall outlasts the silence timeout: %j",
+    ([stallsMs, events]) =>
+      Effect.gen(function* () {
+        const { connect, pass, whileStalled } = yield* open()
+        yield* connect
+        for (const ms of stallsMs) yield* whileStalled("b", TestClock.adjust(ms))
         expect(namesOf(yield* pass())).toEqual(events)
       })
   )
