@@ -11,6 +11,8 @@
 //   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
 //   --evictions simulates deaths and firewalls on a strict backend instead; it chooses its own nodes and steps
 //   --rooms     simulates a room with its web servers and clients instead; it chooses its own nodes and steps
+//   --slow      simulates a slow cluster without a database instead; it chooses its own nodes and steps
+//   --setup S   of the slow cluster: gossip (the default), majority, etcd or postgres
 //   --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
 //   --without A,B  of the bank or the lives, switches these features off (`features` in their plan.ts)
 //   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
@@ -51,6 +53,9 @@ import { checkers as roomCheckers } from "../test/simulation/rooms/checkers.ts"
 import { planOf as roomPlanOf } from "../test/simulation/rooms/plan.ts"
 import { simulate as simulateRoom } from "../test/simulation/rooms/simulate.ts"
 import { losesKeptStates, planOf, type Result, simulate } from "../test/simulation/simulate.ts"
+import { checkers as slowCheckers } from "../test/simulation/slow/checkers.ts"
+import { planOf as slowPlanOf, setups } from "../test/simulation/slow/plan.ts"
+import { AIMS, simulate as simulateSlow } from "../test/simulation/slow/simulate.ts"
 import { type Count, sum, tableOf } from "../test/simulation/tally.ts"
 import { currentRuntimeName, largeHeapFlags } from "./runtimes.ts"
 
@@ -70,6 +75,8 @@ const { values } = parseArgs({
     load: { type: "boolean", default: false },
     evictions: { type: "boolean", default: false },
     rooms: { type: "boolean", default: false },
+    slow: { type: "boolean", default: false },
+    setup: { type: "string" },
     programs: { type: "boolean", default: false },
     without: { type: "string" },
     brief: { type: "boolean", default: false },
@@ -106,6 +113,11 @@ if (
   console.error(`With --programs, --kind takes a rule or a known failure, not "${values.kind}"`)
   process.exit(2)
 }
+const setup = setups.find((one) => one === (values.setup ?? "gossip"))
+if (setup === undefined || (values.setup !== undefined && !values.slow)) {
+  console.error(`--setup needs --slow, and takes one of ${setups.join()}; it got "${values.setup}"`)
+  process.exit(2)
+}
 const seeds = count(values.seeds, "seeds")
 const from = count(values.from, "from")
 const steps = values.steps ?? `${values.lives ? STEPS : 60}`
@@ -114,8 +126,8 @@ const jobs = values.trace ? 1 : Math.max(1, Math.min(seeds, count(values.jobs, "
 
 /** The flags that decide what a seed is, and whether it fails. */
 const flags = [
-  ...values.lives ? ["--lives"] : ["--nodes", values.nodes],
-  ...["--steps", steps],
+  ...values.slow ? ["--slow", "--setup", setup] : values.lives ? ["--lives"] : ["--nodes", values.nodes],
+  ...values.slow ? [] : ["--steps", steps],
   ...values.bank ? ["--bank"] : [],
   ...values.load ? ["--load"] : [],
   ...values.evictions ? ["--evictions"] : [],
@@ -179,6 +191,8 @@ const runSeeds = <P extends Scripted>(
 const runHere = (): Promise<Part> =>
   values.programs
     ? runEach((seed) => simulateProgram(seed, values))
+    : values.slow
+    ? runSeeds((seed) => slowPlanOf(seed, setup), simulateSlow)
     : values.rooms
     ? runSeeds(roomPlanOf, simulateRoom)
     : values.evictions
@@ -229,7 +243,9 @@ const unreached = values.programs && seeds >= FULL_SERIES && !values.job
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
-  const used = values.rooms
+  const used = values.slow
+    ? [...slowCheckers, { name: AIMS }]
+    : values.rooms
     ? roomCheckers
     : values.evictions
     ? evictionCheckers

@@ -1,0 +1,183 @@
+/** The guarantees of a slow cluster. Each checker compares the history of one list with one guarantee. */
+import { Tally } from "../tally.ts"
+import type { Execution, History, ListHistory, Period, Response } from "./history.ts"
+
+/** The time for which a registrar waits for the previous registrar of a name. */
+const REGISTRAR_WAIT_MS = 3000
+/** The time in which a node that resumes notices that its lease has ended. */
+const RESUME_MS = 100
+
+interface Finding {
+  readonly atMs: number
+  readonly text: string
+  readonly excuse?: string | undefined
+}
+
+interface Checker {
+  /** The name of the checker, which is also the kind of its violations. */
+  readonly name: string
+  readonly check: (list: ListHistory, history: History) => ReadonlyArray<Finding>
+}
+
+const isPrefix = (part: ReadonlyArray<number>, whole: ReadonlyArray<number>): boolean =>
+  part.every((value, at) => whole[at] === value)
+
+const describe = ({ endedMs, node, values }: Response): string =>
+  `[${values.join()}] through ${node} at ${Math.round(endedMs)} ms`
+
+/** Excuses the loss of what a call has seen, if only the node of the list had that state. */
+const excuseOfLoss = (list: ListHistory, earlier: Response, missedMs: number): string | undefined =>
+  !list.hasSnapshots &&
+    list.nodeLosses.some(({ sinceMs, untilMs }) => earlier.sinceMs <= untilMs && sinceMs <= missedMs)
+    ? "no snapshots, and the node was lost"
+    : undefined
+
+const lost: Checker = {
+  name: "lost",
+  check: (list) => {
+    const { audit } = list
+    if (audit === undefined) return []
+    return list.responses
+      .filter(({ endedMs, value }) => value !== undefined && endedMs < audit.sinceMs && !audit.values.includes(value))
+      .map((append) => ({
+        atMs: audit.endedMs,
+        text: `has acknowledged ${append.value} as ${describe(append)}, but ends as ${describe(audit)}`,
+        excuse: excuseOfLoss(list, append, audit.endedMs)
+      }))
+  }
+}
+
+const doubled: Checker = {
+  name: "doubled",
+  check: ({ responses }) =>
+    responses.filter(({ values }) => new Set(values).size < values.length)
+      .map((response) => ({ atMs: response.endedMs, text: `has a value twice in ${describe(response)}` }))
+}
+
+/** A response continues each response that had arrived before its call began. */
+const stale: Checker = {
+  name: "stale",
+  check: (list) =>
+    list.responses.flatMap((later) =>
+      list.responses.filter(({ endedMs, values }) => endedMs < later.sinceMs && !isPrefix(values, later.values))
+        .map((earlier) => ({
+          atMs: later.endedMs,
+          text: `was ${describe(earlier)}, and then ${describe(later)}`,
+          excuse: excuseOfLoss(list, earlier, later.endedMs)
+        }))
+    )
+}
+
+/** An instance never serves again after its successor has begun to serve. */
+const returningInstances = ({ turns }: ListHistory): ReadonlyArray<Finding> => {
+  const seen = new Set<number>()
+  return turns.flatMap(({ atMs, instance, node }, at) => {
+    const previous = turns[at - 1]
+    const hasReturned = previous !== undefined && previous.instance !== instance && seen.has(instance)
+    seen.add(instance)
+    const text = `serves on ${node} again at ${Math.round(atMs)} ms, after an instance on ${previous?.node} has served`
+    return hasReturned ? [{ atMs, text }] : []
+  })
+}
+
+/** Whether a node that may have lost its lease was stalled at this time, so that it couldn't end its executions. */
+const isBlockedWithoutLease = ({ stalls, storeCuts }: History, { node }: Execution, atMs: number): boolean => {
+  const includes = (time: number, slackMs: number) => (period: Period): boolean =>
+    period.node === node && period.sinceMs <= time && time <= period.untilMs + slackMs
+  return stalls.filter(includes(atMs, RESUME_MS)).some(({ sinceMs }) => storeCuts.some(includes(sinceMs, RESUME_MS)))
+}
+
+const overlappingRuns = ({ executions }: ListHistory, history: History): ReadonlyArray<Finding> =>
+  executions.flatMap(({ node, sinceMs }, at) =>
+    executions.slice(0, at).filter(({ endedMs = Infinity }) => endedMs > sinceMs).map((earlier) => ({
+      atMs: sinceMs,
+      text: `begins its run on ${node} at ${Math.round(sinceMs)} ms, while that run is active on ${earlier.node}`,
+      excuse: isBlockedWithoutLease(history, earlier, sinceMs) ? "stalled while its lease ended" : undefined
+    }))
+  )
+
+/**
+ * Finds the second instances that no caller has reached, but that Sworm has met and merged. For a list with snapshots,
+ * the report proves no second instance, because Sworm reports the merge of an old snapshot in the same words.
+ */
+const mergedInstances = ({ hasSnapshots, lossReports }: ListHistory): ReadonlyArray<Finding> =>
+  lossReports.filter(({ detail }) => !hasSnapshots && detail.includes("ran twice"))
+    .map(({ atMs, detail, node }) => ({ atMs, text: `is reported by ${node} at ${Math.round(atMs)} ms: ${detail}` }))
+
+const twice: Checker = {
+  name: "twice",
+  check: (list, history) => [...returningInstances(list), ...overlappingRuns(list, history), ...mergedInstances(list)]
+}
+
+/** A list that has acknowledged a change never starts from its args again, even if no caller reaches that instance. */
+const restarted: Checker = {
+  name: "restarted",
+  check: (list) =>
+    list.starts.filter(({ isEmpty }) => isEmpty).flatMap(({ atMs, node }) =>
+      list.responses.filter(({ endedMs, value }) => value !== undefined && endedMs < atMs).map((append) => ({
+        atMs,
+        text: `starts from its args on ${node} at ${Math.round(atMs)} ms, although it was ${describe(append)}`,
+        excuse: excuseOfLoss(list, append, atMs)
+      }))
+    )
+}
+
+/** On a strict backend, no lower epoch serves after a higher one. */
+const epochs: Checker = {
+  name: "epochs",
+  check: ({ turns }, { isStrict }) =>
+    turns.flatMap(({ atMs, epoch, node }, at) => {
+      const previous = turns[at - 1]
+      if (!isStrict || previous === undefined || previous.epoch <= epoch) return []
+      const text = `serves on ${node} with epoch ${epoch} at ${Math.round(atMs)} ms`
+      return [{ atMs, text: `${text}, after epoch ${previous.epoch} on ${previous.node}` }]
+    })
+}
+
+const down: Checker = {
+  name: "down",
+  // A partition has healed long before the audit, so it doesn't excuse this violation.
+  check: ({ audit }) => audit === undefined ? [{ atMs: -Infinity, text: "doesn't respond after the faults" }] : []
+}
+
+export const checkers: ReadonlyArray<Checker> = [lost, doubled, stale, twice, restarted, epochs, down]
+
+/** Returns the time at which a list has started from its args because its previous registrar was silent for too long. */
+const unconfirmedStartMs = ({ registrarQueries, starts }: ListHistory): number =>
+  starts.find(({ atMs, isEmpty }) =>
+    isEmpty && registrarQueries.some(({ respondedMs = Infinity, sinceMs }) => {
+      // The registrar's timer began a moment before its request was sent.
+      const timeoutMs = sinceMs + REGISTRAR_WAIT_MS - 1
+      return respondedMs >= timeoutMs && atMs >= timeoutMs
+    })
+  )?.atMs ?? Infinity
+
+const excuseOf = ({ atMs, excuse }: Finding, list: ListHistory, { partitionedMs }: History): string | undefined => {
+  if (excuse !== undefined) return excuse
+  if (atMs >= unconfirmedStartMs(list)) return "the previous registrar was silent for 3 s"
+  return atMs >= partitionedMs ? "a living node was declared dead" : undefined
+}
+
+export interface Violation {
+  readonly list: ListHistory
+  /** The kind, a colon, and what has happened. */
+  readonly text: string
+}
+
+/** Returns the first violation of each guarantee by each list, and the verdicts. */
+export const judge = (history: History): { readonly violations: ReadonlyArray<Violation>; readonly tally: Tally } => {
+  const tally = new Tally()
+  const violations = checkers.flatMap(({ check, name }) =>
+    [...history.lists.values()].flatMap((list) => {
+      const findings = check(list, history).map((one) => ({ ...one, excuse: excuseOf(one, list, history) }))
+      const finding = findings.find(({ excuse }) => excuse === undefined) ?? findings[0]
+      return tally.judgeOf(name)({
+        unit: list.hasSnapshots ? "lists with snapshots" : "other lists",
+        id: list.name,
+        violations: finding === undefined ? [] : [`${name}: ${list.name} ${finding.text}`],
+        excuse: finding?.excuse
+      }).map((text) => ({ list, text }))
+    })
+  )
+  return { violations, tally }
+}

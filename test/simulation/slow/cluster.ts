@@ -1,0 +1,242 @@
+/** Simulated nodes with the timings of `Setup`, which record their history and announce the steps of moves and joins. */
+import { Effect, Layer, Logger, Scope, Stream } from "effect"
+import { Membership, Supervisor } from "@sworm/sworm"
+import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import { EtcdMemory } from "../../../adapters/etcd/mod.ts"
+import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
+import { layerOfNode } from "../../../adapters/testing/backends.ts"
+import { textOf } from "../../../adapters/testing/testRun.ts"
+import * as Relaying from "../../../src/messaging/transport/relaying.ts"
+import type { Transport } from "../../../src/Transport.ts"
+import { type Execution, History, ListHistory, type RegistrarQuery } from "./history.ts"
+import { isStrict, type Moment, type Plan } from "./plan.ts"
+import { hasSnapshots, type Lists, type Probe, type Program, programOf } from "./program.ts"
+import { type Listener, tap } from "./wiretap.ts"
+
+/** A step of a move or of a join. The code of a process doesn't know the other node of its move. */
+export interface Occurrence {
+  readonly moment: Moment
+  readonly source?: string | undefined
+  readonly target?: string | undefined
+}
+
+/** One start of a node. */
+export interface Boot {
+  readonly node: string
+  readonly machine: Simulation.Machine
+  readonly executions: Array<Execution>
+  /** The node's boot number and its transport below the relays, while the node is attached to the network. */
+  attachment?: { readonly boot: number; readonly transport: Transport } | undefined
+  isMember: boolean
+  isSynced: boolean
+}
+
+export class Cluster {
+  readonly plan: Plan
+  readonly program: Program
+  readonly history: History
+  readonly world: Simulation.World<Lists, unknown>
+  /** The latest boot of each node. */
+  readonly boots = new Map<string, Boot>()
+  readonly stepListeners = new Set<(occurrence: Occurrence) => void>()
+  /** Called when gossip suspects a node that is alive. */
+  onSuspicion: (node: string) => void = () => {}
+  readonly #etcd: EtcdMemory.EtcdMemory
+  readonly #expectingCluster = new Set<string>()
+  #lastInstance = 0
+
+  constructor(plan: Plan) {
+    this.plan = plan
+    this.program = programOf(plan.setup)
+    this.history = new History(isStrict(plan.setup))
+    this.world = new Simulation.World<Lists, unknown>({
+      seed: plan.seed,
+      promises: false,
+      silenceTimeoutMs: TIMINGS.silenceTimeout,
+      node: (node, _, machine, stores) => this.#layerOf(node, machine, stores)
+    })
+    // Etcd has a machine of its own, so that its leases expire whichever nodes stall.
+    const machine = new Simulation.Machine("etcd", this.world.timeline, plan.seed)
+    this.world.timeline.machines.push(machine)
+    const etcd = Effect.tap(Scope.provide(EtcdMemory.make, Scope.makeUnsafe()), ({ fault }) => fault({ slow: 3 }))
+    this.#etcd = Effect.runSync(Effect.provideContext(etcd, machine.context))
+  }
+
+  // ---- time and records
+
+  get nowMs(): number {
+    return this.world.timeline.nowMs
+  }
+
+  pass(forMs: number, isDone?: () => boolean): Promise<void> {
+    return this.world.timeline.pass(this.nowMs + forMs, isDone)
+  }
+
+  after(millis: number, act: () => void): void {
+    this.world.timeline.at(this.nowMs + millis, act)
+  }
+
+  /** Records a change of the cluster, or a fault. */
+  note(text: string): void {
+    this.history.actions.push({ atMs: this.nowMs, text })
+    this.world.trace.note(this.nowMs, text)
+  }
+
+  list(name: string): ListHistory {
+    const list = this.history.lists.get(name) ?? new ListHistory(name, hasSnapshots(name))
+    this.history.lists.set(name, list)
+    return list
+  }
+
+  #announce(occurrence: Occurrence): void {
+    for (const listener of [...this.stepListeners]) listener(occurrence)
+  }
+
+  // ---- nodes
+
+  /** The nodes whose machines run, including those that are joining or leaving. */
+  get living(): ReadonlyArray<string> {
+    return [...this.boots.values()].filter(({ machine }) => !machine.isDead).map(({ node }) => node)
+  }
+
+  /** The nodes that have joined, and have not begun to leave. */
+  get serving(): ReadonlyArray<string> {
+    return this.world.ready.map(({ id }) => id).filter((node) => this.boots.get(node)!.isSynced)
+  }
+
+  start(node: string, expectsCluster: boolean): Simulation.Machine {
+    if (expectsCluster && !this.history.isStrict) this.#expectingCluster.add(node)
+    else this.#expectingCluster.delete(node)
+    const { machine } = this.world.start(node, [])
+    this.#announce({ moment: "start", target: node })
+    return machine
+  }
+
+  setStoreCut(node: string, isCut: boolean): void {
+    this.world.stores.change(isCut ? { away: "silent" } : undefined, { node })
+    Effect.runSync(this.#etcd.fault(isCut ? "silent" : undefined, { client: node }))
+  }
+
+  #layerOf(node: string, machine: Simulation.Machine, stores: Simulation.NodeStores) {
+    const boot: Boot = { node, machine, executions: [], isMember: false, isSynced: false }
+    this.boots.set(node, boot)
+    const backend = layerOfNode({
+      backend: this.plan.setup === "majority" ? "gossip" : this.plan.setup,
+      host: node,
+      id: node,
+      peers: () => this.living.filter((other) => other !== node),
+      settings: this.#expectingCluster.has(node) ? { expect: "existing" } : {},
+      hasDatabase: false,
+      stores,
+      etcd: this.#etcd
+    })
+    const logger = Logger.make(({ logLevel, message }) => {
+      const text = `${node} ${logLevel}: ${[message].flat().map(textOf).join(" ")}`
+      this.history.log.push({ atMs: this.nowMs, text })
+      this.world.trace.remark(this.nowMs, text)
+    })
+    return this.program.layer(this.#probeOf(boot)).pipe(
+      Layer.provide(Layer.effectDiscard(this.#observe(boot))),
+      Layer.provide(backend),
+      Layer.provide(Layer.succeed(VirtualNetwork.VirtualNetwork)(this.#networkOf(boot))),
+      Layer.provideMerge(Logger.layer([logger]))
+    )
+  }
+
+  /** Returns the network with a wiretap above the relays, where relayed frames look like all others. */
+  #networkOf(boot: Boot): VirtualNetwork.VirtualNetwork {
+    const { history, world: { network } } = this
+    const { node } = boot
+    const listener: Listener = {
+      onStep: (moment, peer) => {
+        const isSource = moment === "offer" || moment === "release"
+        this.#announce({ moment, source: isSource ? node : peer, target: isSource ? peer : node })
+      },
+      onRelease: (name) => void this.list(name).holders.delete(node),
+      onRegistrarQuery: (name) => {
+        const query: RegistrarQuery = { sinceMs: this.nowMs }
+        this.list(name).registrarQueries.push(query)
+        return () => void (query.respondedMs ??= this.nowMs)
+      }
+    }
+    return {
+      ...network,
+      isRelaying: false,
+      attach: Effect.fnUntraced(function* (self, host) {
+        const transport = yield* network.attach(self, host)
+        boot.attachment = { boot: self.boot, transport }
+        yield* Effect.addFinalizer(() => Effect.sync(() => void (boot.attachment = undefined)))
+        return tap(yield* Relaying.make(node, transport), history.isStrict, listener)
+      })
+    }
+  }
+
+  #probeOf({ executions, machine, node }: Boot): Probe {
+    const instances = new Map<string, number>()
+    const recordTurn = (name: string, epoch: number): void => {
+      const { holders, turns } = this.list(name)
+      turns.push({ atMs: this.nowMs, node, instance: instances.get(name)!, epoch })
+      holders.clear()
+      holders.add(node)
+    }
+    return {
+      onInit: (name, isEmpty) => {
+        instances.set(name, ++this.#lastInstance)
+        this.list(name).holders.add(node)
+        this.list(name).starts.push({ atMs: this.nowMs, node, isEmpty })
+        this.world.trace.note(this.nowMs, `${node} starts ${name} from ${isEmpty ? "its args" : "a state"}`)
+        if (!isEmpty) this.#announce({ moment: "init", target: node })
+        machine.work(this.plan.workMs.init)
+      },
+      onHandler: (name, epoch) => {
+        recordTurn(name, epoch)
+        this.world.trace.note(this.nowMs, `${node} handles a call of ${name} with epoch ${epoch}`)
+        machine.work(this.plan.workMs.handler)
+      },
+      onRun: (name, epoch) => {
+        const execution: Execution = { node, sinceMs: this.nowMs }
+        recordTurn(name, epoch)
+        executions.push(execution)
+        this.list(name).executions.push(execution)
+        return () => void (execution.endedMs ??= this.nowMs)
+      },
+      onFreeze: () => this.#announce({ moment: "freeze", source: node })
+    }
+  }
+
+  /** Follows a node's members and events, and its own join. */
+  #observe(boot: Boot) {
+    return Effect.gen({ self: this }, function* () {
+      const membership = yield* Membership.Membership
+      const supervisor = yield* Supervisor.Supervisor
+      const onSynced = Effect.sync(() => {
+        boot.isSynced = true
+        this.#announce({ moment: "synced", target: boot.node })
+      })
+      const observers = [
+        Stream.runForEach(membership.changes, ({ member }) => Effect.sync(() => this.#onMember(boot.node, member))),
+        Stream.runForEach(supervisor.events, (event) => Effect.sync(() => this.#onEvent(boot.node, event))),
+        Effect.andThen(Effect.eventually(membership.awaitSynced), onSynced)
+      ]
+      for (const observer of observers) yield* Effect.forkScoped(observer, { startImmediately: true })
+    })
+  }
+
+  #onMember(observer: string, { boot: number, id, status }: Membership.Member): void {
+    const boot = this.boots.get(id)
+    if (id === observer || boot === undefined || boot.machine.isDead || boot.attachment?.boot !== number) return
+    if (!boot.isMember) this.#announce({ moment: "member", source: observer, target: id })
+    boot.isMember = true
+    if (this.history.isStrict) return
+    if (status === "suspect") this.onSuspicion(id)
+    if (status === "dead" && this.history.partitionedMs === Infinity) {
+      this.history.partitionedMs = this.nowMs
+      this.note(`${observer} declares ${id} dead, although ${id} is alive`)
+    }
+  }
+
+  #onEvent(node: string, event: Supervisor.SupervisorEvent): void {
+    if (event._tag !== "StateLost" && event._tag !== "StateDropped" && event._tag !== "StateUnreachable") return
+    this.list(event.ref.name).lossReports.push({ atMs: this.nowMs, node, detail: event.detail })
+  }
+}

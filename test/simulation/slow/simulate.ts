@@ -1,0 +1,103 @@
+/** Plays a plan: its changes and faults during steady calls, then the audit and the checkers. */
+import { Simulation } from "@sworm/sworm/testing"
+import { kindOf } from "../report.ts"
+import type { Result } from "../simulate.ts"
+import type { Count } from "../tally.ts"
+import { judge, type Violation } from "./checkers.ts"
+import { Clients } from "./clients.ts"
+import { Cluster } from "./cluster.ts"
+import { Faults } from "./faults.ts"
+import type { History, LogLine } from "./history.ts"
+import { hasKillAndTwoFaults, isLossLogged, type KnownFailure, knownFailures } from "./knownFailures.ts"
+import type { Plan, Step } from "./plan.ts"
+
+/** The name under which the table of counts lists the aims that have hit each step. */
+export const AIMS = "aims"
+const PATIENCE_MS = 90_000
+/** The time after the last fault in which calls continue, and two instances of a process can meet. */
+const CALM_MS = 4000
+const MAX_LOG_LINES = 40
+
+export interface SlowResult extends Result {
+  /** Whether there are violations, and Sworm has logged the loss of each of their lists. */
+  readonly isLossLogged: boolean
+}
+
+/** Tells what has happened to a list, between the faults and Sworm's log. */
+const storyOf = ({ list }: Violation, { actions, log }: History): string => {
+  const starts = list.starts.map(({ atMs, isEmpty, node }): LogLine => ({
+    atMs,
+    text: `${node} starts ${list.name} from ${isEmpty ? "its args" : "a state"}`
+  }))
+  const lines = [...actions, ...starts, ...log.slice(0, MAX_LOG_LINES)].sort((a, b) => a.atMs - b.atMs)
+    .map(({ atMs, text }) => `${atMs.toFixed(1).padStart(14)}  ${text}`)
+  const omitted = log.length > MAX_LOG_LINES
+    ? [`      --trace shows ${log.length - MAX_LOG_LINES} more lines of the log`]
+    : []
+  return [...lines, ...omitted].join("\n")
+}
+
+/** Plays a plan, whether or not its seed is a known failure. */
+export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => {
+  const cluster = new Cluster(plan)
+  const { history, world } = cluster
+  world.trace.isVerbose = verbose
+  const [clients, faults] = [new Clients(cluster), new Faults(cluster)]
+  const haveAllJoined = (): boolean => cluster.serving.length === cluster.living.length
+
+  for (const node of plan.nodes) cluster.start(node, false)
+  await cluster.pass(PATIENCE_MS, haveAllJoined)
+  await cluster.pass(1000)
+  await clients.fill()
+
+  cluster.note("the script begins")
+  clients.start()
+  for (const step of plan.script) faults.schedule(step)
+  const isCalm = (): boolean => faults.isOver && haveAllJoined()
+  const untilMs = cluster.nowMs + PATIENCE_MS
+  // An aim may still hit while the cluster seems calm.
+  do {
+    await cluster.pass(untilMs - cluster.nowMs, isCalm)
+    await cluster.pass(CALM_MS)
+  } while (!isCalm() && cluster.nowMs < untilMs)
+  const stuck = cluster.living.filter((node) => !cluster.serving.includes(node))
+  clients.stop()
+
+  const calmMs = cluster.nowMs
+  await clients.audit()
+  for (const machine of world.timeline.machines) machine.die()
+
+  const { tally, violations } = judge(history)
+  const [first] = violations
+  const hits = faults.hits.map(({ at }): Count => ({ checker: AIMS, unit: `hits of "${at}"`, units: 1, broken: 0 }))
+  return {
+    violations: [
+      ...violations.map(({ text }) => text),
+      ...stuck.map((node) => `stuck: ${node} has not finished its join or its shutdown`)
+    ],
+    stories: new Map(first === undefined ? [] : [[first.text, storyOf(first, history)]]),
+    isLossLogged: first !== undefined && stuck.length === 0 && isLossLogged(violations, history),
+    hash: world.trace.hash,
+    trace: verbose ? [JSON.stringify({ ...plan, script: undefined }), ...world.trace.lines] : [],
+    settledMs: Math.round(cluster.nowMs - calmMs),
+    counts: [...tally.counts, ...hits]
+  }
+}
+
+/** Plays a plan, and excuses its failure if the seed is listed and meets the conditions of that list. */
+export const simulate = async (
+  plan: Plan,
+  verbose = false,
+  listed: ReadonlyArray<KnownFailure> = knownFailures
+): Promise<Result> => {
+  const result = await play(plan, verbose)
+  const known = listed.find(({ seed, setup }) => seed === plan.seed && setup === plan.setup)
+  const isLoss = result.violations.every((violation) => kindOf(violation) !== "down" && kindOf(violation) !== "doubled")
+  if (known === undefined || !isLoss || !result.isLossLogged || !hasKillAndTwoFaults(plan.script)) return result
+  const fails = async (script: Simulation.Script<Step["operation"]>): Promise<boolean> =>
+    (await play({ ...plan, script: plan.script.filter((step) => script.includes(step)) })).violations.length > 0
+  const shortest = await Simulation.shrink(plan.script, fails)
+  if (!hasKillAndTwoFaults(plan.script.filter((step) => shortest.includes(step)))) return result
+  const excused: Count = { checker: "lost", unit: "known failures", excuse: known.why, units: 1, broken: 1 }
+  return { ...result, violations: [], counts: [...result.counts, excused] }
+}
