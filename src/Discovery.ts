@@ -19,6 +19,11 @@ export interface Discovery {
   readonly addresses: Effect.Effect<ReadonlyArray<string>>
   /** Completes when the addresses may have changed, so that Sworm reads them immediately. Default: never. */
   readonly changed?: Effect.Effect<void> | undefined
+  /**
+   * Whether the latest `addresses` may be incomplete, because a lookup has failed. A starting node then waits before it
+   * forms a cluster of its own. Default: never.
+   */
+  readonly hasFailed?: (() => boolean) | undefined
 }
 
 /** The service from which the gossip backend gets the addresses of peers. */

@@ -57,6 +57,10 @@ export interface ResolvedGossipOptions extends ResolvedOptions {
   /** The number of nodes that must be present to form a cluster. With `Infinity`, this node never forms a cluster. */
   readonly expect: number
   readonly formDelayMs: number
+  /** See `Members.backstopMs`. The backstop is longer than the failure detector needs for its verdict. */
+  readonly backstopMs: number
+  /** Whether a starting node waits for silent peers until the backstop, before it forms a cluster of its own. */
+  readonly awaitsSilentPeers: boolean
 }
 
 const lanTimings = {
@@ -94,5 +98,7 @@ export const resolveGossip = (options: GossipOptions, engine: ResolvedOptions): 
   swim: { ...presets[options.preset ?? "lan"], forgetAfterMs: millis(options.forgetAfter, "24 hours") },
   redialIntervalMs: millis(options.redialInterval, "10 seconds"),
   expect: options.expect === "existing" ? Infinity : options.expect ?? 1,
-  formDelayMs: millis(options.formDelay, "200 millis")
+  formDelayMs: millis(options.formDelay, "200 millis"),
+  backstopMs: 2 * presets[options.preset ?? "lan"].suspicionMaxMs,
+  awaitsSilentPeers: options.formDelay === undefined && (options.expect ?? 1) === 1
 })

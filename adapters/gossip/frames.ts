@@ -42,6 +42,11 @@ export type SyncMessage =
     readonly wants: boolean
     /** The number of keys that the sender stores. Earlier releases omit this field. */
     readonly keys?: number | undefined
+    /**
+     * The number of the sender's latest request for versions, and that of the receiver's latest request which the
+     * sender has handled. Nodes of 0.6.0 omit this field. Invariant: the field exists only together with `keys`.
+     */
+    readonly requests?: { readonly latest: number; readonly answered: number } | undefined
   }
   /**
    * Carries replicated entries. `complete` is `false` if entries were left out to limit the frame's size. `awaited`
@@ -72,7 +77,8 @@ export const encodeSync = (message: SyncMessage): ReadonlyArray<unknown> => {
         message.floor,
         message.wants,
         [...message.buried].flat(),
-        ...message.keys === undefined ? [] : [message.keys]
+        ...message.keys === undefined ? [] : [message.keys],
+        ...message.requests === undefined ? [] : [message.requests.latest, message.requests.answered]
       ]
     case "Deltas":
       return [
@@ -108,7 +114,8 @@ export const decodeSync = (input: unknown): SyncMessage => {
         floor: asCount(message[3]),
         wants: asFlag(message[4]),
         buried: decodeVersions(message[5]),
-        ...message.length > 6 ? { keys: asCount(message[6]) } : {}
+        ...message.length > 6 ? { keys: asCount(message[6]) } : {},
+        ...message.length > 8 ? { requests: { latest: asCount(message[7]), answered: asCount(message[8]) } } : {}
       }
     case 2:
       return {

@@ -71,7 +71,7 @@ export const makeVisitorBackend = Effect.fnUntraced(function* (
     sections: replication,
     begin: Effect.andThen(
       runAntiEntropy(ticker, replication, transport, options, dropSectionsOfUnknownNodes, () => false),
-      Effect.asVoid(Effect.forkScoped(Joiner.join(members, replication, { ...options, expect: Infinity }, true)))
+      Effect.asVoid(Effect.forkScoped(Joiner.join(members, replication, { ...options, expect: Infinity })))
     )
   }
 })
@@ -161,6 +161,7 @@ const makeMembers = Effect.fnUntraced(function* (
     forgetLongestDead: () => undefined,
     forget: () => false,
     self: () => self,
+    backstopMs: options.backstopMs,
     announce: (change) => {
       const before = self
       self = { ...self, ...change, incarnation: self.incarnation + 1 }

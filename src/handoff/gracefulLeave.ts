@@ -1,6 +1,6 @@
 /** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
 import { Effect } from "effect"
-import { sectionOf } from "../membership/memberViews.ts"
+import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
@@ -48,17 +48,13 @@ const TARGET_WAIT_MS = 5000
  */
 const MOVES_OVERTIME_MS = 3000
 
-/** The other members that are not leaving. */
-export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
-  members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
-
 /**
  * True if another member is in its initial sync, or has synced within `joinGrace`. This node may not know yet which
  * sworms such a member hosts.
  */
 const hasNewMember = (core: Core): boolean => {
   const before = core.parts.members.previous()
-  return stayingMembers(core).some((member) =>
+  return stayingMembers(core.parts.members).some((member) =>
     !member.synced ||
     before.some(({ active }) => !active.some(({ boot, id }) => id === member.id && boot === member.boot))
   )
@@ -174,7 +170,7 @@ export const makeHandOffAll = (
      * instead.
      */
     const hasSecondTarget = (): boolean =>
-      stayingMembers(core).length > 1 &&
+      stayingMembers(core.parts.members).length > 1 &&
       (rejectedOffers.unresponsiveMembers().length > 0 ||
         remainingProcesses().some(({ lifecycle }) => lifecycle.isStopped))
     /**
@@ -182,19 +178,24 @@ export const makeHandOffAll = (
      * the lost member, and a remaining member may accept that offer.
      */
     const hasLostTarget = (before: ReadonlyArray<MemberRecord>): boolean =>
-      stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
+      stayingMembers(core.parts.members).length > 0 &&
+      before.some((member) => core.parts.members.isGone(sectionOf(member)))
     /** Whether the handoff is delayed by a wait that follows a crash, and that ends by itself within seconds. */
     const isDelayedByQuorum = (): boolean =>
       awaitsDeadMembers() || remainingProcesses().some(({ hosted }) => core.quorum.bansAnyHost(hosted)) ||
       swormsWithParkedStates().some((hosted) => core.quorum.isWaiting(hosted))
     /** Completes when no process has moved for `standstillMs`, unless another target node is worth waiting for. */
     const awaitStandstill = Effect.gen(function* () {
-      let before = { left: Infinity, members: stayingMembers(core), wasWaiting: false }
+      let before = { left: Infinity, members: stayingMembers(core.parts.members), wasWaiting: false }
       while (
         remainingProcesses().length < before.left || hasSecondTarget() || hasLostTarget(before.members) ||
         before.wasWaiting || isDelayedByQuorum()
       ) {
-        before = { left: remainingProcesses().length, members: stayingMembers(core), wasWaiting: isDelayedByQuorum() }
+        before = {
+          left: remainingProcesses().length,
+          members: stayingMembers(core.parts.members),
+          wasWaiting: isDelayedByQuorum()
+        }
         yield* Effect.sleep(options.standstillMs)
       }
     })
@@ -202,7 +203,7 @@ export const makeHandOffAll = (
     const moves = withinBudget((limitMs) => Effect.raceFirst(moveInRounds(limitMs), awaitStandstill), MOVES_OVERTIME_MS)
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && swormsInHandoff.delete(sworm)))
     const unmovedProcesses = remainingProcesses()
-    const isLastNode = stayingMembers(core).length === 0
+    const isLastNode = stayingMembers(core.parts.members).length === 0
     const obstacles = new Map<string, { readonly why: string }>([...unmovable].map(([{ key }, why]) => [key, { why }]))
     for (const process of unmovedProcesses) if (declinedMove.has(process)) obstacles.set(process.key, DECLINED)
     const willingProcesses = unmovedProcesses.filter((process) => !declinedMove.has(process))

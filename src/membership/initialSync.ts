@@ -1,11 +1,14 @@
 /**
  * A node that has just started is _warming_: it knows no names yet. Lookups and registrations therefore wait, up to a
- * time limit, until the node has synced for the first time.
+ * time limit, until the node has synced for the first time. While the node waits for silent peers, operations are held,
+ * and their time limits begin afterwards.
  */
 import { Effect, Stream } from "effect"
+import { repeatWhile } from "../util/time/pollingLoops.ts"
 import type { Members } from "./backend.ts"
 
 const WARMING_TIMEOUT_MS = 5000
+const HOLD_POLL_MS = 50
 /** The timeout for a program that waits until its node is ready. */
 export const AWAIT_SYNCED_MS = 30_000
 /**
@@ -38,9 +41,22 @@ export class InitialSync {
     )
   )
 
-  /** Waits until this node has synced, for at most `WARMING_TIMEOUT_MS`. */
+  /** Returns the wait that must precede an operation while this node can't tell yet whether a cluster exists. */
+  readonly hold = (): Effect.Effect<void> | undefined => this.#isHolding() ? this.#awaitEndOfHold : undefined
+
+  readonly #isHolding = (): boolean => !this.hasSynced && this.#members.awaitsSilentPeers?.() === true
+
+  readonly #pollWhileHolding = repeatWhile(this.#isHolding, () => Effect.sleep(HOLD_POLL_MS))
+
+  readonly #awaitEndOfHold = Effect.suspend(() =>
+    this.#isHolding() ? Effect.raceFirst(this.untilSynced, this.#pollWhileHolding) : Effect.void
+  )
+
+  /** Waits until this node has synced, for at most `WARMING_TIMEOUT_MS` after a `hold`. */
   readonly untilSyncedOrTimeout: Effect.Effect<void> = Effect.suspend(() =>
-    this.hasSynced ? Effect.void : Effect.raceFirst(this.untilSynced, Effect.sleep(WARMING_TIMEOUT_MS))
+    this.hasSynced
+      ? Effect.void
+      : Effect.raceFirst(this.untilSynced, Effect.andThen(this.#pollWhileHolding, Effect.sleep(WARMING_TIMEOUT_MS)))
   )
 
   /**

@@ -69,6 +69,10 @@ export class MemberViews {
 
 export const sectionOf = (member: MemberRecord): SectionId => sectionId(member.id, member.boot)
 
+/** The other members that are not leaving. */
+export const stayingMembers = (members: Pick<Members, "self" | "view">): ReadonlyArray<MemberRecord> =>
+  members.view().present.filter(({ id, status }) => id !== members.self().id && status !== "leaving")
+
 export const publicMember = (
   { confirmedStopped: _stopped, cordoned = false, hash: _, life: _life, ...member }: MemberRecord
 ): Member => ({

@@ -15,6 +15,7 @@ import { OwnClaims } from "./ownClaims.ts"
 import { Hosts } from "./placement/hosts.ts"
 import { NodeSelector } from "./placement/nodeSelector.ts"
 import { Quorum } from "./placement/quorum.ts"
+import { Readiness } from "./readiness.ts"
 
 const MAX_CONCURRENT_RESTORES = 64
 
@@ -42,6 +43,7 @@ export class Core {
   readonly closingProcesses: ClosingProcesses
   readonly hosts: Hosts
   readonly quorum: Quorum
+  readonly readiness: Readiness
   readonly nodeSelector: NodeSelector
   readonly awaitedNames: AwaitedNames
   readonly badDeployDetector: BadDeployDetector
@@ -69,6 +71,7 @@ export class Core {
     })
     this.awaitedNames = new AwaitedNames(parts, hosts)
     this.badDeployDetector = new BadDeployDetector(parts, warn)
+    this.readiness = new Readiness(this)
     this.launcher = new Launcher(this)
   }
 

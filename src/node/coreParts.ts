@@ -1,7 +1,7 @@
 /** The parts that everything on one node shares. */
 import { Context, type Effect } from "effect"
 import type { Move } from "../Handoff.ts"
-import type { Authority, Convergence, Members, Sections } from "../membership/backend.ts"
+import type { Authority, Causality, Convergence, Members, Sections } from "../membership/backend.ts"
 import type { ResolvedOptions } from "../membership/options.ts"
 import type { ClosingSworms } from "../messaging/calls/closingSworms.ts"
 import type { LocalDispatch } from "../messaging/calls/dispatch.ts"
@@ -68,6 +68,7 @@ export interface CoreParts {
   readonly authority: Authority | undefined
   /** The replication state of the members, or `undefined` on a backend with an external store. */
   readonly convergence: Convergence | undefined
+  readonly causality: Causality | undefined
   readonly directory: Directory
   readonly members: Members
   readonly requests: Requests

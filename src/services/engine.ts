@@ -55,7 +55,6 @@ import { MetricsRecorder } from "./inspection/metricsRecorder.ts"
 import { makeProcessReportCollector, type ProcessReportCollector } from "./inspection/processReports.ts"
 import { checkInternals } from "./internalsProbes.ts"
 import { listenersOf, type ModuleParts, onClusterChange } from "./listeners.ts"
-import { Readiness } from "./readiness.ts"
 import { SettingsCheck } from "./settingsCheck.ts"
 import { IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 
@@ -63,7 +62,6 @@ import { IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 export interface EngineParts extends ModuleParts {
   readonly recorder: MetricsRecorder
   readonly processReports: ProcessReportCollector
-  readonly readiness: Readiness
 }
 
 /** Starts an engine, which leaves the cluster when the scope closes. */
@@ -148,8 +146,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   return {
     ...modules,
     recorder: new MetricsRecorder(core),
-    processReports: makeProcessReportCollector(core),
-    readiness: new Readiness(core, backend.causality)
+    processReports: makeProcessReportCollector(core)
   }
 })
 

@@ -6,6 +6,7 @@ import type { Handoff } from "../Handoff.ts"
 import type { Membership } from "../Membership.ts"
 import type { Members, Sections } from "../membership/backend.ts"
 import { AWAIT_SYNCED_MS } from "../membership/initialSync.ts"
+import { withHold } from "../messaging/calls/heldDispatch.ts"
 import { publicMember } from "../membership/memberViews.ts"
 import type { Registry } from "../Registry.ts"
 import type { Supervisor } from "../Supervisor.ts"
@@ -24,12 +25,14 @@ export type Services = Membership | Registry | Supervisor | Handoff | Dispatch
 /** Creates all services together, because some of them also handle requests from other nodes. */
 export const makeServices = (parts: EngineParts): Engine => {
   const origin = Symbol("engine")
+  const { initialSync, readiness } = parts.core
+  const dispatch = withHold(parts.core.parts.dispatch, initialSync.hold)
   return {
     membership: membershipOf(parts),
     registry: withOrigin(registryOf(parts), origin),
     supervisor: withOrigin(supervisorOf(parts), origin),
     handoff: handoffOf(parts),
-    dispatch: withOrigin({ ...parts.core.parts.dispatch, isNodeReady: () => parts.readiness.isReady }, origin)
+    dispatch: withOrigin({ ...dispatch, isNodeReady: () => readiness.isReady }, origin)
   }
 }
 
@@ -77,7 +80,7 @@ const countReplicatedWrites = ({ replica }: Sections): number => {
   return writes
 }
 
-const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, initialSync }, readiness }: EngineParts) {
+const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, initialSync, readiness } }: EngineParts) {
   if (yield* initialSync.awaitWhileReceiving(() => countReplicatedWrites(parts.sections))) {
     return yield* readiness.awaitReady
   }

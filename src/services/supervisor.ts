@@ -69,7 +69,7 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
 const CONCURRENTLY = { concurrency: "unbounded" } as const
 
 const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
-  const { core: { parts }, indexManager, lives, names, readiness, rows, sends, sharing, sweeper, unmetOptions } = engine
+  const { core: { parts, readiness }, indexManager, lives, names, rows, sends, sharing, sweeper, unmetOptions } = engine
   yield* unmetOptions.require(hosted)
   yield* sends.check(hosted)
   const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
@@ -86,7 +86,7 @@ const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   const { maxChildren, placement, types } = hosted
   const markedTypes = hosted.names === "durable" ? [...types.keys()].map(withSendsSuffix) : []
   const offer: HostOffer = { types: [...types.keys(), ...markedTypes], placement: placement.name, maxChildren }
-  readiness.noteHosting(parts.sections.write(swormKey(hosted.id), offer))
+  readiness.noteHosting(hosted.id, parts.sections.write(swormKey(hosted.id), offer))
   yield* unmetOptions.check(hosted)
 })
 

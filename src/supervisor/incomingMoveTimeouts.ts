@@ -2,7 +2,7 @@
  * Tracks instances that are moving to this node, and lack the claim of their source node (rule R6 in protocol.md). The
  * source may have erased that claim, because another instance serves or because the process has fallen asleep. The
  * claim may also be in flight, and the source may have handed the only copy of the state to this node, so the instances
- * wait up to `handoffTimeout`.
+ * wait for `handoffTimeout`, or until the backstop if that is later.
  */
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
@@ -46,9 +46,10 @@ export class IncomingMoveTimeouts {
   }
 
   #hasTimeLeft(process: LocalProcess): boolean {
-    const { fork, nowMs, options } = this.#core.parts
+    const { fork, hasSnapshotStore, members, nowMs, options } = this.#core.parts
     if (this.#waits.has(process)) return this.#waits.get(process) === "running"
-    const remainingMs = process.incomingMove.preparedMs + options.handoffTimeoutMs - nowMs()
+    const limitMs = Math.max(options.handoffTimeoutMs, hasSnapshotStore ? 0 : members.backstopMs)
+    const remainingMs = process.incomingMove.preparedMs + limitMs - nowMs()
     if (remainingMs < 1) return false
     this.#waits.set(process, "running")
     fork(later(remainingMs, () => {

@@ -42,7 +42,7 @@ export class NamesToReconcile {
     for (const slot of this.#slots) if (!this.#isHeldElsewhere(slot)) yield slot
     for (const section of sections.replica.sections()) {
       // No node takes over the names of a dead node before that node's last writes have arrived.
-      if (members.isGone(section) && sections.isSettled(section)) yield* this.#orphansOf(section)
+      if (members.isGone(section) && sections.lastWritesOf(section) !== "pending") yield* this.#orphansOf(section)
     }
   }
 

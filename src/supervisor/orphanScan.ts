@@ -48,7 +48,7 @@ export class OrphanScan {
     if (sections.replica.coldSize === 0) return
     for (const section of sections.replica.sections()) {
       // No node takes over the names of a dead node before that node's last writes have arrived.
-      if (!members.isGone(section) || !sections.isSettled(section)) continue
+      if (!members.isGone(section) || sections.lastWritesOf(section) === "pending") continue
       const search = this.#searches.get(section)
       if (search === undefined) this.#searches.set(section, { afterVersion: 0, isOutdated: false })
       else search.isOutdated = true

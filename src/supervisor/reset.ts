@@ -171,6 +171,7 @@ export class Resetter {
     this.#reportDrop(process.ref)
     const { snapshots } = process
     if (snapshots === undefined) return "restarts"
+    snapshots.ancestry.discardUnseenStates(process.epoch)
     // Setting `isReset` also discards a stored state that the process has not read yet.
     snapshots.row.isReset = true
     const changePendingCount = (delta: number): void => {

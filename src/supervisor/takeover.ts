@@ -8,6 +8,8 @@
  *    from its args.
  * 4. That node claims the name above all known epochs.
  *
+ * The target of an unfinished move takes the place of the home, and selects itself (`preparedInstances.ts`).
+ *
  * Failures:
  * - The process does not start, or no node has room: the home retries with exponential backoff.
  * - The snapshot store is unavailable: the name waits without a time limit, and callers get the reason.
@@ -21,12 +23,12 @@ import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Host } from "../node/placement/hosts.ts"
 import { Quorum } from "../node/placement/quorum.ts"
-import { type RETRY, retrying, tryAgain } from "../node/retries.ts"
+import { requestUntilBackstop, type RETRY, retrying, tryAgain } from "../node/retries.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 import { inOperationSpan } from "../process/load/tracing.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
-import type { Claim } from "../protocol/rules/claims.ts"
+import type { Claim, Held } from "../protocol/rules/claims.ts"
 import type { Decision } from "../protocol/rules/decide.ts"
 import { isUnstored, LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -45,18 +47,20 @@ import { startTimeoutMillis } from "../registry/limits.ts"
 import { rowOfLastInstance, withTimersOfRow } from "../storage/commit/rowTimers.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { replaceStale } from "../storage/names/staleClaims.ts"
-import type { UndecodableSnapshot } from "../storage/snapshots/snapshotCollector.ts"
+import { includedStatesOf, type UndecodableSnapshot } from "../storage/snapshots/snapshotCollector.ts"
 import {
   applyRestored,
   isUndecodable,
   isUnread,
   type Recovery,
-  type RestoredState
+  type RestoredState,
+  type UnreadStore
 } from "../storage/snapshots/stateRestorer.ts"
 import { orMissing } from "../storage/snapshots/storeRequests.ts"
 import type { SnapshotParts } from "../storage/snapshots/wiring.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 import { isSuccessExit } from "../util/effect/exits.ts"
+import { preparedInstanceOf, replacePrepared, servePrepared, statesOfMove } from "./preparedInstances.ts"
 import { countTakeover } from "./probations.ts"
 import { storeOutageReason, UndecodableNames } from "./undecodableNames.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
@@ -112,15 +116,20 @@ interface TakeoverOptions {
   readonly isFromArgs?: boolean
   /** Whether any existing state is discarded. `reset` with `dropState` sets this flag. */
   readonly dropsState?: boolean
-  /** The state that an unfinished move has left in a strict backend. */
-  readonly moved?: Acquired["state"]
+  /** The epoch that a strict backend has assigned, and the state that an unfinished move has left there. */
+  readonly acquired?: Acquired
+  /** The result of a search for the state that has already been made. */
+  readonly recovery?: Recovery
 }
 
 /**
- * Why a process starts from its args although it had a state: only the unreachable nodes in `stateHolders` had the
- * state, or `reset` has discarded it as undecodable.
+ * Why a process may start without its newest state: only the dead nodes in `stateHolders` had the state, the `silent`
+ * nodes may have the state of an instance in `claims`, or `reset` has discarded the state as undecodable.
  */
-type MissingState = { readonly stateHolders: ReadonlyArray<SectionId> } | UndecodableSnapshot
+type MissingState =
+  | { readonly stateHolders: ReadonlyArray<SectionId> }
+  | { readonly silent: ReadonlyArray<SectionId>; readonly claims: ReadonlyArray<Held> }
+  | UndecodableSnapshot
 
 /** The error from decoding a process's state, if that error is why the process did not start. */
 type DecodingError = string | undefined
@@ -143,11 +152,21 @@ export class Takeovers {
     requests.answer(
       Method.takeOver,
       ({ name, sworm }) =>
-        memory.isFull()
+        memory.isFull() && !this.#isBusyWith(sworm, name)
           ? Exit.succeed(false)
-          : Effect.map(this.#onTakeOver(sworm, name, false), (result) => result === true)
+          : Effect.map(this.#onRequest(sworm, name, false), (result) => result === true)
     )
-    requests.answer(Method.resume, ({ isFromArgs, name, sworm }) => this.#onTakeOver(sworm, name, isFromArgs))
+    requests.answer(Method.resume, ({ isFromArgs, name, sworm }) => this.#onRequest(sworm, name, isFromArgs))
+  }
+
+  /** Whether this node runs the process, or may be starting it. */
+  #isBusyWith(sworm: string, name: string): boolean {
+    return this.#core.nameLocks.isLocked(sworm, name) || this.#core.names.entry(sworm, name)?.claim?.mode === "live"
+  }
+
+  /** Handles the home's request. A repeated request counts as accepted, or the home would ask another node as well. */
+  #onRequest(sworm: string, name: string, isFromArgs: boolean): Effect.Effect<boolean | string> {
+    return this.#isBusyWith(sworm, name) ? Exit.succeed(true) : this.#onTakeOver(sworm, name, isFromArgs)
   }
 
   isDue({ name, sworm }: NameSlot, { from }: TakeOver): boolean {
@@ -199,9 +218,11 @@ export class Takeovers {
    */
   takeOver(slot: NameSlot, decision: TakeOver): Effect.Effect<void> {
     const { name, sworm } = slot
-    const { isTraced, memory, node, processes, requests } = this.#core.parts
+    const { isTraced, memory, node, processes } = this.#core.parts
     const hosted = processes.hosted(sworm)
-    if (hosted === undefined) return Effect.asVoid(this.#takeOverHere(slot, decision))
+    if (hosted === undefined || preparedInstanceOf(this.#core, slot) !== undefined) {
+      return Effect.asVoid(inOperationSpan(isTraced, "takeOver", slot, () => this.#takeOverHere(slot, decision)))
+    }
     const { type } = decision.from.spec!
     const select = (excludedNodes: ReadonlyArray<string>): string | undefined =>
       this.#core.nodeSelector.target(hosted, name, type, node.id, excludedNodes)?.id
@@ -221,7 +242,8 @@ export class Takeovers {
       // If no node is left or the selected node is full, the failover is retried later, including the nodes that have
       // rejected the request.
       if (target === undefined || isFull(target)) return this.#retryLater(slot)
-      return requests.ask(target, Method.takeOver, { sworm, name }, startTimeoutMillis(decision.from.spec)).pipe(
+      const timeoutMs = startTimeoutMillis(decision.from.spec)
+      return requestUntilBackstop(this.#core, target, Method.takeOver, { sworm, name }, timeoutMs).pipe(
         Effect.orElseSucceed(() => false),
         Effect.flatMap((isTaken) => isTaken ? this.#awaitNewClaim(slot) : attempt([...excludedNodes, target]))
       )
@@ -235,15 +257,16 @@ export class Takeovers {
    */
   #startElsewhere(slot: NameSlot, { from }: TakeOver, why: string): Effect.Effect<void> {
     const { name, sworm } = slot
-    const { node, processes, requests } = this.#core.parts
+    const { node, processes } = this.#core.parts
     const type = from.spec!.type
     const hosts = this.#core.hosts.of(sworm, type)
     // This flag records that a host has not tried to decode the state, because it was busy or had not yet seen that the
     // name is released. Such a host may succeed later.
     let hasUntriedHost = false
     const timeoutMs = startTimeoutMillis(from.spec)
+    const body = { sworm, name, isFromArgs: false }
     const resume = (host: string) =>
-      Effect.map(requests.ask(host, Method.resume, { sworm, name, isFromArgs: false }, timeoutMs), (reply) => {
+      Effect.map(requestUntilBackstop(this.#core, host, Method.resume, body, timeoutMs), (reply) => {
         hasUntriedHost ||= reply === false
         return reply === true
       })
@@ -332,11 +355,11 @@ export class Takeovers {
     const { authority, directory } = this.#core.parts
     if (authority === undefined) return this.#startHere(slot, decision, options)
     const epoch = Math.max(decision.epoch, this.#core.names.nextEpoch(sworm, name))
-    const start = Effect.flatMap(Effect.suspend(() => authority.acquire(sworm, name, epoch)), ({ state: moved }) => {
+    const start = Effect.flatMap(Effect.suspend(() => authority.acquire(sworm, name, epoch)), (acquired) => {
       const currentSlot = directory.slot(sworm, name)
       const currentDecision = currentSlot === undefined ? undefined : this.#parts.decide(currentSlot, options.isHome)
       return currentDecision?._tag === "TakeOver"
-        ? this.#startHere(currentSlot!, currentDecision, { ...options, moved })
+        ? this.#startHere(currentSlot!, currentDecision, { ...options, acquired })
         : Effect.undefined
     })
     // If the claim is older than the name store's record, the claim is replaced and nothing starts. That change makes
@@ -373,23 +396,72 @@ export class Takeovers {
     })
   }
 
+  /** Returns the lowest epoch at which a failover may start the process. */
+  #epochOf({ name, sworm }: NameSlot, decision: TakeOver): number {
+    const { names, parts: { authority, processes } } = this.#core
+    const hosted = processes.hosted(sworm)
+    const skipsEpochs = authority === undefined && hosted !== undefined && Quorum.usesQuorum(hosted)
+    return Math.max(decision.epoch, names.nextEpoch(sworm, name)) + (skipsEpochs ? SKIPPED_EPOCHS : 0)
+  }
+
+  /**
+   * Checks whether a failover is still due. Returns nothing if the name has a different registration now, because that
+   * registration would otherwise get this one's args or state.
+   */
+  #decideAgain(slot: NameSlot, { registrations }: TakeOver, { isHome }: TakeoverOptions): TakeOver | undefined {
+    const decision = this.#parts.decide(slot, isHome)
+    return decision?._tag === "TakeOver" && overlap(decision.registrations, registrations) ? decision : undefined
+  }
+
   #startHere(slot: NameSlot, decision: TakeOver, options: TakeoverOptions): Effect.Effect<DecodingError> {
-    const { dropsState = false, isFromArgs = false, isHome, moved } = options
+    const prepared = preparedInstanceOf(this.#core, slot)
+    return prepared === undefined
+      ? this.#startInstance(slot, decision, options)
+      : this.#continuePrepared(prepared, slot, decision, options)
+  }
+
+  /** Lets a prepared instance serve if no newer state exists, and otherwise replaces the instance. */
+  #continuePrepared(
+    process: LocalProcess,
+    slot: NameSlot,
+    decision: TakeOver,
+    options: TakeoverOptions
+  ): Effect.Effect<undefined> {
+    const { core, mayStart, restorer } = this.#parts
+    const { acquired, dropsState = false } = options
+    const epoch = Math.max(this.#epochOf(slot, decision), acquired?.epoch ?? 0)
+    const search = acquired?.state !== undefined || restorer.mayFind(slot, process.spec)
+      ? restorer.restore(slot, process.spec, epoch, false, statesOfMove(core, process, acquired))
+      : Exit.succeed<Recovery>({ found: undefined })
+    return Effect.flatMap(search, (recovery) => {
+      const { base, found, silent = [] } = recovery
+      const current = process.status === "prepared" ? this.#decideAgain(slot, decision, options) : undefined
+      if (current === undefined) return Effect.undefined
+      if (isUnread(found)) return this.#awaitStore(slot, found)
+      const isDeleted = base !== undefined && headShowsDeleted(base.head, current.registrations)
+      if (found !== undefined || dropsState || isDeleted) {
+        const replacement = { ...options, isHome: mayStart, recovery }
+        return replacePrepared(core, process, () => this.#startInstance(slot, current, replacement))
+      }
+      servePrepared(core, process, { ...current, epoch: Math.max(epoch, current.epoch) })
+      if (silent.length > 0) this.#unreachableStates.reportSilent(process.ref, silent, "the newest state")
+      return Effect.undefined
+    })
+  }
+
+  #awaitStore(slot: NameSlot, { unread }: UnreadStore): Effect.Effect<undefined> {
+    this.#undecodableNames.publishStoreOutage(slot, unread)
+    return this.#retryLater(slot, unread, STORE_RETRY_MAX_MS)
+  }
+
+  #startInstance(slot: NameSlot, decision: TakeOver, options: TakeoverOptions): Effect.Effect<DecodingError> {
+    const { acquired, dropsState = false, isFromArgs = false } = options
     const { name, sworm } = slot
     const core = this.#core
     const spec = decision.from.spec!
-    const hosted = core.parts.processes.hosted(sworm)
     const isOnGossip = core.parts.authority === undefined
-    const skippedEpochs = isOnGossip && hosted !== undefined && Quorum.usesQuorum(hosted) ? SKIPPED_EPOCHS : 0
-    const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name)) + skippedEpochs
-    // `decideAgain` returns nothing if the name has a different registration now, because that registration would
-    // otherwise get this one's args or state.
-    const decideAgain = (): TakeOver | undefined => {
-      const currentDecision = this.#parts.decide(slot, isHome)
-      return currentDecision?._tag === "TakeOver" && overlap(currentDecision.registrations, decision.registrations)
-        ? currentDecision
-        : undefined
-    }
+    const epoch = this.#epochOf(slot, decision)
+    const decideAgain = (): TakeOver | undefined => this.#decideAgain(slot, decision, options)
     let dropped: Pick<RestoredState, "after" | "epoch" | "ledger"> | undefined
     let stored: Recovery | undefined
     const start = (
@@ -444,8 +516,11 @@ export class Takeovers {
         }
       })
     }
-    const restored = moved !== undefined || this.#parts.restorer.mayFind(slot, spec)
-      ? this.#parts.restorer.restore(slot, spec, epoch, isFromArgs, moved)
+    const moved = acquired?.state
+    const restored = options.recovery !== undefined
+      ? Exit.succeed(options.recovery)
+      : moved !== undefined || this.#parts.restorer.mayFind(slot, spec)
+      ? this.#parts.restorer.restore(slot, spec, epoch, isFromArgs, { moved })
       : this.#readTimersFromRow(slot, decision.from)
     if (restored === undefined) return start(decision)
     const recovering = isFromArgs && !dropsState
@@ -464,10 +539,7 @@ export class Takeovers {
         core.names.apply(sworm, name, { _tag: "End", registrations, epoch: slot.view.highestEpoch, reason: "Ended" })
         return Effect.undefined
       }
-      if (isUnread(found)) {
-        this.#undecodableNames.publishStoreOutage(slot, found.unread)
-        return this.#retryLater(slot, found.unread, STORE_RETRY_MAX_MS)
-      }
+      if (isUnread(found)) return this.#awaitStore(slot, found)
       if (isFromArgs && isUndecodable(found)) dropped = found.found
       if (dropsState) {
         if (!isUndecodable(found)) dropped = found
@@ -476,6 +548,8 @@ export class Takeovers {
       if (isUndecodable(found)) {
         return isFromArgs ? start(currentDecision, undefined, found) : Effect.succeed(found.undecodable)
       }
+      const { silent = [] } = recovery
+      if (silent.length > 0) return start(currentDecision, found, { silent, claims: slot.view.claims })
       const replicas = found === undefined ? this.#parts.restorer.listedReplicas(slot) : []
       if (replicas.length === 0) return start(currentDecision, found)
       const holders = slot.view.claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
@@ -515,6 +589,11 @@ export class Takeovers {
     // Other nodes may have used higher epochs during `init`.
     const epoch = Math.max(minEpoch, (restored?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
     if (restored !== undefined) process.snapshots?.ancestry.recordMerge(restored.after, true)
+    // The instances whose states may be missing are recorded, so that a later `reset` can discard those states too.
+    if (missing !== undefined && "silent" in missing) {
+      process.snapshots?.ancestry.recordMerge(withMergedStates([], includedStatesOf([], missing.claims)), false)
+    }
+    if (isFromArgs) process.snapshots?.ancestry.discardUnseenStates(epoch)
     // If the state came from a replica and is ahead of the store, this instance counts as having changes of its own,
     // because the previous instance may have rolled that last turn back.
     if (restored?.isAheadOfStore === true) process.snapshots?.countAsChanged()
@@ -527,9 +606,10 @@ export class Takeovers {
       process.snapshots.expectLateWrite()
     }
     // Without a snapshot, the lineage continues only for an `"eachCall"` process that never stored one, because that
-    // process has acknowledged nothing. A reset begins a new lineage.
+    // process has acknowledged nothing. A reset begins a new lineage, and so does a start that a silent node may
+    // have a snapshot for.
     const continuesLineage = restored?.isComplete ??
-      (!isFromArgs && process.isAtomic && extrasOf(from).replicas === undefined)
+      (!isFromArgs && missing === undefined && process.isAtomic && extrasOf(from).replicas === undefined)
     const claim: Claim = {
       epoch,
       start,
@@ -555,6 +635,9 @@ export class Takeovers {
     }
     if (restored !== undefined) core.reports.emit({ _tag: "Restored", ref, ageMs: restored.ageMs })
     if (missing === undefined) return
+    if ("silent" in missing) {
+      return this.#unreachableStates.reportSilent(ref, missing.silent, restored ? "the newest state" : "its args")
+    }
     if ("stateHolders" in missing) return this.#unreachableStates.report(ref, missing.stateHolders)
     const detail = `it starts from its args, because it was reset: ${missing.undecodable}`
     core.reports.emit({ _tag: "StateLost", ref, detail })

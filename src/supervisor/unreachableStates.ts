@@ -1,7 +1,8 @@
 /**
  * Reports processes that a failover has started from their args although they had snapshots. Nodes behind a partition
  * look dead, and their states are merged when they return. So such a state is unreachable at first, and lost only once
- * each of its nodes has left, restarted or been evicted.
+ * each of its nodes has left, restarted or been evicted. This module also reports a failover that has given up on a
+ * living node.
  */
 import { Effect } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"
@@ -49,6 +50,14 @@ export class UnreachableStates {
     if (refs !== undefined) return void refs.push(ref)
     this.#watchedProcesses.set(key, [ref])
     fork(this.#watch(key, stateHolders, unreachableHolders))
+  }
+
+  /** Reports that a failover has stopped waiting for living nodes that may have a newer state of the process. */
+  reportSilent(ref: ProcessRef, silent: ReadonlyArray<SectionId>, from: "its args" | "the newest state"): void {
+    const detail = `it starts from ${from === "its args" ? from : `${from} that it has found`}, and may lack ` +
+      `acknowledged changes, because these nodes may have its state and don't respond: ${formatNodes(silent)}. ` +
+      "Check the network between the nodes. If one of them returns, the two states are merged"
+    this.#core.reports.emit({ _tag: "StateUnreachable", ref, detail })
   }
 
   #watch(

@@ -129,8 +129,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         "src/supervisor/takeover.ts",
-        "const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name))",
-        "const epoch = decision.from.epoch"
+        "return Math.max(decision.epoch, names.nextEpoch(sworm, name))",
+        "return decision.from.epoch"
       ),
       ...edit("src/supervisor/takeover.ts", "Math.max(epoch, latest.epoch, process.epoch, ", "Math.max(epoch, ")
     ],

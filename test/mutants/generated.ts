@@ -130,7 +130,11 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(takeover, "other === undefined || isFull(other) ? choice : other", "choice"),
       ...edit(takeover, "slot === undefined || memory.isFull() ?", "slot === undefined ?"),
-      ...edit(takeover, "memory.isFull()\n          ? Exit.succeed(false)\n          : ", "")
+      ...edit(
+        takeover,
+        "memory.isFull() && !this.#isBusyWith(sworm, name)\n          ? Exit.succeed(false)\n          : ",
+        ""
+      )
     ]
   },
   {

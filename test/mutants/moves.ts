@@ -11,8 +11,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (handoffSourceSection === undefined || isGone(handoffSourceSection)) return true",
-      "if (self !== undefined) return true"
+      'if (!isWithdrawn && source?.mode === "released" && source.successor === self) {',
+      "if (!isWithdrawn) {"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
   },
@@ -33,8 +33,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (handoffSourceSection === undefined || isGone(handoffSourceSection)) return true",
-      "if (handoffSourceSection === undefined && isGone(self)) return true"
+      "const isAbandoned = isSourceGone || (",
+      "const isAbandoned = ("
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -55,7 +55,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a prepared copy closes for the other side's copy before the claim of its source has arrived",
     rule: "R6, R7",
     edits: edit("src/supervisor/reconciler.ts", "decision.isPresumed === true &&", "false &&"),
-    test: ["test/engine/handoff/unknownSource.test.ts", "and no sooner"]
+    test: ["test/engine/handoff/unknownSource.test.ts", "closes at the backstop"]
   },
   {
     id: "late-offer-waited-for",
@@ -63,7 +63,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      '  if (isAborted && !local.isGone(local.handoffSourceSection!)) return { _tag: "Close" }\n',
+      '  if (isWithdrawn && !isSourceGone) return { _tag: "Close" }\n',
       ""
     ),
     test: ["test/engine/handoff/cancelledMoves.long.test.ts", "placed by name"]
@@ -378,7 +378,11 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "target-not-asked",
     what: "the parked state of a target whose live claim was never stored is not fetched",
     rule: "R6",
-    edits: edit("src/storage/snapshots/snapshotCollector.ts", "view.claims.filter(isSameLineage)", "[lastClaim]"),
+    edits: edit(
+      "src/storage/snapshots/snapshotCollector.ts",
+      "view.claims : laterClaims)",
+      "[lastClaim] : laterClaims)"
+    ),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no state change of the moving process"]
   },
   {

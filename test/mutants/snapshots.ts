@@ -43,9 +43,9 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a failover waits only a second for a replica that the claim doesn't list yet",
     rule: "H23",
     edits: edit(
-      "src/storage/snapshots/snapshotCollector.ts",
-      "const POSSIBLE_REPLICA_SILENCE_MS = 5000",
-      "const POSSIBLE_REPLICA_SILENCE_MS = 1000"
+      "src/storage/snapshots/replicaRequests.ts",
+      "Math.max(MIN_SILENCE_MS, this.#core.parts.members.backstopMs)",
+      "1000"
     ),
     test: ["test/engine/storage/snapshots/unlistedReplica.test.ts", "waits for a stalled replica"]
   },

@@ -85,7 +85,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "damaged-as-missing",
     what: "a stored snapshot that nobody can decode counts as missing",
     rule: "rule 1",
-    edits: edit(recall, "found ?? { undecodable: failure.detail }", "found"),
+    edits: edit(recall, "hasState ? recovery : { ...recovery, found: { undecodable: failure.detail } }", "recovery"),
     test: [orders, "waits if that state is damaged"]
   },
   {

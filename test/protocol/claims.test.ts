@@ -518,13 +518,13 @@ describe("decide R4: the top claim's holder is gone", () => {
       decision: { _tag: "TakeOver", epoch: 5, registrations: [r1, r2], from: claim(2, [r2]) }
     },
     {
-      name: "[H7] my prepared copy with the state serves instead of a start from args",
+      name: "[H7] the node of a prepared copy fails the process over, and knows that the offer was withdrawn",
       entries: { "1/a": entry(claim(4, [r1])), [self]: entry(prepared(3, [r1])) },
       running: "prepared",
       gone: ["1/a"],
       from: "1/a",
       home: true,
-      decision: { _tag: "Renew", epoch: 5, registrations: [r1], isStale: true }
+      decision: { _tag: "TakeOver", epoch: 5, registrations: [r1], from: prepared(3, [r1]), isWithdrawn: true }
     },
     {
       name: "[H7] my prepared copy waits for a living source whose claim is unknown, though the first holder is gone",
@@ -660,6 +660,7 @@ describe("decide R5: this node's claim ranks first", () => {
 
 describe("decide R6: moves", () => {
   const target = entry(prepared(5, [r1]))
+  const failover = { _tag: "TakeOver", epoch: 6, registrations: [r1], from: target.claim!, isWithdrawn: false } as const
   check([
     {
       name: "[H7] my prepared copy waits while the source holds its claim",
@@ -677,27 +678,34 @@ describe("decide R6: moves", () => {
       decision: undefined
     },
     {
-      name: "[H7] it serves once the source has released the name, though the commit was lost",
-      entries: { [self]: target, "1/a": entry(released(4, [r1])) },
+      name: "[H7] it serves once the source has released the name to it, though the commit was lost",
+      entries: { [self]: target, "1/a": entry(released(4, [r1], self)) },
       running: "prepared",
       from: "1/a",
       decision: { _tag: "GoLive" }
     },
     {
-      name: "[H7] it serves once the source is gone, whose claim is still live",
+      name: "[H7] its node fails the process over if the source has released the name to nobody",
+      entries: { [self]: target, "1/a": entry(released(4, [r1])) },
+      running: "prepared",
+      from: "1/a",
+      decision: failover
+    },
+    {
+      name: "[H7] its node fails the process over once the source is gone, whose claim is still live",
       entries: { [self]: target, "1/a": entry(claim(4, [r1])) },
       running: "prepared",
       from: "1/a",
       gone: ["1/a"],
-      decision: { _tag: "GoLive" }
+      decision: failover
     },
     {
-      name: "[H7] it serves once the source is gone, whose claim is unknown",
+      name: "[H7] its node fails the process over once the source is gone, whose claim is unknown",
       entries: { [self]: target },
       running: "prepared",
       from: "1/a",
       gone: ["1/a"],
-      decision: { _tag: "GoLive" }
+      decision: failover
     },
     {
       name: "[H7] it doesn't serve because of another node's released claim",
@@ -729,12 +737,20 @@ describe("decide R6: moves", () => {
       decision: { _tag: "GoLive" }
     },
     {
-      name: "[H6] [H7] it serves beside such a copy also if that has its registrations",
-      entries: { [self]: target, "1/a": entry(claim(4, [r1])), "1/b": entry(claim(6, [r1, r2])) },
+      name: "[H6] [H7] it serves beside such a copy also if that has its registrations, but another lineage",
+      entries: { [self]: target, "1/a": entry(claim(4, [r1])), "1/b": entry(claim(6, [r1, r2], { continuity: 5000 })) },
       running: "prepared",
       from: "1/a",
       gone: ["1/a"],
       decision: { _tag: "GoLive" }
+    },
+    {
+      name: "[H7] it closes if that copy continues its lineage",
+      entries: { [self]: target, "1/a": entry(claim(4, [r1])), "1/b": entry(claim(6, [r1, r2])) },
+      running: "prepared",
+      from: "1/a",
+      gone: ["1/a"],
+      decision: { _tag: "Close" }
     },
     {
       name: "[H6] [H7] it serves beside such a copy also if nothing is known of its source",
@@ -1329,19 +1345,20 @@ describe("the reconciliation of a name (`decide`), for any registry contents", (
   }, options)
 
   it.prop(
-    "[H6] [H13] [H14] takes over only as the home, and only what no present node runs",
+    "[H6] [H13] [H14] takes over only as the home or the target of a move, and only what no present node runs",
     [anySituation],
     ([situation]) => {
       const world = worldOf(situation)
       const decision = decideWorld(world)
       if (decision?._tag !== "TakeOver" && decision?._tag !== "DeleteOrphan") return
       const { claims } = viewOf(world.entries)
-      assert.isTrue(world.home)
-      assert.strictEqual(world.running, "no")
       assert.isFalse(
         claims.some((held) => serves(held) && !world.gone.has(held.section)),
         "a live copy of a present node"
       )
+      if (world.running === "prepared") return
+      assert.isTrue(world.home)
+      assert.strictEqual(world.running, "no")
       const { claim: { mode, successor }, section } = claims[0]!
       if (mode !== "released" || world.gone.has(section)) return
       const goesOn = successor !== undefined && !world.gone.has(successor) && successor !== self

@@ -11,6 +11,7 @@ const decideAt = (
   standing: Partial<LocalState> & { readonly gone?: ReadonlyArray<string> }
 ): Decision | undefined =>
   decide(viewOf(Object.entries(entries)), entries[self], {
+    ...standing,
     self,
     isGone: (section) => (standing.gone ?? []).includes(section),
     isHome: standing.isHome ?? (() => false),
@@ -112,6 +113,40 @@ describe("an instance that was prepared for a cancelled move", () => {
     const recalled = claim(7, [r1], { continuity: 5000, merged: [`4/${s}`] })
     const entries = { [s]: entry(recalled), [t]: entry(prepared(6, [r1])) }
     assert.notStrictEqual(decideAt(t, entries, late)?._tag, "Close")
+  })
+})
+
+describe("an instance whose source is lost before it has released the name", () => {
+  const abandoned = { running: "prepared", handoffSourceSection: s, handoffSourceEpoch: 1, gone: [s] } as const
+  const entries = { [s]: entry(claim(1, [r1])), [t]: entry(prepared(2, [r1])) }
+
+  it("is failed over by its own node once that has the source's last writes, while the home waits", () => {
+    assert.isUndefined(decideAt(t, entries, { ...abandoned, hasLastWrites: () => false }))
+    assert.strictEqual(decideAt(t, entries, abandoned)?._tag, "TakeOver")
+    assert.isUndefined(decideAt(u, entries, { gone: [s], isHome: () => true }))
+  })
+
+  it("is failed over by only one of two targets", () => {
+    const both = { ...entries, [u]: entry(prepared(2, [r1])) }
+    assert.deepStrictEqual([t, u].map((self) => decideAt(self, both, abandoned)?._tag), ["TakeOver", undefined])
+  })
+
+  it("leaves the name to the target that the source has released it to, unless that target is gone too", () => {
+    const elsewhere = { ...entries, [s]: entry(released(1, [r1], u)), [u]: entry(prepared(2, [r1])) }
+    assert.isUndefined(decideAt(t, elsewhere, abandoned))
+    assert.strictEqual(decideAt(t, elsewhere, { ...abandoned, gone: [s, u] })?._tag, "TakeOver")
+  })
+
+  it("waits for an instance that serves below it to raise its claim", () => {
+    const beside = { ...entries, [u]: entry(claim(1, [r1])) }
+    assert.isUndefined(decideAt(t, beside, abandoned))
+    assert.strictEqual(decideAt(u, beside, { gone: [s], running: "live" })?._tag, "Resume")
+  })
+
+  it("never serves below a higher epoch on a strict backend", () => {
+    const anew = { ...entries, [u]: entry(claim(3, [r1], { continuity: 5000 })) }
+    const tags = [false, true].map((isStrict) => decideAt(t, anew, { ...abandoned, isStrict })?._tag)
+    assert.deepStrictEqual(tags, ["GoLive", "Close"])
   })
 })
 

@@ -6,9 +6,11 @@ import { Clock, Effect, Latch } from "effect"
 import { compareText } from "../../../src/protocol/rules/ids.ts"
 import { info, warn } from "../../../src/util/log.ts"
 import { monotonicMs } from "../../../src/util/time/clocks.ts"
+import { SILENT_DISCOVERY } from "../membership/dialling.ts"
 import type { GossipMembers } from "../membership/members.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "../replication/replication.ts"
+import type { PeerSearch } from "./peerSearch.ts"
 
 const POLL_INTERVAL_MS = 5
 /**
@@ -21,12 +23,14 @@ const EXCHANGE_INTERVAL_MS = 200
 const DISCOVERY_DEBOUNCE_MS = 200
 /** How long a node waits before it logs why it is still not synced. */
 const WARNING_DELAY_MS = 10_000
+const MAX_LISTED_ADDRESSES = 5
 
+/** Joins or forms a cluster. A visitor has no `search`, since it never forms a cluster. */
 export const join = Effect.fnUntraced(function* (
   members: GossipMembers,
   replication: Replication,
   options: ResolvedGossipOptions,
-  isVisitor = false
+  search?: PeerSearch
 ) {
   const clock = yield* Clock.Clock
   const firstDialRoundLatch = Latch.makeUnsafe(false)
@@ -34,10 +38,11 @@ export const join = Effect.fnUntraced(function* (
     Effect.gen(function* () {
       while (true) {
         // Discovery is not expected to fail. If it fails anyway, the next round tries again.
-        yield* Effect.catchCause(
+        const silent = yield* Effect.catchCause(
           members.dial,
-          (cause) => warn("Discovery failed; it is asked again", cause)
+          (cause) => Effect.as(warn("Discovery failed; it is asked again", cause), [SILENT_DISCOVERY])
         )
+        search?.recordRound(silent)
         firstDialRoundLatch.openUnsafe()
         const awaitNextRound = replication.synced
           ? Effect.raceFirst(Effect.sleep(options.redialIntervalMs), members.withdrawnAsDuplicate)
@@ -51,10 +56,29 @@ export const join = Effect.fnUntraced(function* (
       }
     })
   )
-  if (isVisitor) yield* Effect.forkScoped(logWaitingVisitor(replication))
+  if (search === undefined) yield* Effect.forkScoped(logWaitingVisitor(replication))
   else if (options.expect !== 1) yield* Effect.forkScoped(logWaiting(members, replication, options))
-  yield* catchUp(members, replication, options, clock, firstDialRoundLatch)
+  else yield* Effect.forkScoped(Effect.andThen(firstDialRoundLatch.await, logSilentPeers(members, search, options)))
+  yield* catchUp(members, replication, options, clock, firstDialRoundLatch, search)
 })
+
+const listSilent = ({ silent }: PeerSearch): string =>
+  silent.slice(0, MAX_LISTED_ADDRESSES).join(", ") + (silent.length > MAX_LISTED_ADDRESSES ? " and others" : "")
+
+const logSilentPeers = (members: GossipMembers, search: PeerSearch, { backstopMs }: ResolvedGossipOptions) =>
+  Effect.suspend(() =>
+    search.isConclusive || members.view().present.length > 1 ? Effect.void : info(
+      `This node has no answer from ${
+        listSilent(search)
+      }. It waits for up to ${backstopMs} ms before it forms a cluster`
+    )
+  )
+
+const warnOfBackstop = (search: PeerSearch): Effect.Effect<void> =>
+  warn(
+    `This node forms a new cluster, although it has no answer from ${listSilent(search)}. If a cluster runs there, ` +
+      'processes may run twice until the two meet. To prevent that, give later nodes expect: "existing"'
+  )
 
 /**
  * Logs what this node is waiting for if it may not form a cluster alone. If the node is still waiting after a while,
@@ -94,7 +118,8 @@ export const catchUp = Effect.fnUntraced(function* (
   replication: Replication,
   options: ResolvedGossipOptions,
   clock: Clock.Clock,
-  firstDialRoundLatch: Latch.Latch = Latch.makeUnsafe(true)
+  firstDialRoundLatch: Latch.Latch = Latch.makeUnsafe(true),
+  search?: PeerSearch
 ) {
   const now = monotonicMs(clock)
   // Without a `formDelay`, the loop continues as soon as the first round of dials has finished, instead of sleeping
@@ -110,7 +135,7 @@ export const catchUp = Effect.fnUntraced(function* (
   let exchangeCount = 0
   while (!replication.synced) {
     const others = members.view().present.filter(({ id }) => id !== members.self().id)
-    const hasSearched = firstDialRoundLatch.isOpen() && !members.isWithdrawn()
+    const hasSearched = firstDialRoundLatch.isOpen() && !members.isWithdrawn() && search?.isConclusive !== false
     if (others.length !== previousOtherCount || !hasSearched) {
       previousOtherCount = others.length
       stableSinceMs = now()
@@ -126,6 +151,7 @@ export const catchUp = Effect.fnUntraced(function* (
       hasSearched && others.length + 1 >= options.expect && now() - stableSinceMs >= options.formDelayMs &&
       hasLowestId(members)
     ) {
+      if (search !== undefined && search.silent.length > 0) yield* warnOfBackstop(search)
       // The epochs of a new cluster start at the wall-clock time, so that they exceed the epochs of any earlier
       // cluster.
       replication.floor = Math.max(replication.floor, clock.currentTimeMillisUnsafe())

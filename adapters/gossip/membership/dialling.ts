@@ -13,6 +13,8 @@ import { info, warn } from "../../../src/util/log.ts"
 import { hasFamily, unusedFamily } from "./addressFamilies.ts"
 
 export const DIAL_TIMEOUT_MS = 2000
+/** Stands for a failed discovery in a list of silent addresses. */
+export const SILENT_DISCOVERY = "its discovery"
 
 export interface DiallingParts {
   /** The id of this node. */
@@ -29,11 +31,12 @@ export interface DiallingParts {
 
 /**
  * Returns an effect that dials every address from discovery and every unconnected member. The effect completes when
- * each dial has succeeded or failed.
+ * each dial has succeeded or failed, and returns the addresses that have timed out, and `SILENT_DISCOVERY` if discovery
+ * has failed.
  */
 export const makeDial = (
   { onConnectedPeer, dialler, discovery, members, now, redialIntervalMs, self, transport }: DiallingParts
-): Effect.Effect<void> => {
+): Effect.Effect<ReadonlyArray<string>> => {
   const sharedAddresses = new SharedAddresses()
   let loggedUnusedFamily: string | undefined
   const failureLog = new DialFailures(now)
@@ -70,5 +73,9 @@ export const makeDial = (
     }
     loggedUnusedFamily = family
     for (const [address, error] of failures) if (!hasFamily(family, address)) yield* logFailure(error)
+    const timedOut = [...failures].flatMap(([address, { reason }]) =>
+      reason === "Timeout" && address !== transport.address && !hasFamily(family, address) ? address : []
+    )
+    return discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...timedOut] : timedOut
   })
 }

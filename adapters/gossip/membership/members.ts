@@ -42,9 +42,9 @@ export interface GossipMembers extends Members {
   readonly forget: (id: string) => boolean
   /**
    * Dials every address from discovery and every unconnected member, and completes when each dial has succeeded or
-   * failed.
+   * failed. Returns the addresses that have given no answer.
    */
-  readonly dial: Effect.Effect<void>
+  readonly dial: Effect.Effect<ReadonlyArray<string>>
   /** Completes when discovery may have new addresses. The field is `undefined` if discovery doesn't report changes. */
   readonly discoveryChanged: Effect.Effect<void> | undefined
   /**
@@ -212,13 +212,20 @@ export const make = Effect.fnUntraced(function* (
     if (!idContest.isWithdrawn()) applyOutputs(detect())
   }
 
+  /** When each connected member last sent a membership message. */
+  const lastHeardMs = new Map<string, number>()
   const stopReceiving = transport.receive(Channel.swim, (from, body) => {
     if (from.visitor !== undefined) return
+    if (swim.members.has(from.id)) lastHeardMs.set(from.id, now())
     applyOutputs(swim.receive(from.id, decodeSwim(msgpack.decode(body)), now()))
   })
   const unsubscribe = transport.subscribe({
     up: (peer) => applyOutputs(swim.linkUp(peer.id)),
-    down: (peer) => detectUnlessWithdrawn(() => swim.linkDown(peer.id, now())),
+    down: (peer) => {
+      // The other listeners of this event still need the time.
+      queueMicrotask(() => lastHeardMs.delete(peer.id))
+      detectUnlessWithdrawn(() => swim.linkDown(peer.id, now()))
+    },
     unreachable: (node, refused) => detectUnlessWithdrawn(() => swim.dialFailed(node, refused, now()))
   })
   yield* Effect.addFinalizer(() =>
@@ -273,6 +280,8 @@ export const make = Effect.fnUntraced(function* (
       return true
     },
     self: () => swim.self,
+    backstopMs: options.backstopMs,
+    lastHeardMs: (memberId) => lastHeardMs.get(memberId),
     announce: (change) => {
       if (change.synced === true) idContest.joined(swim.self.boot)
       applyOutputs(swim.announce(change))
@@ -285,7 +294,7 @@ export const make = Effect.fnUntraced(function* (
       applyOutputs(swim.renew(boot))
     },
     changes: Stream.fromPubSub(changes),
-    dial: Effect.andThen(dial, Effect.sync(idContest.onDialRound)),
+    dial: Effect.tap(dial, Effect.sync(idContest.onDialRound)),
     discoveryChanged: discovery.changed
   }
 })

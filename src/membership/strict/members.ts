@@ -13,6 +13,11 @@ import { MemberViews, publicMember } from "../memberViews.ts"
 
 /** The maximum number of dead or departed members that this node remembers. */
 const MAX_GONE = 1000
+/**
+ * The backstop exceeds the stall that a node survives by default. It is shorter than a lease, because a failover has
+ * already waited for one lease, and a second would make the callers time out.
+ */
+const BACKSTOP_MS = 5000
 
 export interface MembersParts {
   readonly self: Omit<MemberRecord, "hash">
@@ -34,6 +39,7 @@ export class StoreMembers implements Contract {
   readonly #views: MemberViews
   readonly changes: Stream.Stream<MemberChange>
   readonly outside: Contract["outside"]
+  readonly backstopMs: number = BACKSTOP_MS
   #self: MemberRecord
   /** Whether the members have been read from the store. Until then, no member counts as gone. */
   #isLoaded = false

@@ -21,7 +21,7 @@ import type { Replica } from "../../protocol/rules/replica.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { Alarms } from "../../util/time/alarms.ts"
-import type { Sections as Contract } from "../backend.ts"
+import type { LastWritesStatus, Sections as Contract } from "../backend.ts"
 import type { Commits } from "./commits.ts"
 import { firstEpochOf } from "./epochs.ts"
 import { decodeEntry, encodeEntry, encodeVersion, type KeyLayout } from "./keyLayout.ts"
@@ -523,12 +523,9 @@ export class StoreSections implements Contract {
     })
   }
 
-  /**
-   * Whether this node has received a dead node's last writes. The result is always `true`, since the store contains
-   * everything that a node has written.
-   */
-  isSettled(): boolean {
-    return true
+  /** The store contains everything that a dead node has written. */
+  lastWritesOf(): LastWritesStatus {
+    return "collected"
   }
 
   /**

@@ -37,6 +37,16 @@ export interface StartObserver {
   readonly onEnded: (failure: string | undefined) => void
 }
 
+/** Describes the state that the source of a move has offered. */
+export interface OfferedState {
+  /** The epoch of the instance on the source node. */
+  readonly epoch: number
+  /** The number of the source's last snapshot before the offer. A node of 0.6.0 doesn't send the number. */
+  readonly lastSnapshot: number | undefined
+  /** This flag is `false` if the process starts from its args on the target. */
+  readonly hasState: boolean
+}
+
 interface ArrivingProcess extends ProcessBase {
   readonly code: { startWithoutInit(state: InheritedState | undefined): Effect.Effect<void, StartFailed> }
 }
@@ -45,7 +55,7 @@ interface ArrivingProcess extends ProcessBase {
 export class IncomingMove {
   readonly #process: ArrivingProcess
   #source: SectionId | undefined
-  #offeredEpoch = 0
+  #offeredState: OfferedState | undefined
   #preparedAtMs = 0
   /** The epoch and the part number of the last commit request that has arrived from the source. */
   #lastCommitEpoch = 0
@@ -57,10 +67,10 @@ export class IncomingMove {
     this.#process = process
   }
 
-  /** Records the node from which the process is moving, and the epoch of the instance on that node. */
-  prepared(from: SectionId, offeredEpoch: number): void {
+  /** Records the node from which the process is moving, and the state that the source has offered. */
+  prepared(from: SectionId, offeredState: OfferedState): void {
     this.#source = from
-    this.#offeredEpoch = offeredEpoch
+    this.#offeredState = offeredState
     this.#preparedAtMs = this.#process.nowMs()
   }
 
@@ -75,7 +85,11 @@ export class IncomingMove {
 
   /** The epoch that the process had on the node from which it is moving. This instance has a higher epoch. */
   get handoffSourceEpoch(): number {
-    return this.#offeredEpoch
+    return this.#offeredState?.epoch ?? 0
+  }
+
+  get offeredState(): OfferedState | undefined {
+    return this.#offeredState
   }
 
   /** Called when the process begins to serve. If it was `prepared`, the source's queued messages have yet to arrive. */

@@ -271,6 +271,11 @@ export class ProcessSnapshots {
     return this.#process.image.stored?.packed
   }
 
+  /** The number of the last snapshot whose write this instance has begun, or 0. */
+  get lastNumber(): number {
+    return this.#seq
+  }
+
   /** A copy of the stored state; `undefined` if there is none. */
   get lastState(): unknown {
     const decoded = this.packed && decodeImage(this.#process.type, unpackState(this.packed))

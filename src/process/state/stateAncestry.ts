@@ -7,6 +7,7 @@ import {
   type HolderState,
   includesState,
   type InstanceHistory,
+  withLaterStates,
   withMergedInstance,
   withMergedStates
 } from "../../protocol/rules/snapshots.ts"
@@ -55,6 +56,14 @@ export class StateAncestry {
         ? this.#mergedClaims
         : withMergedStates([...this.#ancestorClaims, ...claims], [])
     }
+  }
+
+  /**
+   * Called when the state is discarded on purpose. The states of earlier instances that a failover could not reach then
+   * count as merged, up to `epoch`. Such a state would otherwise return, and win the conflict with its older lineage.
+   */
+  discardUnseenStates(epoch: number): void {
+    this.recordMerge(withLaterStates(this.#mergedClaims, epoch - 1), false)
   }
 
   /**

@@ -12,6 +12,7 @@
  * | another node has ended the registration           | `Stop`; `Reregister` if a lease expired but was renewed here     |
  * | the first claim's node has died (failover)        | a survivor: `Renew`; else the home: `TakeOver` or `DeleteOrphan` |
  * | the source of a handoff has released the name     | the target: `GoLive`                                             |
+ * | the source of a handoff is lost before that       | the target: `TakeOver`, with its prepared state as a candidate   |
  * | a handoff was aborted                             | the source: `Resume`; the target: `Close`                        |
  * | two instances are live, as after a partition      | the second in order: `Settle`, then `Close`                      |
  * | an adopted name meets a process                   | the adopter: `Stop`                                              |
@@ -37,6 +38,13 @@ export interface LocalState {
   readonly isGone: (section: SectionId) => boolean
   /** Whether this node is synced and placement selects it, so that it may start the process if no other node does. */
   readonly isHome: () => boolean
+  /**
+   * Whether this node has the last writes of the name's dead nodes, and of the source of a handoff, so that it may
+   * conclude that the source has not released the name. The default is `true`.
+   */
+  readonly hasLastWrites?: () => boolean
+  /** Whether a strict backend lets only one instance serve, so that no conflict can merge a second instance. */
+  readonly isStrict?: boolean
   /** The state of the process on this node. */
   readonly running: "no" | "live" | "frozen" | "prepared"
   /**
@@ -77,13 +85,15 @@ export type Decision =
   | { readonly _tag: "Reregister"; readonly epoch: number }
   /**
    * Failover: no living node runs the process. This node starts the process from the claim `from`, at `epoch` or higher
-   * (rule R4 in protocol.md).
+   * (rule R4 in protocol.md). If this node has a prepared instance, its state is one of the candidates.
    */
   | {
     readonly _tag: "TakeOver"
     readonly epoch: number
     readonly registrations: ReadonlyArray<string>
     readonly from: Claim
+    /** Whether the source has withdrawn its offer, so that the prepared state may lack calls that were handled since. */
+    readonly isWithdrawn?: boolean
   }
   /**
    * The process was released to this node, which has no instance and is not the name's home. This node rejects the
@@ -104,16 +114,10 @@ export type Decision =
    * This node's instance keeps running, and its claim gets this epoch and these registrations (rules R4 and R5 in
    * protocol.md).
    */
-  | {
-    readonly _tag: "Renew"
-    readonly epoch: number
-    readonly registrations: ReadonlyArray<string>
-    /** Whether another instance has handled calls that this state lacks. The state then begins a new lineage. */
-    readonly isStale?: boolean
-  }
+  | { readonly _tag: "Renew"; readonly epoch: number; readonly registrations: ReadonlyArray<string> }
   /**
-   * The source node of a handoff is dead, or has released the name. The prepared instance on this node begins to serve
-   * (rule R6 in protocol.md).
+   * The prepared instance on this node begins to serve, because the source node of the handoff has released the name to
+   * it (rule R6 in protocol.md), or in order to lose a conflict and have its state merged (rule R7).
    */
   | { readonly _tag: "GoLive" }
   /**
@@ -160,18 +164,11 @@ export const decide = (view: NameView, ownEntry: NameEntry | undefined, local: L
   if (ownClaim?.mode === "adopted" && conflictsWithProcess(view, ownClaim)) return { _tag: "Stop" }
   const topClaim = view.claims[0]
   if (topClaim === undefined) return undefined
-  // This node closes its prepared instance if the handoff was aborted and the source node is alive. The source then
-  // serves again, or has retained the state that it handed off to another node. No node may wait for the prepared
-  // instance, even if other nodes have died.
-  const isAborted = running === "prepared" && ownClaim !== undefined && isHandoffWithdrawn(view, local, ownClaim)
-  if (isAborted && !local.isGone(local.handoffSourceSection!)) return { _tag: "Close" }
+  if (running === "prepared" && ownClaim !== undefined) return decideAsTarget(view, topClaim, ownClaim, local)
   if (topClaim.section === self) {
     return running === "no" ? decideWithoutInstance(view, topClaim, local) : decideAsHolder(view, topClaim, local)
   }
-  const isReleased = topClaim.claim.mode === "released"
-  if (isReleased ? hasNoSuccessor(topClaim, local, ownClaim) : local.isGone(topClaim.section)) {
-    return decideForLostHolder(view, topClaim, local)
-  }
+  if (isHolderLost(topClaim, local, ownClaim)) return decideForLostHolder(view, topClaim, local)
   return ownClaim === undefined ? undefined : decideWhenOutranked(view, topClaim, ownClaim, local)
 }
 
@@ -224,6 +221,10 @@ const hasNoSuccessor = (
   mode === "released" &&
   (successor === undefined || isGone(successor) || (successor === self && ownClaim === undefined))
 
+/** Whether the node of this claim is dead, or has released the name without a successor that resumes the process. */
+const isHolderLost = (held: Held, local: LocalState, ownClaim: Claim | undefined): boolean =>
+  held.claim.mode === "released" ? hasNoSuccessor(held, local, ownClaim) : local.isGone(held.section)
+
 const handoffSourceClaim = ({ claims }: NameView, { handoffSourceSection }: LocalState): Claim | undefined =>
   claims.find(({ section }) => section === handoffSourceSection)?.claim
 
@@ -260,18 +261,66 @@ const includesPreparedState = ({ claim }: Held, { handoffSourceSection }: LocalS
   claim.merged.some((id) => sectionOfClaim(id) === handoffSourceSection && epochOfClaim(id) >= prepared.epoch)
 
 /**
- * Whether the instance that this node has prepared for a handoff may serve, because the source node has released the
- * name to this node or is dead. If the source's claim is unknown, neither is proved.
+ * Decides what to do with an instance that this node has prepared for a handoff. The instance serves only if its source
+ * has released the name to this node. Otherwise the source may have resumed the process, and the prepared state may be
+ * old. If that source is lost, this node therefore fails the process over, while all other nodes wait for it.
  */
-const mayGoLive = (view: NameView, local: LocalState, prepared: Claim): boolean => {
-  const { isGone, handoffSourceSection, self } = local
-  if (isHandoffWithdrawn(view, local, prepared)) return false
-  if (handoffSourceSection === undefined || isGone(handoffSourceSection)) return true
+const decideAsTarget = (view: NameView, topClaim: Held, prepared: Claim, local: LocalState): Decision | undefined => {
+  const { handoffSourceSection, isGone, self } = local
   const source = handoffSourceClaim(view, local)
-  if (source === undefined) return false
-  if (source.mode === "released") return source.successor === undefined || source.successor === self
-  return isServing({ section: handoffSourceSection, claim: source }) && source.epoch > prepared.epoch &&
-    source.continuity > prepared.continuity
+  const isSourceGone = handoffSourceSection === undefined || isGone(handoffSourceSection)
+  const isWithdrawn = isHandoffWithdrawn(view, local, prepared)
+  // A living source serves again, or has retained the state that it handed off to another node. No node may wait for
+  // the prepared instance then, even if other nodes have died.
+  if (isWithdrawn && !isSourceGone) return { _tag: "Close" }
+  const isTopLost = isHolderLost(topClaim, local, prepared)
+  const living = view.claims.filter(({ claim, section }) => claim.mode !== "released" && !isGone(section))
+  // The name of a lost holder goes to a surviving instance, or else to the first of the prepared instances.
+  if (isTopLost && (living.find(isServing) ?? living[0])?.section !== self) return undefined
+  const servesElsewhere = !isTopLost && isServing(topClaim)
+  const next = { epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
+  if (!isWithdrawn && source?.mode === "released" && source.successor === self) {
+    return topClaim.section === self || servesElsewhere ? { _tag: "GoLive" } : { _tag: "Renew", ...next }
+  }
+  const isAbandoned = isSourceGone || (source?.mode === "released" && source.successor === undefined)
+  if (isAbandoned && local.hasLastWrites?.() === false) return undefined
+  if (servesElsewhere && isWithdrawn) return { _tag: "Close" }
+  if (servesElsewhere) return decideBesideServingInstance(topClaim, prepared, source, isAbandoned, local)
+  // Waiting for a living source is safe, because it eventually releases the name, takes a higher epoch, or dies.
+  if (!isAbandoned) return undefined
+  // A single instance that serves below this claim raises its own claim, but two such instances wait for this one.
+  const [serving, ...othersServing] = living.filter(isServing)
+  if (serving !== undefined) {
+    return othersServing.length === 0 ? undefined : decideBesideServingInstance(serving, prepared, source, true, local)
+  }
+  const hasPrecedence = ({ section }: Held): boolean =>
+    section !== self && (section === topClaim.section || section === source?.successor)
+  return living.some(hasPrecedence) ? undefined : { _tag: "TakeOver", ...next, from: prepared, isWithdrawn }
+}
+
+/**
+ * Decides what to do with a prepared instance that the source has not released the name to, while another instance
+ * serves. That instance descends from the prepared state, unless it has begun another lineage because it
+ * took the state for lost. In that case the prepared instance may have the only state, and enters a conflict with it.
+ */
+const decideBesideServingInstance = (
+  serving: Held,
+  prepared: Claim,
+  source: Claim | undefined,
+  isAbandoned: boolean,
+  { handoffSourceSection, isStrict, self }: LocalState
+): Decision | undefined => {
+  const isSuperseded = supersedes(serving, { section: self, claim: prepared })
+  const { continuity } = serving.claim
+  const conflict = { _tag: isStrict === true ? "Close" : "GoLive" } as const
+  if (isAbandoned) return isSuperseded && continuity === prepared.continuity ? { _tag: "Close" } : conflict
+  if (source !== undefined) {
+    // The source's release of the name may still be in flight, unless the source has started the process again.
+    const hasRestarted = isServing({ section: handoffSourceSection!, claim: source }) && source.epoch > prepared.epoch
+    return hasRestarted ? conflict : undefined
+  }
+  if (!isSuperseded) return undefined
+  return continuity > prepared.continuity ? conflict : { _tag: "Close", isPresumed: true }
 }
 
 /**
@@ -293,15 +342,10 @@ const decideForLostHolder = (view: NameView, topClaim: Held, local: LocalState):
     if (survivor.section !== self) return declineDecision
     return running !== "no" ? { _tag: "Renew", epoch, registrations } : undefined
   }
-  const prepared = view.claims.find((held) => held.claim.mode === "prepared" && !isGone(held.section))
-  if (prepared !== undefined) {
-    if (prepared.section !== self || running !== "prepared") return undefined
-    // If the source node withdrew its handoff and has died since, this node serves its prepared instance anyway. The
-    // prepared state is older than the lost state, but better than no state.
-    const isStale = isHandoffWithdrawn(view, local, prepared.claim)
-    if (isStale && isGone(local.handoffSourceSection!)) return { _tag: "Renew", epoch, registrations, isStale }
-    return mayGoLive(view, local, prepared.claim) ? { _tag: "Renew", epoch, registrations } : undefined
-  }
+  // A node with a prepared instance fails the process over itself, since that instance may have the only state.
+  const isPreparedElsewhere = ({ claim, section }: Held): boolean =>
+    claim.mode === "prepared" && section !== self && !isGone(section)
+  if (view.claims.some(isPreparedElsewhere)) return undefined
   if (!isHome()) return declineDecision
   const from = view.claims.find(({ claim }) => claim.spec !== undefined)
   if (from === undefined || topClaim.claim.mode === "adopted") {
@@ -314,7 +358,6 @@ const decideForLostHolder = (view: NameView, topClaim: Held, local: LocalState):
 const decideAsHolder = (view: NameView, topClaim: Held, local: LocalState): Decision | undefined => {
   const { isGone, running, self } = local
   const epoch = view.highestEpoch + 1
-  if (running === "prepared") return mayGoLive(view, local, topClaim.claim) ? { _tag: "GoLive" } : undefined
   if (running === "frozen") return { _tag: "Resume", epoch }
   const deadClaims = view.claims.filter(({ section }) => section !== self && isGone(section))
   // This check runs for thousands of names when a node dies, and dead instances rarely add registrations, so the union
@@ -380,23 +423,6 @@ const decideWhenOutranked = (
   const held = { section: self, claim: ownClaim }
   const supersedesOwn = (other: Held): boolean =>
     other.section !== self && !isGone(other.section) && supersedes(other, held)
-  if (running === "prepared") {
-    // An obsolete prepared instance is closed only once another instance serves. If the handoff's source node is dead,
-    // this instance may have all that is left of the state.
-    if (isHandoffWithdrawn(view, local, ownClaim)) return isServing(topClaim) ? { _tag: "Close" } : undefined
-    // A prepared instance that may serve does so, and then takes part in conflict resolution like any other instance.
-    // If the handoff's source node is dead, this instance may have the only state.
-    if (mayGoLive(view, local, ownClaim)) {
-      if (isServing(topClaim)) return { _tag: "GoLive" }
-      return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
-    }
-    // This node waits as long as it has the claim of the handoff's source node, because the source's release of the
-    // name may still be in flight. Waiting is safe, because the source eventually releases the name, takes a higher
-    // epoch, or dies.
-    const by = view.claims.find((other) => isServing(other) && supersedesOwn(other))
-    if (by === undefined || handoffSourceClaim(view, local) !== undefined) return undefined
-    return by.claim.continuity > ownClaim.continuity ? { _tag: "GoLive" } : { _tag: "Close", isPresumed: true }
-  }
   // This node keeps its released claim while the successor's instance is still prepared, because the successor may not
   // have learned yet that it may serve.
   const successor = view.claims.find(({ section }) => section === ownClaim.successor)

@@ -24,5 +24,4 @@ export interface InspectedParts
   readonly takeovers: Takeovers
   readonly recorder: MetricsRecorder
   readonly processReports: ProcessReportCollector
-  readonly readiness: { readonly isReady: boolean }
 }

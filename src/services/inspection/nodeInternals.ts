@@ -148,7 +148,7 @@ export const inspectedMembership: Effect.Effect<Membership, never, Membership> =
 })
 
 export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
-  const { core, durable, readiness, recorder } = engine
+  const { core, durable, recorder } = engine
   const { shutdownLosses, parts: { directory, dispatch, members, memory, processes, timings } } = core
   return {
     outside: () => members.outside?.(),
@@ -162,7 +162,7 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
     projections: engine.projections,
     correct: makeCorrect(engine),
     memoryFull: () => memory.usageRatio(),
-    isReady: () => readiness.isReady,
+    isReady: () => core.readiness.isReady,
     whyFailing: () => core.badDeployDetector.whyFailing,
     obstacles: () => obstaclesOf(engine),
     setObstacles: (found) => void (core.reports.obstacles = found),

@@ -2,10 +2,12 @@
  * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds.
  */
 import { Effect, Schedule } from "effect"
+import { stayingMembers } from "../../membership/memberViews.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { MemberRecord } from "../../protocol/rules/members.ts"
 import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { awaitsFailover } from "./formerHolders.ts"
@@ -24,11 +26,11 @@ const CONCURRENCY = 16
  */
 export const awaitReplicaHandoff = Effect.fnUntraced(
   function* (core: Core, table: SnapshotTable): Effect.fn.Return<void> {
-    const untilMs = core.parts.nowMs() + TIMEOUT_MS
+    const sinceMs = core.parts.nowMs()
     const goneBefore = new Set(remoteHolders(core, table).filter((holder) => core.parts.directory.isGone(holder)))
     // The shutdown's time limit may end the wait, so the snapshots that already have no instance go first.
     yield* handOverSnapshotsWithoutInstance(core, table)
-    while (core.parts.nowMs() < untilMs && isStillListedAsReplica(core, table)) yield* Effect.sleep(POLL_MS)
+    yield* awaitReplacement(core, table, sinceMs)
     // A holder may have crashed before it has listed its replicas, so all holders are asked.
     const holders = remoteHolders(core, table).filter((holder) => !goneBefore.has(holder))
     const sent = new Set<Snapshot>()
@@ -40,6 +42,22 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
     yield* Effect.forEach(holders, handOverIfGone, { concurrency: "unbounded" })
   }
 )
+
+/**
+ * Waits until no claim lists this node as a replica. A responsive holder needs less than `TIMEOUT_MS` for that, unless its
+ * process is busy. While a member is silent, the wait continues until the backstop, except with a store.
+ */
+const awaitReplacement = Effect.fnUntraced(function* (core: Core, table: SnapshotTable, sinceMs: number) {
+  const { hasSnapshotStore, members, nowMs, requests } = core.parts
+  const isSilent = ({ id }: MemberRecord) => Effect.isFailure(requests.ask(id, Method.silence, [], PROBE_MS))
+  for (let untilMs = sinceMs + TIMEOUT_MS; isStillListedAsReplica(core, table); yield* Effect.sleep(POLL_MS)) {
+    if (nowMs() < untilMs) continue
+    if (hasSnapshotStore || nowMs() >= sinceMs + members.backstopMs) return
+    const silences = yield* Effect.forEach(stayingMembers(members), isSilent, { concurrency: "unbounded" })
+    if (!silences.includes(true)) return
+    untilMs = nowMs() + TIMEOUT_MS
+  }
+})
 
 /**
  * Sends to another node the snapshots of processes that wait for their failover, or for a node that can decode their

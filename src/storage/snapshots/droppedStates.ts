@@ -27,8 +27,13 @@ const reportDroppedState = (
   dropped: InstanceIdentity
 ): void => {
   const { name, sworm } = process
-  const detail = `it ran twice: the state from "${nodeOf(surviving.section)}" is kept, and replaces the state from ` +
-    `"${nodeOf(dropped.section)}". A resolveConflict can keep both`
+  const [kept, replaced] = [nodeOf(surviving.section), nodeOf(dropped.section)]
+  const outcome = `the state from "${kept}" is kept, and replaces the state from "${replaced}"`
+  const loss = `Any changes that only "${replaced}" has acknowledged are lost`
+  // A strict backend never runs two instances, so there the other state comes from a replica that was unreachable.
+  const detail = core.parts.authority === undefined
+    ? `it ran twice: ${outcome}. ${loss}. A resolveConflict can keep both`
+    : `a failover could not reach its latest snapshot: ${outcome}. ${loss}. A shared database prevents that`
   core.reports.emit({
     _tag: "StateDropped",
     ref: { sworm, name, node: core.parts.node.id, epoch: surviving.epoch },

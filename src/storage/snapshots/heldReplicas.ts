@@ -11,6 +11,7 @@ import { includesState, isNewer, type Snapshot, SnapshotTable } from "../../prot
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../../protocol/wire/patches.ts"
+import type { Peer } from "../../Transport.ts"
 import { makeRescan } from "../../util/pacing/timeSlicing.ts"
 import { awaitsFailover, hasHolderStopped } from "./formerHolders.ts"
 import { OrphanedSnapshots } from "./orphanedSnapshots.ts"
@@ -46,17 +47,27 @@ export class HeldReplicas {
     this.#orphaned = new OrphanedSnapshots(core, table)
     this.look = makeRescan(() => this.table.names(), (name) => this.#checkName(...name), core.parts.fork)
     const { requests } = core.parts
-    requests.answer(
-      Method.keep,
-      ({ name, snapshot, sworm }, from) =>
-        Effect.sync(() => this.#onSnapshot(sworm, name, snapshot, sectionId(from.id, from.boot) !== snapshot.holder))
-    )
+    requests.answer(Method.keep, (body, from) => this.#onKeep(body, from))
     requests.answer(Method.spare, (body) => Effect.sync(() => this.#onSpare(body)))
     requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
     requests.answer(Method.patchParts, (body) => Effect.sync(() => this.#onPatch(body)))
     requests.answer(
       Method.recall,
       ({ epoch, name, sworm }) => Effect.sync(() => this.table.promise(keyOf(sworm, name), epoch))
+    )
+  }
+
+  /**
+   * Without a store, a new node becomes a replica only once all members know it, since the next holder asks only the
+   * nodes that it knows. The request fails until then, so that the sender selects another replica.
+   */
+  #onKeep({ name, snapshot, sworm }: BodyOf<typeof Method.keep>, from: Peer): Effect.Effect<ReplicaReply> {
+    const isFromReplica = sectionId(from.id, from.boot) !== snapshot.holder
+    const hold = Effect.sync(() => this.#onSnapshot(sworm, name, snapshot, isFromReplica))
+    if (isFromReplica || this.#core.parts.hasSnapshotStore) return hold
+    return Effect.flatMapEager(
+      this.#core.readiness.mayTakeState(sworm, from.id),
+      (mayTake) => mayTake ? hold : Effect.die("not all members know this node yet")
     )
   }
 

@@ -2,6 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Clock, Effect, Latch } from "effect"
 import { TestClock } from "effect/testing"
 import { join } from "../../../adapters/gossip/joining/join.ts"
+import { PeerSearch } from "../../../adapters/gossip/joining/peerSearch.ts"
 import { engineOptions, type GossipOptions, resolveGossip } from "../../../adapters/gossip/Options.ts"
 import { logged } from "../../support/logged.ts"
 import { stub } from "../../support/stubs.ts"
@@ -12,10 +13,15 @@ interface Situation extends GossipOptions {
   readonly others?: ReadonlyArray<string>
   readonly dialMs?: number
   readonly isWithdrawn?: boolean
+  /** The addresses whose dials time out. */
+  readonly silent?: Array<string>
+  /** The connected peers that have sent no member list. */
+  readonly unlisted?: ReadonlyArray<string>
 }
 
 /** Lets the node "m" join, and records when it does what. */
-const start = Effect.fnUntraced(function* ({ dialMs = 0, isWithdrawn = false, others = [], ...options }: Situation) {
+const start = Effect.fnUntraced(function* (situation: Situation) {
+  const { dialMs = 0, isWithdrawn = false, others = [], silent = [], unlisted = [], ...userOptions } = situation
   const clock = yield* Clock.Clock
   const nowMs = () => clock.currentTimeMillisUnsafe()
   const ids = ["m", ...others]
@@ -27,7 +33,9 @@ const start = Effect.fnUntraced(function* ({ dialMs = 0, isWithdrawn = false, ot
     isWithdrawn: () => isWithdrawn,
     withdrawnAsDuplicate: Effect.never,
     discoveryChanged: Effect.andThen(discovery.await, discovery.close),
-    dial: Effect.suspend(() => (seen.dialsMs.push(nowMs()), dialMs === 0 ? Effect.void : Effect.sleep(dialMs))),
+    dial: Effect.suspend(() => (seen.dialsMs.push(nowMs()), dialMs === 0 ? Effect.void : Effect.sleep(dialMs))).pipe(
+      Effect.map(() => [...silent])
+    ),
     announce: () => seen.syncedMs = nowMs()
   }
   const replication = {
@@ -37,9 +45,11 @@ const start = Effect.fnUntraced(function* ({ dialMs = 0, isWithdrawn = false, ot
     caughtUp: () => replication.synced = true,
     catchUpWith: (id: string) => seen.requests.push(`${id} at ${nowMs()}`)
   }
-  const { effect, lines } = logged(join(stub(members), stub(replication), resolveGossip(options, stub({}))))
+  const options = resolveGossip(userOptions, stub({}))
+  const search = new PeerSearch({ options, nowMs, unlistedPeers: () => unlisted })
+  const { effect, lines } = logged(join(stub(members), stub(replication), options, search))
   yield* forkNow(effect)
-  return { discovery, ids, lines, replication, seen }
+  return { discovery, ids, lines, replication, search, seen }
 })
 
 it.effect.each<[string, Situation, number]>([
@@ -57,6 +67,44 @@ it.effect.each<[string, Situation, number]>([
     const { seen } = yield* start(situation)
     yield* TestClock.adjust(400)
     expect(seen.syncedMs).toBe(expectedMs)
+  }))
+
+it.effect.each<[string, Situation, number]>([
+  ["a silent address", { silent: ["b:1"] }, 4200],
+  ["a silent address and the preset wan", { silent: ["b:1"], preset: "wan" }, 12_200],
+  ["a peer that has sent no member list", { unlisted: ["b"] }, 4200],
+  ["a silent address and a formDelay", { silent: ["b:1"], formDelay: 200 }, 200],
+  ["a silent address and as many nodes as expected", { silent: ["b:1"], expect: 2, others: ["x"] }, 200]
+])(
+  "a node with %s forms a cluster after the backstop, or as its options say",
+  ([, situation, expectedMs]) =>
+    Effect.gen(function* () {
+      const { lines, seen } = yield* start(situation)
+      yield* TestClock.adjust(13_000)
+      expect(seen.syncedMs).toBeCloseTo(expectedMs, -2)
+      expect(lines.some((line) => line.includes("although it has no answer from b"))).toBe(expectedMs > 200)
+    })
+)
+
+it.effect("a node holds its operations while an address is silent, and forms a cluster once that address refuses", () =>
+  Effect.gen(function* () {
+    const silent = ["b:1"]
+    const { search, seen } = yield* start({ silent })
+    yield* TestClock.adjust(1500)
+    expect(search.holdsOperations).toBe(true)
+    silent.pop()
+    yield* TestClock.adjust(1000)
+    expect(search.holdsOperations).toBe(false)
+    expect(seen.syncedMs).toBeCloseTo(2200, -2)
+  }))
+
+it.effect("a node that waits for a lower id holds its operations for two backstops at most", () =>
+  Effect.gen(function* () {
+    const { search } = yield* start({ silent: ["b:1"], others: ["a"] })
+    yield* TestClock.adjust(7999)
+    expect(search.holdsOperations).toBe(true)
+    yield* TestClock.adjust(1)
+    expect(search.holdsOperations).toBe(false)
   }))
 
 it.effect("each new node restarts the formDelay, and the cluster's epochs begin at the time of its formation", () =>

@@ -329,8 +329,24 @@ describe("a comparison", () => {
   it("tells only the members that may join through this node that it is synced", () => {
     const { node, sent } = nodeWith(["b", "old", "visitor"], { hooks: { mayJoin: (id) => id !== "old" } })
     node.caughtUp()
-    node.compareWithAll()
+    node.requestVersions(["b", "old"])
     expect(sent).toMatchObject([["b", { synced: true }], ["old", { synced: false }]])
+  })
+
+  it("takes only a digest with the request's number for a response, or any digest of a node of 0.6.0", () => {
+    const { hear, node } = nodeWith(["b", "old"])
+    const request = node.peerVersions.beginRequest()
+    hear("b", digest({}, { keys: 0, requests: { latest: 0, answered: request - 1 } }))
+    expect(node.peerVersions.outstanding(request)).toEqual(["b", "old"])
+    hear("old", digest())
+    hear("b", digest({}, { keys: 0, requests: { latest: 0, answered: request } }))
+    expect(node.peerVersions.outstanding(request)).toEqual([])
+  })
+
+  it("responds to a request with its number", () => {
+    const { hear, sent } = nodeWith(["b"])
+    hear("b", digest({}, { wants: true, keys: 0, requests: { latest: 7, answered: 0 } }))
+    expect(sent).toMatchObject([["b", { wants: false, requests: { latest: 0, answered: 7 } }]])
   })
 
   it("sends four parts of the missing data, and one more for each digest", () => {
@@ -366,10 +382,10 @@ describe("a wait", () => {
     expect([2, 3].map((version) => begin(node.have("1/b", version, "test"))())).toEqual(["Success", "Waiting"])
   })
 
-  it.each([[true, true, "Failure"], [true, false, "Waiting"], [false, true, "Waiting"]])(
-    "for a writer that is gone (%s), and whose last writes are collected (%s), is: %s",
-    (isGone, isSettled, expected) => {
-      const { node } = nodeWith(["c"], { view: { isGone: () => isGone }, hooks: { isSettled: () => isSettled } })
+  it.each([[true, "collected", "Failure"], [true, "pending", "Waiting"], [false, "collected", "Waiting"]] as const)(
+    "for a writer that is gone (%s), and whose last writes are %s, is: %s",
+    (isGone, status, expected) => {
+      const { node } = nodeWith(["c"], { view: { isGone: () => isGone }, hooks: { lastWritesOf: () => status } })
       const outcome = begin(node.have("1/b", 1, "test"))
       node.wake()
       expect(outcome()).toBe(expected)

@@ -9,6 +9,7 @@ const SOURCE = "a"
 const LATE = "b"
 const HOLDER = "c"
 const HANDOFF_MS = 300
+const BACKSTOP_MS = 4000
 
 /** Leaves a prepared copy on a node that gets only the offer, and then the claim of the next holder. Returns its start time. */
 const leavePrepared = async (cluster: EngineCluster<Things>, stage: Stage): Promise<number> => {
@@ -45,11 +46,11 @@ const form = async (options: EngineClusterOptions) => {
 describe("an outdated instance on a move's target node, which lacks the old node's registry entry,", {
   timeout: TIMEOUT_MS
 }, () => {
-  it("closes after `handoffTimeout`, and no sooner", async () => {
+  it("closes at the backstop, although `handoffTimeout` is shorter", async () => {
     const { cluster, hasClosed, stage } = await form({ settings: { handoffTimeout: HANDOFF_MS } })
     const preparedMs = await leavePrepared(cluster, stage)
-    await cluster.until("it closes", hasClosed, 2 * HANDOFF_MS)
-    assert.closeTo(cluster.nowMs - preparedMs, HANDOFF_MS, 20)
+    await cluster.until("it closes", hasClosed, 2 * BACKSTOP_MS)
+    assert.closeTo(cluster.nowMs - preparedMs, BACKSTOP_MS, 20)
     await cluster.heal()
     assert.strictEqual(await cluster.get(LATE, (things) => things.client(Thing, NAME).Get()), 7)
     assert.deepStrictEqual(cluster.running(), [`${NAME} on ${HOLDER}`])

@@ -12,7 +12,7 @@ const begin = Effect.fnUntraced(function* (status: string, others: ReadonlyArray
   const self = { id: "a", status, synced: true }
   const view = { hash: 0, active: [] as Array<unknown>, present: others.map((status) => ({ status })) }
   const core = stub<Core>({
-    initialSync: { hasSynced: true },
+    initialSync: { hasSynced: true, hold: () => undefined },
     closingProcesses: { closingNodeOf: () => undefined, whyNotFree: () => undefined },
     parts: {
       ...yield* timeParts,

@@ -14,7 +14,14 @@ it.effect("an instance times out once, counted from its preparation, and is over
     })
     const timedOut: Array<number> = []
     const timeouts = new IncomingMoveTimeouts(
-      stub({ parts: { ...time, options: { handoffTimeoutMs: 1000 }, processes: { get: () => process } } }),
+      stub({
+        parts: {
+          ...time,
+          members: { backstopMs: 1000 },
+          options: { handoffTimeoutMs: 300 },
+          processes: { get: () => process }
+        }
+      }),
       stub({}),
       () => timedOut.push(time.nowMs())
     )

@@ -16,7 +16,7 @@ it.effect("a settled dead node is searched in batches, and once more if the memb
         directory: { slot: (_: string, name: string) => name },
         members: { isGone: (section: string) => section !== "alive" },
         sections: {
-          isSettled: (section: string) => section !== "unsettled",
+          lastWritesOf: (section: string) => section === "unsettled" ? "pending" : "collected",
           replica: { coldKeys, sections: () => ["alive", "unsettled", "dead"] }
         }
       }

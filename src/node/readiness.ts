@@ -1,31 +1,45 @@
 /**
  * Decides whether this node is ready. A node is ready when it has caught up with the cluster, and every live member
  * knows the node and the sworms that it hosts. Any node that stops after that can hand its processes over to this node.
+ *
+ * On gossip, a member that doesn't know this node would not ask it in a failover. Until it is ready, the node therefore
+ * takes no snapshots and no rebalanced processes.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { stayingMembers } from "../handoff/gracefulLeave.ts"
-import type { Causality } from "../membership/backend.ts"
-import { sectionOf } from "../membership/memberViews.ts"
-import type { Core } from "../node/core.ts"
-import { QUICK_REQUEST_TIMEOUT_MS } from "../node/retries.ts"
+import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
+import { Method } from "../messaging/requests/table.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { lifeOf, type MemberRecord } from "../protocol/rules/members.ts"
-import { Method } from "../messaging/requests/table.ts"
+import type { InitialSync } from "../membership/initialSync.ts"
 import { warn } from "../util/log.ts"
-
-/** A node waits at most this many steps of `WAIT_STEP_MS` for an unresponsive member, and then counts as ready. */
-const WAIT_STEPS = 20
-/** The length of one step of the wait for an unresponsive member. */
-const WAIT_STEP_MS = 100
-const RETRY_MS = 50
+import type { CoreParts } from "./coreParts.ts"
+import type { Hosts } from "./placement/hosts.ts"
 
 /**
- * The time limit consists of many short sleeps. If the event loop is blocked for a while, only one sleep elapses, so
- * the responses that have arrived meanwhile are still processed in time.
+ * A node waits at least this long for an unresponsive member. That suffices on a strict backend, where the member reads
+ * the announcement from the store before it acts. On gossip, the node waits until the backstop.
  */
-const timeLimit: Effect.Effect<void> = Effect.asVoid(
-  Effect.repeat(Effect.sleep(WAIT_STEP_MS), { times: WAIT_STEPS - 1 })
-)
+const MIN_WAIT_MS = 2000
+/** The length of one step of the wait for an unresponsive member. */
+const WAIT_STEP_MS = 100
+const REQUEST_TIMEOUT_MS = 3000
+const RETRY_MS = 50
+/** A snapshot or an offer waits for an announcement that is younger than this, since one round trip usually ends it. */
+const HOLD_MS = 250
+
+/**
+ * A time limit consists of many short sleeps. If the event loop is blocked for a while, only one sleep elapses, so the
+ * responses that have arrived meanwhile are still processed in time.
+ */
+const timeLimit = (limitMs: number): Effect.Effect<void> =>
+  Effect.asVoid(Effect.repeat(Effect.sleep(WAIT_STEP_MS), { times: Math.ceil(limitMs / WAIT_STEP_MS) - 1 }))
+
+/** The parts of `Core` that readiness uses. */
+export interface ReadinessCore {
+  readonly parts: CoreParts
+  readonly initialSync: InitialSync
+  readonly hosts: Hosts
+}
 
 /** Identifies the announcement of this node that all members have received. */
 interface ConfirmedAnnouncement {
@@ -45,26 +59,43 @@ interface ConfirmedAnnouncement {
 
 /** Announces this node and its sworms to all members, and reports when they have confirmed the announcement. */
 export class Readiness {
-  readonly #core: Core
-  readonly #causality: Causality | undefined
+  readonly #core: ReadinessCore
   /** The first version of this node's registry section that lists all sworms that the node hosts. */
   #hostingVersion = 0
+  /** For each sworm, the version of this node's registry section that lists it. */
+  readonly #hostings = new Map<string, number>()
   #confirmedAnnouncement: ConfirmedAnnouncement | undefined
   #pendingAnnouncement: Deferred.Deferred<void> | undefined
+  /** When this node last began to send an announcement to the members. */
+  #announcedMs = -Infinity
   #isReadinessRequested = false
 
-  constructor(core: Core, causality: Causality | undefined) {
+  constructor(core: ReadinessCore) {
     this.#core = core
-    this.#causality = causality
   }
 
   /**
    * Records that this node hosts another sworm. `version` is the version of the node's registry section that lists the
    * sworm.
    */
-  noteHosting(version: number): void {
+  noteHosting(sworm: string, version: number): void {
     this.#hostingVersion = version
-    if (this.#isReadinessRequested) this.#startAnnouncing()
+    this.#hostings.set(sworm, version)
+    if (this.#isReadinessRequested || this.#core.parts.authority === undefined) this.#startAnnouncing()
+  }
+
+  /**
+   * Whether this node may take a state of the sworm from the node `from`, because all members know this node as a host.
+   * A node that has stopped hosting the sworm may hand its states over earlier, since it can't keep them.
+   */
+  mayTakeState(sworm: string, from: string): Effect.Effect<boolean> {
+    const { hosts, parts: { authority, nowMs } } = this.#core
+    const isConfirmed = (): boolean => this.#isConfirmed(this.#hostings.get(sworm) ?? 0)
+    if (authority !== undefined || isConfirmed() || hosts.at(sworm, from) === undefined) return Exit.succeed(true)
+    const announcement = this.#startAnnouncing()
+    const holdMs = this.#core.initialSync.hasSynced ? this.#announcedMs + HOLD_MS - nowMs() : HOLD_MS
+    if (holdMs <= 0) return Exit.succeed(isConfirmed())
+    return Effect.map(Effect.timeoutOption(Deferred.await(announcement), holdMs), isConfirmed)
   }
 
   /** Whether this node is ready. If it isn't, reading this property starts the announcement. */
@@ -79,11 +110,16 @@ export class Readiness {
   )
 
   get #isReady(): boolean {
+    return this.#isConfirmed(this.#hostingVersion)
+  }
+
+  /** Whether the members have confirmed this node, and its registry section up to this version. */
+  #isConfirmed(version: number): boolean {
     const self = this.#core.parts.members.self()
     // A visitor announces nothing, because it hosts no sworm and members would reject its requests.
     if (!self.synced || this.#core.parts.isVisitor) return self.synced
     const announcement = this.#confirmedAnnouncement
-    return announcement !== undefined && announcement.version >= this.#hostingVersion &&
+    return announcement !== undefined && announcement.version >= version &&
       announcement.life === lifeOf(self) &&
       announcement.section === this.#core.parts.node.section
   }
@@ -109,7 +145,8 @@ export class Readiness {
   })
 
   readonly #announceToAll = Effect.gen({ self: this }, function* () {
-    const { members, node: { section }, sections } = this.#core.parts
+    const { authority, causality, members, node: { section }, nowMs, sections } = this.#core.parts
+    this.#announcedMs = nowMs()
     const announcement: ConfirmedAnnouncement = {
       version: sections.replica.version(section),
       life: lifeOf(members.self()),
@@ -121,7 +158,7 @@ export class Readiness {
       Effect.map(this.#awaitConfirmation(member, announcement.version), () => unresponsiveIds.delete(member.id))
     /** Sends a request to every member, including members that join meanwhile. */
     const awaitAllMembers: Effect.Effect<void> = Effect.suspend(() => {
-      const newMembers = stayingMembers(this.#core).filter((member) => !contactedSections.has(sectionOf(member)))
+      const newMembers = stayingMembers(members).filter((member) => !contactedSections.has(sectionOf(member)))
       if (newMembers.length === 0) return Effect.void
       for (const member of newMembers) {
         contactedSections.add(sectionOf(member))
@@ -132,8 +169,9 @@ export class Readiness {
         awaitAllMembers
       )
     })
-    yield* Effect.raceFirst(this.#causality?.announced ?? Effect.void, timeLimit)
-    yield* Effect.raceFirst(awaitAllMembers, timeLimit)
+    yield* Effect.raceFirst(causality?.announced ?? Effect.void, timeLimit(MIN_WAIT_MS))
+    const limitMs = Math.max(MIN_WAIT_MS, authority === undefined ? members.backstopMs : 0)
+    yield* Effect.raceFirst(awaitAllMembers, timeLimit(limitMs))
     this.#confirmedAnnouncement = announcement
     if (unresponsiveIds.size === 0) return
     const quotedIds = [...unresponsiveIds].map((id) => `"${id}"`).join(", ")
@@ -146,12 +184,13 @@ export class Readiness {
    * that this node is synced, so the response confirms that announcement too.
    */
   #awaitConfirmation(member: MemberRecord, version: number): Effect.Effect<void> {
-    const { node, requests } = this.#core.parts
+    const { members, node, requests } = this.#core.parts
     const section = sectionOf(member)
-    return Effect.gen({ self: this }, function* () {
-      while (stayingMembers(this.#core).some((other) => sectionOf(other) === section)) {
+    const isStaying = (): boolean => stayingMembers(members).some((other) => sectionOf(other) === section)
+    return Effect.gen(function* () {
+      while (isStaying()) {
         const body = { name: "", section: node.section, version }
-        const response = yield* Effect.result(requests.ask(member.id, Method.ended, body, QUICK_REQUEST_TIMEOUT_MS))
+        const response = yield* Effect.result(requests.ask(member.id, Method.ended, body, REQUEST_TIMEOUT_MS))
         // A request whose handler has died also counts as a confirmation, since the member must have read everything
         // that was sent before the request.
         if (response._tag === "Success" || response.failure.reason === "Died") return
