@@ -30,3 +30,14 @@ export class SourceError extends SourceErrorBase {
     return `${this.source} cannot list the nodes: ${this.detail}`
   }
 }
+
+/**
+ * The name or the file that a source reads doesn't exist. Unlike other failures, that is an answer: a starting node
+ * concludes that the source has no peers.
+ */
+export const absentSource = (source: string, detail: string): SourceError =>
+  Object.defineProperty(new SourceError({ source, detail }), ABSENT, { value: true })
+
+export const isAbsentSource = (error: unknown): boolean => error instanceof SourceError && ABSENT in error
+
+const ABSENT = Symbol.for("sworm/SourceError/absent")

@@ -7,7 +7,7 @@ import { TransportError } from "../../src/SwormError.ts"
 import { peersOfEnvironment } from "../../src/util/environment.ts"
 import { warn } from "../../src/util/log.ts"
 import { formatAddress, parseAddress } from "../websocket/address.ts"
-import { type Source, SourceError } from "./Source.ts"
+import { absentSource, type Source, SourceError } from "./Source.ts"
 
 /** An invalid entry and its line. */
 export interface InvalidEntry {
@@ -104,7 +104,7 @@ export const file = (path: string): Source => {
   const read = makeListReader(name)
   const bytes = Effect.tryPromise({
     try: () => readFile(path),
-    catch: (error) => new SourceError({ source: name, detail: reasonOf(error) })
+    catch: (error) => toSourceError(name, error)
   })
   const text = Effect.flatMap(
     bytes,
@@ -129,9 +129,9 @@ export const file = (path: string): Source => {
   }
 }
 
-const reasonOf = (error: unknown): string => {
+const toSourceError = (source: string, error: unknown): SourceError => {
   const { code, message } = error as NodeJS.ErrnoException
-  if (code === "ENOENT") return "there is no such file"
-  if (code === "EACCES") return "this program may not read it"
-  return code === "EISDIR" ? "it is a folder" : message
+  if (code === "ENOENT") return absentSource(source, "there is no such file")
+  if (code === "EACCES") return new SourceError({ source, detail: "this program may not read it" })
+  return new SourceError({ source, detail: code === "EISDIR" ? "it is a folder" : message })
 }

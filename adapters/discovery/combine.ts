@@ -4,7 +4,7 @@ import type { Discovery } from "../../src/Discovery.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { backOffMs } from "../../src/util/time/backOff.ts"
-import { type Source, SourceError } from "./Source.ts"
+import { isAbsentSource, type Source, SourceError } from "./Source.ts"
 
 /** The timeout of one lookup of a source's addresses. */
 const LOOKUP_TIMEOUT_MS = 5000
@@ -18,6 +18,8 @@ export type Needs<Maker> = Maker extends Effect.Effect<Source, never, infer R> ?
 interface SourceState {
   addresses: ReadonlyArray<string>
   failure: string | undefined
+  /** Whether the latest lookup gave an answer. An absent name or file is an answer, although it is logged as a failure. */
+  hasAnswered: boolean
 }
 
 /**
@@ -41,7 +43,7 @@ export const from = <const Makers extends ReadonlyArray<Source | Effect.Effect<S
       )
     }
     const states = new Map(
-      sources.map((source): [Source, SourceState] => [source, { addresses: [], failure: undefined }])
+      sources.map((source): [Source, SourceState] => [source, { addresses: [], failure: undefined, hasAnswered: true }])
     )
     const changeLatch = Latch.makeUnsafe(false)
     for (const [{ name, news }, state] of states) {
@@ -51,7 +53,8 @@ export const from = <const Makers extends ReadonlyArray<Source | Effect.Effect<S
       Effect.forEach(states, ([source, state]) => lookUpSource(source, state), { concurrency: "unbounded" }),
       (addressLists) => [...new Set(addressLists.flat())]
     )
-    return { addresses, changed: Effect.andThen(changeLatch.await, changeLatch.close) }
+    const hasFailed = (): boolean => [...states.values()].some(({ hasAnswered }) => !hasAnswered)
+    return { addresses, hasFailed, changed: Effect.andThen(changeLatch.await, changeLatch.close) }
   })
 
 const lookUpSource = (source: Source, state: SourceState): Effect.Effect<ReadonlyArray<string>> => {
@@ -61,6 +64,7 @@ const lookUpSource = (source: Source, state: SourceState): Effect.Effect<Readonl
     orElse: () => Effect.fail(timeoutError)
   })
   return Effect.flatMap(Effect.exit(timedLookup), (exit) => {
+    state.hasAnswered = Exit.isSuccess(exit) || isAbsentSource(Cause.squash(exit.cause))
     if (Exit.isSuccess(exit)) {
       const hasRecovered = state.failure !== undefined
       state.failure = undefined

@@ -6,7 +6,7 @@ import * as Known from "../../src/util/options/knownOptions.ts"
 import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { checkedPort } from "./port.ts"
-import { type Source, SourceError } from "./Source.ts"
+import { absentSource, type Source, SourceError } from "./Source.ts"
 
 /** The options of `Discover.dns`. */
 export interface DnsOptions {
@@ -35,7 +35,7 @@ const query = <A>(
     return Effect.onInterrupt(
       Effect.tryPromise({
         try: () => run(resolver),
-        catch: (error) => new SourceError({ source: name, detail: reasonOf(error) })
+        catch: (error) => toSourceError(name, error)
       }),
       () => Effect.sync(() => resolver.cancel())
     )
@@ -103,12 +103,10 @@ export const dns = (host: string, options: DnsOptions = {}): Source => {
     look: Effect.flatMap(
       addressesOf(name, host, options),
       (addresses) =>
-        addresses.length === 0
-          ? Effect.fail(new SourceError({ source: name, detail: "it has no addresses" }))
-          : Effect.map(
-            port,
-            (port = DEFAULT_PORT) => addresses.map((address) => formatAddress({ host: address, port }))
-          )
+        addresses.length === 0 ? Effect.fail(absentSource(name, "it has no addresses")) : Effect.map(
+          port,
+          (port = DEFAULT_PORT) => addresses.map((address) => formatAddress({ host: address, port }))
+        )
     )
   }
 }
@@ -169,7 +167,7 @@ export const host = (name: string, options: Pick<DnsOptions, "port"> = {}): Sour
       Effect.tryPromise({
         try: async () =>
           (await lookup(name, { all: true })).map(({ address }) => formatAddress({ host: address, port })),
-        catch: (error) => new SourceError({ source, detail: reasonOf(error) })
+        catch: (error) => toSourceError(source, error)
       }))
   }
 }
@@ -184,7 +182,8 @@ const reasonByCode: Readonly<Record<string, string>> = {
   EBADNAME: "this is no name"
 }
 
-const reasonOf = (error: unknown): string => {
+const toSourceError = (source: string, error: unknown): SourceError => {
   const { code = "", message } = error as NodeJS.ErrnoException
-  return reasonByCode[code] ?? message
+  const detail = reasonByCode[code] ?? message
+  return noRecordCodes.includes(code) ? absentSource(source, detail) : new SourceError({ source, detail })
 }
