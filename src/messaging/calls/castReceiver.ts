@@ -19,6 +19,7 @@ import { decodeHeaders } from "../transport/decodeHeaders.ts"
 import { CastsAwaitingWake } from "./castsAwaitingWake.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import { trailingFields } from "./headers.ts"
+import type { RecentCasts } from "./recentCasts.ts"
 import type { RoutingParts } from "./routingParts.ts"
 
 /** The interval at which the sequence numbers of idle senders are dropped. */
@@ -26,6 +27,7 @@ const SWEEP_MS = 15_000
 
 export interface CastReceiverParts extends RoutingParts {
   readonly drops: DroppedCasts
+  readonly recentCasts: RecentCasts
   /** Runs an effect in the background, while the node lives. */
   readonly fork: (effect: Effect.Effect<void>) => void
   /** Hands a message to its process. */
@@ -100,12 +102,14 @@ export class CastReceiver {
   /** Sends a cast to the node of its process. Returns `false` if the transport can't send the frame. */
   send(to: string, hops: number, sworm: string, name: string, message: Numbered): boolean {
     const { caller, cast, headers, payload, span, tag, type } = message
-    const { node, transport } = this.#parts
+    const { node, recentCasts, transport } = this.#parts
     const sender = caller === node.section ? null : caller
     const { first, number, series } = cast
     const frame = [CAST, hops, sworm, name, type, tag, payload, sender, series, number, first]
     if (span !== undefined || headers !== undefined) frame.push(...trailingFields(span, headers))
-    return transport.send(to, Channel.call, msgpack.encode(frame), "user")
+    const isQueued = transport.send(to, Channel.call, msgpack.encode(frame), "user")
+    if (isQueued) recentCasts.record(to, sworm, name)
+    return isQueued
   }
 
   /** Delivers a cast in the order of its number. */

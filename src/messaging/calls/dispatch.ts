@@ -36,6 +36,7 @@ import { currentHeaders } from "./headers.ts"
 import { LocalMessages, withLocalMessageChecks } from "./localMessageChecks.ts"
 import type { Locator } from "./locator.ts"
 import { CallReceiver } from "./receiver.ts"
+import { RecentCasts } from "./recentCasts.ts"
 import type { RoutingParts } from "./routingParts.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
@@ -91,7 +92,9 @@ export const make = Effect.fnUntraced(function* (
   const drops = new DroppedCasts(node.id, forkScoped, onDropped)
   yield* Effect.addFinalizer(() => drops.flush)
   const refuse = makeConnectionRejecter(nowMs, forkScoped)
-  const receiver = new CallReceiver({ ...parts, drops, fork: forkScoped, caller, forkStream: fork, warn, refuse })
+  const recentCasts = new RecentCasts({ nowMs, directory, warn: (text) => warn("possibly lost casts", text) })
+  const receiverParts = { ...parts, drops, recentCasts, fork: forkScoped, caller, forkStream: fork, warn, refuse }
+  const receiver = new CallReceiver(receiverParts)
   const { delivery } = receiver
   const connections = new ConnectedNodes(transport, nowMs)
   const castSender: CastSender = new CastSender({
@@ -120,7 +123,10 @@ export const make = Effect.fnUntraced(function* (
       })
   })
 
-  const stopReceiving = transport.receive(Channel.call, receiver.receive)
+  const stopReceiving = transport.receive(Channel.call, (from, body) => {
+    recentCasts.onFrame(from.id)
+    receiver.receive(from, body)
+  })
   // The peers whose connection has ended. Calls to them are retried immediately, but streams continue if a new
   // connection opens soon.
   const disconnectedPeers = new Map<string, Peer>()
@@ -141,6 +147,7 @@ export const make = Effect.fnUntraced(function* (
     },
     down: (peer) => {
       connections.onDown(peer)
+      recentCasts.onConnectionLost(peer.id)
       caller.onNodeLost(peer.id, { _tag: "Lost" })
       views.disconnected(peer.id)
       if (caller.streams.size + delivery.streams.size === 0) return
@@ -151,6 +158,7 @@ export const make = Effect.fnUntraced(function* (
     },
     unreachable: (id) => {
       connections.onUnreachable(id)
+      recentCasts.onConnectionLost(id)
       caller.onNodeLost(id, { _tag: "NotHere" })
       loseStreams(id)
     }
@@ -176,6 +184,7 @@ export const make = Effect.fnUntraced(function* (
       delivery.streams.resend()
       delivery.expire(nowMs())
       castSender.numbers.expire(nowMs())
+      recentCasts.expire(nowMs())
     },
     // The periodic task pauses while this node is alone and runs no calls of other nodes. Without other nodes, nothing
     // can be in flight except the calls that departed nodes have left behind.
