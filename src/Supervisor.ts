@@ -118,6 +118,8 @@ export type SupervisorEvent =
   /**
    * The process starts from its args, because all nodes that have its state are dead or unreachable. If one of those
    * nodes returns, the states are merged. Once all of them have restarted or been evicted, Sworm emits `StateLost`.
+   *
+   * The event also reports a failover that has stopped waiting for a living node that may have a newer state.
    */
   | { readonly _tag: "StateUnreachable"; readonly ref: ProcessRef; readonly detail: string }
   /**

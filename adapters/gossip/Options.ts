@@ -28,7 +28,12 @@ export interface GossipOptions extends EngineOptions {
    * immediately. Default 1.
    */
   readonly expect?: number | "existing" | undefined
-  /** If a node finds no cluster, how long it waits for other nodes before it forms a new cluster. Default 200 ms. */
+  /**
+   * If a node finds no cluster, how long it waits for other nodes before it forms a new cluster. Default 200 ms.
+   *
+   * Without this option and `expect`, the node first waits for peers that time out, or for a discovery that fails:
+   * for 4 seconds with the `"lan"` preset, and 12 with `"wan"`.
+   */
   readonly formDelay?: Duration.Input | undefined
   /**
    * How long a node can be dead before the cluster evicts it and drops its data.
