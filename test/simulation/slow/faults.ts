@@ -221,7 +221,8 @@ export class Faults {
     const ending = cuts.filter((cut) => this.#cuts.delete(cut))
     for (const { from, to } of ending) network.heal(from, to)
     // Healing restores both directions of a link, which another cut may still cover.
-    for (const { from, to } of this.#cuts) if (network.isLinked(from, to)) network.cut(from, to)
+    const reopened = [...this.#cuts].filter(({ from, to }) => network.isLinked(from, to))
+    for (const { from, to } of reopened) network.cut(from, to)
   }
 
   #cutStore(node: string, forMs: number): void {

@@ -59,7 +59,7 @@ export interface Plan {
   readonly seed: number
   readonly setup: Setup
   readonly nodes: ReadonlyArray<string>
-  /** The number of idle lists. Above 256 names, a node merges the registry in several steps. */
+  /** The number of idle lists. A node merges a message of more than 256 names in several steps. */
   readonly idleNames: number
   /** The processor time of each `init` and of each handler. */
   readonly workMs: { readonly init: number; readonly handler: number }
@@ -81,7 +81,7 @@ const CHANGES = [
   "failMove",
   "failMove"
 ] as const
-const CHANGES_WITH_BACKLOG = ["leaveDuringJoin", "leaveDuringJoin", "killDuringDeploy"] as const
+const CHANGES_WITH_BACKLOG = ["leaveDuringJoin", "leaveDuringJoin", "leaveDuringJoin", "killDuringDeploy"] as const
 type Change = typeof CHANGES[number]
 
 class Planner {
@@ -158,7 +158,7 @@ class Planner {
       ? dice.pick(["member", "registry", "registry"] as const)
       : this.#joinMoment()
     if (hasBacklog && dice.chance(0.7)) this.#aim(atMs, at, "target", { kind: "stall", forMs: this.#ms(200, 2000) })
-    this.#aim(atMs, at, dice.pick(["source", "third"] as const), { kind: "leave" })
+    this.#aim(atMs, at, dice.pick(["source", "third", "third"] as const), { kind: "leave" })
   }
 
   #killDuringDeploy(atMs: number): void {
@@ -204,7 +204,7 @@ class Planner {
     }
     this.#addChange(atMs, change, hasBacklog)
     if (!hasJoin) return
-    const coldness = hasBacklog || dice.chance(0.5) ? { turnMs: this.#ms(5, 100) } : {}
+    const coldness = hasBacklog || dice.chance(0.5) ? { turnMs: this.#ms(hasBacklog ? 30 : 5, 100) } : {}
     this.#add(atMs, newNode, { kind: "join", ...coldness, expectsCluster: dice.chance(0.5) })
     this.#members.push(newNode)
   }
@@ -221,18 +221,20 @@ class Planner {
 
 export const planOf = (seed: number, setup: Setup): Plan => {
   const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0x510e)))
-  const nodes = ["a", "b", "c", "d"].slice(0, 3 + dice.below(2))
   // Few seeds have many names, since those seeds cost the most. A strict backend stores each claim separately, which
   // costs even more.
-  const hasBacklog = dice.chance(isStrict(setup) ? 0.06 : 0.3)
-  const idleNames = hasBacklog ? 500 + dice.below(480) : dice.below(12)
+  const hasBacklog = dice.chance(isStrict(setup) ? 0.06 : 0.22)
+  // A backlog needs a node with more than 256 names, which a fourth node would prevent.
+  const nodes = ["a", "b", "c", "d"].slice(0, hasBacklog ? 3 : 3 + dice.below(2))
+  const idleNames = hasBacklog ? 850 + dice.below(115) : dice.below(12)
   const workMs = { init: dice.pick([0, 0.2, 1, 3]), handler: dice.pick([0.1, 1, 5]) }
   const newNodes = ["e", "f"].slice(0, hasBacklog || dice.chance(0.5) ? 1 : 2)
   const planner = new Planner(dice, setup, nodes)
   for (const [round, node] of newNodes.entries()) {
     planner.addRound(FIRST_ROUND_AT_MS + round * ROUND_MS, node, hasBacklog)
   }
-  const maxGapMs = dice.pick([undefined, 6000, 6000, 20_000])
+  // A stalled member delays the join, so most seeds with a backlog have no random stalls.
+  const maxGapMs = dice.pick(hasBacklog ? [undefined, undefined, undefined, 6000] : [undefined, 6000, 6000, 20_000])
   if (maxGapMs !== undefined) {
     for (const node of [...nodes, ...newNodes]) planner.addStalls(node, newNodes.length * ROUND_MS - 3000, maxGapMs)
   }
