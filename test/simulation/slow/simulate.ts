@@ -68,15 +68,15 @@ export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => 
   for (const machine of world.timeline.machines) machine.die()
 
   const { tally, violations } = judge(history)
-  const [first] = violations
+  const firstOfEachKind = violations.filter(({ text }, at) => kindOf(text) !== kindOf(violations[at - 1]?.text))
   const hits = faults.hits.map(({ at }): Count => ({ checker: AIMS, unit: `hits of "${at}"`, units: 1, broken: 0 }))
   return {
     violations: [
       ...violations.map(({ text }) => text),
       ...stuck.map((node) => `stuck: ${node} has not finished its join or its shutdown`)
     ],
-    stories: new Map(first === undefined ? [] : [[first.text, storyOf(first, history)]]),
-    isLossLogged: first !== undefined && stuck.length === 0 && isLossLogged(violations, history),
+    stories: new Map(firstOfEachKind.map((violation) => [violation.text, storyOf(violation, history)])),
+    isLossLogged: violations.length > 0 && stuck.length === 0 && isLossLogged(violations, history),
     hash: world.trace.hash,
     trace: verbose ? [JSON.stringify({ ...plan, script: undefined }), ...world.trace.lines] : [],
     settledMs: Math.round(cluster.nowMs - calmMs),
