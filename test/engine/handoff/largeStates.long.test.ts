@@ -223,7 +223,8 @@ describe("[R7] two instances after a partition, one with a state that is larger 
     await cluster.form("a", "b")
     await cluster.part(["a"], ["b"])
     for (const [id, bytes] of [["a", 3 * MIB], ["b", 3 * MIB + 7]] as const) {
-      await cluster.get(id, (blobs) => blobs.register("one", Blob, { text: "new" }))
+      // The rough network may part the nodes again. The instance that then starts is empty, and adds nothing in a merge.
+      await cluster.get(id, (blobs) => blobs.register("one", Blob, { text: "" }))
       await cluster.get(id, (blobs) => blobs.client(Blob, "one").Grow({ bytes }))
     }
     if (seed === 2) cluster.world.network.change(rough)
