@@ -32,16 +32,15 @@ describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("has waited 2 s at most for an unresponsive member, and not for a dead one", async () => {
+  it("has waited for an unresponsive member until its death, and not for a dead one", async () => {
     const cluster = new EngineCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
     await cluster.form("a", "b")
     cluster.world.hold("b", true)
     const since = cluster.nowMs
     await join(cluster, "c")
-    assert.strictEqual(cluster.status("a", "b"), "alive", "or this shows nothing")
-    assert.isAbove(cluster.nowMs - since, 2000)
-    assert.isBelow(cluster.nowMs - since, 2500)
-    await cluster.until("b is dead", () => cluster.status("a", "b") === "dead" && cluster.status("c", "b") === "dead")
+    assert.strictEqual(cluster.status("c", "b"), "dead")
+    assert.isBelow(cluster.nowMs - since, 12_000, "the death has ended the wait, and not the backstop")
+    await cluster.until("b is dead", () => cluster.status("a", "b") === "dead")
     const sinceDead = cluster.nowMs
     await join(cluster, "d")
     assert.isBelow(cluster.nowMs - sinceDead, 500)
