@@ -31,7 +31,7 @@ export interface GossipOptions extends EngineOptions {
   /**
    * If a node finds no cluster, how long it waits for other nodes before it forms a new cluster. Default 200 ms.
    *
-   * Without this option and `expect`, the node first waits for peers that time out, or for a discovery that fails:
+   * Without this option or an `expect` above 1, the node first waits for peers that time out, or for a discovery that fails:
    * for 4 seconds with the `"lan"` preset, and 12 with `"wan"`.
    */
   readonly formDelay?: Duration.Input | undefined

@@ -17,7 +17,8 @@ import type { Hosts } from "./placement/hosts.ts"
 
 /**
  * A node waits at least this long for an unresponsive member. That suffices on a strict backend, where the member reads
- * the announcement from the store before it acts. On gossip, the node waits until the backstop.
+ * the announcement from the store before it acts, and with a snapshot store, which has the states. Otherwise the
+ * node waits until the backstop.
  */
 const MIN_WAIT_MS = 2000
 /** The length of one step of the wait for an unresponsive member. */
@@ -145,7 +146,7 @@ export class Readiness {
   })
 
   readonly #announceToAll = Effect.gen({ self: this }, function* () {
-    const { authority, causality, members, node: { section }, nowMs, sections } = this.#core.parts
+    const { authority, causality, hasSnapshotStore, members, node: { section }, nowMs, sections } = this.#core.parts
     this.#announcedMs = nowMs()
     const announcement: ConfirmedAnnouncement = {
       version: sections.replica.version(section),
@@ -170,7 +171,7 @@ export class Readiness {
       )
     })
     yield* Effect.raceFirst(causality?.announced ?? Effect.void, timeLimit(MIN_WAIT_MS))
-    const limitMs = Math.max(MIN_WAIT_MS, authority === undefined ? members.backstopMs : 0)
+    const limitMs = Math.max(MIN_WAIT_MS, authority === undefined && !hasSnapshotStore ? members.backstopMs : 0)
     yield* Effect.raceFirst(awaitAllMembers, timeLimit(limitMs))
     this.#confirmedAnnouncement = announcement
     if (unresponsiveIds.size === 0) return

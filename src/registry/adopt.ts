@@ -140,10 +140,11 @@ class Adoption implements Adopted {
   // ---- getting the name
 
   begin(): Effect.Effect<ProcessRef, RegisterError> {
-    const { adopted, parts: { fork, nowMs } } = this.#parts.core
+    const { adopted, initialSync, parts: { fork, nowMs } } = this.#parts.core
     const { name, sworm } = this.#registration
     return Effect.gen({ self: this }, function* () {
       if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.code.start(undefined))
+      yield* initialSync.hold() ?? Effect.void
       for (const untilMs = nowMs() + registerTimeoutMillis(undefined); nowMs() < untilMs;) {
         if (this.#status === "over") return yield* new Unregistered({ sworm, name })
         const earliestAdoption = adopted.get(this.#key) ?? this

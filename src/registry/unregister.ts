@@ -104,6 +104,8 @@ export class UnregisterClient {
 
   unregister(sworm: string, name: string): Effect.Effect<void, UnregisterError> {
     return Effect.suspend(() => {
+      const hold = this.#core.initialSync.hold()
+      if (hold !== undefined) return Effect.flatMap(hold, () => this.unregister(sworm, name))
       const pending = this.#prepare(sworm, name)
       const finish = (tombstonePosition: WritePosition) =>
         Effect.flatMapEager(
@@ -133,6 +135,7 @@ export class UnregisterClient {
   /** Unregisters a list of names. The first requests to each node are sent as one batch. */
   unregisterAll(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<UnregisterOutcome>> {
     return Effect.gen({ self: this }, function* () {
+      yield* this.#core.initialSync.hold() ?? Exit.void
       const batch = names.map((name) => this.#prepare(sworm, name))
       yield* this.#awaitQueuedCasts(sworm, names)
       const exits = yield* beginEachWithFirstResponse(

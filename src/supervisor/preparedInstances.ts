@@ -14,6 +14,11 @@ import { finalSnapshot } from "../storage/snapshots/finalSnapshots.ts"
 import { finalImage } from "../storage/snapshots/stateLoss.ts"
 import type { MoveStates } from "../storage/snapshots/stateRestorer.ts"
 
+/** The highest number that a snapshot of a running instance can have. */
+const LAST_ORDINARY_SEQ = FINAL_SEQ.parked - 1
+/** Added to a snapshot's number, this orders a state after that snapshot and before the next one. */
+const BETWEEN_SNAPSHOTS = 0.5
+
 export const preparedInstanceOf = ({ parts }: Core, { name, sworm }: NameSlot): LocalProcess | undefined => {
   const process = parts.processes.get(sworm, name)
   return process?.status === "prepared" ? process : undefined
@@ -27,10 +32,9 @@ const snapshotOfPrepared = (core: Core, process: LocalProcess): Snapshot | undef
   if (packed === undefined || claim === undefined || holder === undefined) return undefined
   const { epoch, lastSnapshot } = offeredState!
   // Without the number, a snapshot of the same epoch counts as newer only if it has every acknowledged change.
-  const seq = lastSnapshot ?? (process.isAtomic ? 0 : FINAL_SEQ.parked - 1)
+  const seq = lastSnapshot ?? (process.isAtomic ? 0 : LAST_ORDINARY_SEQ)
   const snapshot = finalSnapshot(core, process, "parked", packed, { continuity: claim.continuity, epoch, holder })
-  // The state follows that snapshot, and precedes the next one.
-  return { ...snapshot, seq: seq + 0.5 }
+  return { ...snapshot, seq: seq + BETWEEN_SNAPSHOTS }
 }
 
 /** Returns the states of the unfinished move. A strict backend's copy counts only if it belongs to a later offer. */

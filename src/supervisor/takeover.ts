@@ -18,7 +18,8 @@
  */
 import { Effect, Exit } from "effect"
 import type { Acquired } from "../membership/backend.ts"
-import { Method } from "../messaging/requests/table.ts"
+import type { NoResponse } from "../messaging/requests/requests.ts"
+import { Method, type RequestKind } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Host } from "../node/placement/hosts.ts"
@@ -28,7 +29,7 @@ import { hasFinalStop } from "../process/image/formats.ts"
 import { inOperationSpan } from "../process/load/tracing.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
-import type { Claim, Held } from "../protocol/rules/claims.ts"
+import type { Claim, Held, Spec } from "../protocol/rules/claims.ts"
 import type { Decision } from "../protocol/rules/decide.ts"
 import { isUnstored, LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -123,11 +124,11 @@ interface TakeoverOptions {
 }
 
 /**
- * Why a process may start without its newest state: only the dead nodes in `stateHolders` had the state, the `silent`
- * nodes may have the state of an instance in `claims`, or `reset` has discarded the state as undecodable.
+ * Why a process may start without the newest state of the instances in `claims`: only the dead nodes in `stateHolders`
+ * had the state, or the `silent` nodes may have it. Otherwise `reset` has discarded the state as undecodable.
  */
 type MissingState =
-  | { readonly stateHolders: ReadonlyArray<SectionId> }
+  | { readonly stateHolders: ReadonlyArray<SectionId>; readonly claims: ReadonlyArray<Held> }
   | { readonly silent: ReadonlyArray<SectionId>; readonly claims: ReadonlyArray<Held> }
   | UndecodableSnapshot
 
@@ -242,13 +243,25 @@ export class Takeovers {
       // If no node is left or the selected node is full, the failover is retried later, including the nodes that have
       // rejected the request.
       if (target === undefined || isFull(target)) return this.#retryLater(slot)
-      const timeoutMs = startTimeoutMillis(decision.from.spec)
-      return requestUntilBackstop(this.#core, target, Method.takeOver, { sworm, name }, timeoutMs).pipe(
+      return this.#askToStart(target, Method.takeOver, { sworm, name }, decision.from.spec!).pipe(
         Effect.orElseSucceed(() => false),
         Effect.flatMap((isTaken) => isTaken ? this.#awaitNewClaim(slot) : attempt([...excludedNodes, target]))
       )
     }
     return inOperationSpan(isTraced, "takeOver", slot, () => attempt([]))
+  }
+
+  /** Asks another node to start a process. A silent node is awaited, unless the store would fence a second instance. */
+  #askToStart<Body extends { readonly sworm: string }, Reply>(
+    node: string,
+    kind: RequestKind<Body, Reply>,
+    body: NoInfer<Body>,
+    spec: Spec
+  ): Effect.Effect<Reply, NoResponse> {
+    const timeoutMs = startTimeoutMillis(spec)
+    return this.#parts.restorer.mayBeStored(body.sworm, spec)
+      ? this.#core.parts.requests.ask(node, kind, body, timeoutMs)
+      : requestUntilBackstop(this.#core, node, kind, body, timeoutMs)
   }
 
   /**
@@ -263,10 +276,9 @@ export class Takeovers {
     // This flag records that a host has not tried to decode the state, because it was busy or had not yet seen that the
     // name is released. Such a host may succeed later.
     let hasUntriedHost = false
-    const timeoutMs = startTimeoutMillis(from.spec)
     const body = { sworm, name, isFromArgs: false }
     const resume = (host: string) =>
-      Effect.map(requestUntilBackstop(this.#core, host, Method.resume, body, timeoutMs), (reply) => {
+      Effect.map(this.#askToStart(host, Method.resume, body, from.spec!), (reply) => {
         hasUntriedHost ||= reply === false
         return reply === true
       })
@@ -549,11 +561,12 @@ export class Takeovers {
         return isFromArgs ? start(currentDecision, undefined, found) : Effect.succeed(found.undecodable)
       }
       const { silent = [] } = recovery
-      if (silent.length > 0) return start(currentDecision, found, { silent, claims: slot.view.claims })
+      const { claims } = slot.view
+      if (silent.length > 0) return start(currentDecision, found, { silent, claims })
       const replicas = found === undefined ? this.#parts.restorer.listedReplicas(slot) : []
       if (replicas.length === 0) return start(currentDecision, found)
-      const holders = slot.view.claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
-      return start(currentDecision, undefined, { stateHolders: [...new Set([...holders, ...replicas])] })
+      const holders = claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
+      return start(currentDecision, undefined, { stateHolders: [...new Set([...holders, ...replicas])], claims })
     })
   }
 
@@ -590,7 +603,7 @@ export class Takeovers {
     const epoch = Math.max(minEpoch, (restored?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
     if (restored !== undefined) process.snapshots?.ancestry.recordMerge(restored.after, true)
     // The instances whose states may be missing are recorded, so that a later `reset` can discard those states too.
-    if (missing !== undefined && "silent" in missing) {
+    if (missing !== undefined && "claims" in missing) {
       process.snapshots?.ancestry.recordMerge(withMergedStates([], includedStatesOf([], missing.claims)), false)
     }
     if (isFromArgs) process.snapshots?.ancestry.discardUnseenStates(epoch)

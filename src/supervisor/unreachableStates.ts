@@ -41,7 +41,7 @@ export class UnreachableStates {
       `it starts from its args, because the nodes that keep its state are dead or cut off: ${
         formatNodes(unreachableHolders)
       }. ` +
-      "If one of them returns, the two states are merged"
+      "If one of them returns, the rules of a healed partition apply"
     this.#core.reports.emit({ _tag: "StateUnreachable", ref, detail })
     if (this.#watchedCount >= MAX_WATCHED_STATES) return
     this.#watchedCount++
@@ -56,7 +56,7 @@ export class UnreachableStates {
   reportSilent(ref: ProcessRef, silent: ReadonlyArray<SectionId>, from: "its args" | "the newest state"): void {
     const detail = `it starts from ${from === "its args" ? from : `${from} that it has found`}, and may lack ` +
       `acknowledged changes, because these nodes may have its state and don't respond: ${formatNodes(silent)}. ` +
-      "Check the network between the nodes. If one of them returns, the two states are merged"
+      "Check the network between the nodes. If one of them returns, the rules of a healed partition apply"
     this.#core.reports.emit({ _tag: "StateUnreachable", ref, detail })
   }
 

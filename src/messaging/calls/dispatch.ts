@@ -92,7 +92,12 @@ export const make = Effect.fnUntraced(function* (
   const drops = new DroppedCasts(node.id, forkScoped, onDropped)
   yield* Effect.addFinalizer(() => drops.flush)
   const refuse = makeConnectionRejecter(nowMs, forkScoped)
-  const recentCasts = new RecentCasts({ nowMs, directory, warn: (text) => warn("possibly lost casts", text) })
+  const recentCasts = new RecentCasts({
+    nowMs,
+    directory,
+    silenceTimeoutMs: transport.silenceTimeoutMs,
+    warn: (text) => warn("possibly lost casts", text)
+  })
   const receiverParts = { ...parts, drops, recentCasts, fork: forkScoped, caller, forkStream: fork, warn, refuse }
   const receiver = new CallReceiver(receiverParts)
   const { delivery } = receiver

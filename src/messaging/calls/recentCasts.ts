@@ -10,8 +10,8 @@ import type { Locator } from "./locator.ts"
 export const MAX_RECENT_CASTS = 1024
 /** A cast can still be in flight if it was sent this long before a frame from its receiver arrived. */
 const IN_FLIGHT_MS = 1000
-/** A connection that has not broken this long after a cast has delivered it, since a silent connection is closed sooner. */
-const MAX_AGE_MS = 120_000
+/** The time within which a transport without a limit of its own is assumed to close a silent connection. */
+const ASSUMED_SILENCE_TIMEOUT_MS = 60_000
 const MAX_NAMES_IN_LOG = 20
 
 interface RecentCast {
@@ -31,6 +31,7 @@ interface CastsToNode {
 
 export interface RecentCastsParts {
   readonly nowMs: () => number
+  readonly silenceTimeoutMs: number | undefined
   readonly directory: Pick<Locator, "find" | "isLeaving" | "lastHeardMs">
   readonly warn: (text: string) => void
 }
@@ -38,9 +39,12 @@ export interface RecentCastsParts {
 export class RecentCasts {
   readonly #parts: RecentCastsParts
   readonly #castsByNode = new Map<string, CastsToNode>()
+  /** A connection that has not broken this long after a cast has delivered it, since a silent one is closed sooner. */
+  readonly #maxAgeMs: number
 
   constructor(parts: RecentCastsParts) {
     this.#parts = parts
+    this.#maxAgeMs = 2 * (parts.silenceTimeoutMs ?? ASSUMED_SILENCE_TIMEOUT_MS)
   }
 
   record(node: string, sworm: string, name: string): void {
@@ -65,7 +69,7 @@ export class RecentCasts {
     this.#castsByNode.delete(node)
     const { directory, nowMs, warn } = this.#parts
     const lastFrameMs = Math.max(casts.lastFrameMs, directory.lastHeardMs?.(node) ?? -Infinity)
-    const sinceMs = Math.max(lastFrameMs - IN_FLIGHT_MS, nowMs() - MAX_AGE_MS)
+    const sinceMs = Math.max(lastFrameMs - IN_FLIGHT_MS, nowMs() - this.#maxAgeMs)
     // A leaving node forwards the casts of the processes that it has handed over.
     const isHandedOver = ({ name, sworm }: RecentCast): boolean =>
       directory.isLeaving?.(node) === true && nodeOf(directory.find(sworm, name)?.section ?? "") !== node
@@ -76,7 +80,7 @@ export class RecentCasts {
   /** Drops the casts of nodes that have had none for a long time. */
   expire(nowMs: number): void {
     for (const [node, { lastCastMs }] of this.#castsByNode) {
-      if (nowMs - lastCastMs > MAX_AGE_MS) this.#castsByNode.delete(node)
+      if (nowMs - lastCastMs > this.#maxAgeMs) this.#castsByNode.delete(node)
     }
   }
 }

@@ -289,6 +289,10 @@ export class VirtualLinks {
     return undefined
   }
 
+  get silenceTimeoutMs(): number | undefined {
+    return this.#options.silenceTimeoutMs
+  }
+
   /** Makes each side of a connection close it independently, if no frame gets through for `silenceTimeoutMs`. */
   #armSilenceTimeouts(a: string, b: string): void {
     const { silenceTimeoutMs } = this.#options

@@ -60,6 +60,7 @@ const transportOf = (links: VirtualLinks, station: VirtualEndpoint, maxFrameByte
   return {
     address: peer.address,
     maxFrameBytes,
+    silenceTimeoutMs: links.silenceTimeoutMs,
     send: (to, channel, body) => {
       if (body.byteLength > maxFrameBytes || links.stations.get(peer.address) !== station || to === peer.id) {
         return false

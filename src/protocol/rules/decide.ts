@@ -293,9 +293,11 @@ const decideAsTarget = (view: NameView, topClaim: Held, prepared: Claim, local: 
   if (serving !== undefined) {
     return othersServing.length === 0 ? undefined : decideBesideServingInstance(serving, prepared, source, true, local)
   }
+  // If the top holder is lost, the check above has already chosen this node among the prepared instances.
   const hasPrecedence = ({ section }: Held): boolean =>
     section !== self && (section === topClaim.section || section === source?.successor)
-  return living.some(hasPrecedence) ? undefined : { _tag: "TakeOver", ...next, from: prepared, isWithdrawn }
+  if (!isTopLost && living.some(hasPrecedence)) return undefined
+  return { _tag: "TakeOver", ...next, from: prepared, isWithdrawn }
 }
 
 /**

@@ -8,7 +8,7 @@ import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
-import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import { FINAL_SEQ, type Snapshot, type SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { awaitsFailover } from "./formerHolders.ts"
 
@@ -44,13 +44,13 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
 )
 
 /**
- * Waits until no claim lists this node as a replica. A responsive holder needs less than `TIMEOUT_MS` for that, unless its
+ * Waits until no process needs this node as a replica. A responsive holder needs less than `TIMEOUT_MS` for that, unless its
  * process is busy. While a member is silent, the wait continues until the backstop, except with a store.
  */
 const awaitReplacement = Effect.fnUntraced(function* (core: Core, table: SnapshotTable, sinceMs: number) {
   const { hasSnapshotStore, members, nowMs, requests } = core.parts
   const isSilent = ({ id }: MemberRecord) => Effect.isFailure(requests.ask(id, Method.silence, [], PROBE_MS))
-  for (let untilMs = sinceMs + TIMEOUT_MS; isStillListedAsReplica(core, table); yield* Effect.sleep(POLL_MS)) {
+  for (let untilMs = sinceMs + TIMEOUT_MS; isStillNeededAsReplica(core, table); yield* Effect.sleep(POLL_MS)) {
     if (nowMs() < untilMs) continue
     if (hasSnapshotStore || nowMs() >= sinceMs + members.backstopMs) return
     const silences = yield* Effect.forEach(stayingMembers(members), isSilent, { concurrency: "unbounded" })
@@ -118,13 +118,19 @@ const awaitAliveOrGone = ({ parts: { directory, requests } }: Core, section: Sec
     Effect.ignore
   )
 
-const isStillListedAsReplica = (core: Core, table: SnapshotTable): boolean => {
+/**
+ * Whether a claim lists this node as a replica, although other nodes could replace it. A claim that lists its own node
+ * counts too: the process has just moved to its replica, and the state that this node has retained takes that place.
+ */
+const isStillNeededAsReplica = (core: Core, table: SnapshotTable): boolean => {
   const { directory, node } = core.parts
   for (const [sworm, name] of table.names()) {
     const topClaim = directory.view(sworm, name).claims[0]
     if (topClaim === undefined || directory.isGone(topClaim.section)) continue
     const nodes = extrasOf(topClaim.claim).replicas?.nodes
-    if (nodes?.includes(node.section) !== true) continue
+    if (nodes === undefined) continue
+    const isRetained = (): boolean => table.of(keyOf(sworm, name)).some(({ seq }) => seq === FINAL_SEQ.retained)
+    if (!nodes.includes(node.section) && !(nodes.includes(topClaim.section) && isRetained())) continue
     const others = core.hosts.candidates(sworm, topClaim.claim.spec?.type)
       .filter(({ id, section }) => id !== node.id && section !== topClaim.section)
     if (others.length >= nodes.length) return true

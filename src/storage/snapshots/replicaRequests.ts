@@ -67,6 +67,12 @@ export class ReplicaRequests {
     })
   }
 
+  /** A node with a store doesn't wait for the backstop, since the store has the state. */
+  get #backstopMs(): number {
+    const { hasSnapshotStore, members } = this.#core.parts
+    return hasSnapshotStore ? 0 : members.backstopMs
+  }
+
   #ask(section: SectionId, { listed, possible }: AskedNodes, body: Recall): Effect.Effect<Outcome> {
     if (listed.includes(section)) return this.#askReplica(section, body)
     if (!possible.includes(section)) {
@@ -76,15 +82,15 @@ export class ReplicaRequests {
     const limit = {
       deadlines: this.#deadlines,
       responseCount: () => this.#responseCounts.get(section) ?? 0,
-      limitMs: Math.max(MIN_SILENCE_MS, this.#core.parts.members.backstopMs),
+      limitMs: Math.max(MIN_SILENCE_MS, this.#backstopMs),
       orElse: () => "silent" as const
     }
     return Effect.catch(withProgressTimeout(this.#askReplica(section, body), limit), Effect.succeed)
   }
 
   #askReplica(section: SectionId, body: Recall): Effect.Effect<Outcome> {
-    const { hasSnapshotStore, members, nowMs, options } = this.#core.parts
-    const untilMs = nowMs() + Math.max(options.handoffTimeoutMs, hasSnapshotStore ? 0 : members.backstopMs)
+    const { members, nowMs, options } = this.#core.parts
+    const untilMs = nowMs() + Math.max(options.handoffTimeoutMs, this.#backstopMs)
     const isGone = (): boolean => members.isGone(section)
     const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RECALL_RETRY_MS), { until: isGone }), "gone" as const)
     const attempt: Effect.Effect<Outcome> = Effect.catch(
