@@ -55,6 +55,8 @@ export interface CoreParts {
   readonly isVisitor: boolean
   /** Returns the node that relays the messages to a peer without a direct connection. */
   readonly relayOf: (node: string) => string | undefined
+  /** Returns the boot that responds under a node's id, or `undefined` if the node is not connected. */
+  readonly connectedBootOf: (node: string) => number | undefined
   /** Whether this node knows no other member and has no connection, so that periodic work can pause. */
   readonly isAlone: () => boolean
   readonly options: ResolvedOptions

@@ -3,7 +3,7 @@
  * knows the node and the sworms that it hosts. Any node that stops after that can hand its processes over to this node.
  *
  * On gossip, a member that doesn't know this node would not ask it in a failover. Until it is ready, the node therefore
- * takes no snapshots and no rebalanced processes.
+ * takes no snapshots and no rebalanced processes, and fails no process over.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
@@ -25,6 +25,8 @@ const MIN_WAIT_MS = 2000
 const WAIT_STEP_MS = 100
 const REQUEST_TIMEOUT_MS = 3000
 const RETRY_MS = 50
+/** A response that takes longer than this may belong to a request that was sent again, after frames were lost. */
+const PROMPT_RESPONSE_MS = 250
 /** A snapshot or an offer waits for an announcement that is younger than this, since one round trip usually ends it. */
 const HOLD_MS = 250
 
@@ -70,6 +72,9 @@ export class Readiness {
   /** When this node last began to send an announcement to the members. */
   #announcedMs = -Infinity
   #isReadinessRequested = false
+  /** When the members first confirmed this node since it joined or rejoined. */
+  #admittedMs = -Infinity
+  #isFailoverWaiting = false
 
   constructor(core: ReadinessCore) {
     this.#core = core
@@ -97,6 +102,28 @@ export class Readiness {
     const holdMs = this.#core.initialSync.hasSynced ? this.#announcedMs + HOLD_MS - nowMs() : HOLD_MS
     if (holdMs <= 0) return Exit.succeed(isConfirmed())
     return Effect.map(Effect.timeoutOption(Deferred.await(announcement), holdMs), isConfirmed)
+  }
+
+  /**
+   * Whether this node may act as the home of the sworm's names in a failover. A member that doesn't know this node as a
+   * host considers another node the home. If the result is `false`, `changed` is emitted once the members have confirmed.
+   */
+  mayFailOver(sworm: string): boolean {
+    const { authority, hasSnapshotStore } = this.#core.parts
+    const version = this.#hostings.get(sworm)
+    if (authority !== undefined || hasSnapshotStore || version === undefined || this.#isConfirmed(version)) return true
+    this.#isFailoverWaiting = true
+    this.#startAnnouncing()
+    return false
+  }
+
+  /** Whether a member may have handled registrations within `joinGrace` without knowing this node. */
+  get isNewcomer(): boolean {
+    const { authority, nowMs, options } = this.#core.parts
+    if (authority !== undefined) return false
+    if (this.#isConfirmed(0)) return nowMs() - this.#admittedMs < options.joinGraceMs
+    this.#startAnnouncing()
+    return true
   }
 
   /** Whether this node is ready. If it isn't, reading this property starts the announcement. */
@@ -173,7 +200,12 @@ export class Readiness {
     yield* Effect.raceFirst(causality?.announced ?? Effect.void, timeLimit(MIN_WAIT_MS))
     const limitMs = Math.max(MIN_WAIT_MS, authority === undefined && !hasSnapshotStore ? members.backstopMs : 0)
     yield* Effect.raceFirst(awaitAllMembers, timeLimit(limitMs))
+    if (!this.#isConfirmed(0)) this.#admittedMs = nowMs()
     this.#confirmedAnnouncement = announcement
+    if (this.#isFailoverWaiting) {
+      this.#isFailoverWaiting = false
+      this.#core.parts.changed.emit()
+    }
     if (unresponsiveIds.size === 0) return
     const quotedIds = [...unresponsiveIds].map((id) => `"${id}"`).join(", ")
     yield* warn(`${quotedIds} did not answer, and may not know yet that this node can take over processes`)
@@ -182,13 +214,14 @@ export class Readiness {
   /**
    * Waits until a member confirms that it has received this node's section up to `version`. `Method.ended` is used
    * because nodes of all releases understand it. The request travels on the same connection as the earlier announcement
-   * that this node is synced, so the response confirms that announcement too.
+   * that this node is synced, so a prompt response confirms that announcement too. After a late response, the
+   * announcement may have been lost, and both are sent once more.
    */
   #awaitConfirmation(member: MemberRecord, version: number): Effect.Effect<void> {
-    const { members, node, requests } = this.#core.parts
+    const { members, node, nowMs, requests } = this.#core.parts
     const section = sectionOf(member)
     const isStaying = (): boolean => stayingMembers(members).some((other) => sectionOf(other) === section)
-    return Effect.gen(function* () {
+    const awaitResponse = Effect.gen(function* () {
       while (isStaying()) {
         const body = { name: "", section: node.section, version }
         const response = yield* Effect.result(requests.ask(member.id, Method.ended, body, REQUEST_TIMEOUT_MS))
@@ -197,6 +230,13 @@ export class Readiness {
         if (response._tag === "Success" || response.failure.reason === "Died") return
         yield* Effect.sleep(RETRY_MS)
       }
+    })
+    return Effect.gen(function* () {
+      const sinceMs = nowMs()
+      yield* awaitResponse
+      if (members.repeatAnnouncement === undefined || !isStaying() || nowMs() - sinceMs < PROMPT_RESPONSE_MS) return
+      members.repeatAnnouncement(member.id)
+      yield* awaitResponse
     })
   }
 }

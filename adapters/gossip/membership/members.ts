@@ -286,6 +286,8 @@ export const make = Effect.fnUntraced(function* (
       if (change.synced === true) idContest.joined(swim.self.boot)
       applyOutputs(swim.announce(change))
     },
+    repeatAnnouncement: (to) =>
+      send(to, { _tag: "Gossip", updates: [swim.roster.describeMemberAsUpdate(swim.self, now())] }),
     outside: idContest.outside,
     isWithdrawn: idContest.isWithdrawn,
     withdrawnAsDuplicate: idContest.withdrawnAsDuplicate,

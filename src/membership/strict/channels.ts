@@ -7,6 +7,7 @@ const FIRST_CHANNEL = 16
 export const ownChannels = (transport: Transport): Transport => ({
   address: transport.address,
   maxFrameBytes: transport.maxFrameBytes,
+  silenceTimeoutMs: transport.silenceTimeoutMs,
   isVisitor: transport.isVisitor,
   send: (to, channel, body, lane) => transport.send(to, channel + FIRST_CHANNEL, body, lane),
   receive: (channel, handler) => transport.receive(channel + FIRST_CHANNEL, handler),

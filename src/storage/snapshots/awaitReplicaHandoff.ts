@@ -6,7 +6,7 @@ import { stayingMembers } from "../../membership/memberViews.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
-import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import { FINAL_SEQ, type Snapshot, type SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
@@ -110,9 +110,16 @@ const remoteHolders = ({ parts: { directory, members, node } }: Core, table: Sna
   return [...holders].filter((holder) => holder !== node.section && hasTaker(holder))
 }
 
-/** Waits until a node responds or counts as gone. The request about no member's silence has no other effect. */
-const awaitAliveOrGone = ({ parts: { directory, requests } }: Core, section: SectionId): Effect.Effect<unknown> =>
+/**
+ * Waits until a node responds or counts as gone. The request about no member's silence has no other effect. A response
+ * from a later boot doesn't count, since the lease of a node that has restarted with its id outlives its processes.
+ */
+const awaitAliveOrGone = (
+  { parts: { connectedBootOf, directory, requests } }: Core,
+  section: SectionId
+): Effect.Effect<unknown> =>
   requests.ask(nodeOf(section), Method.silence, [], PROBE_MS).pipe(
+    Effect.filterOrFail(() => connectedBootOf(nodeOf(section)) === bootOf(section)),
     Effect.retry({ until: () => directory.isGone(section), schedule: Schedule.spaced(PROBE_MS) }),
     Effect.timeout(SILENT_HOLDER_TIMEOUT_MS),
     Effect.ignore

@@ -113,7 +113,7 @@ const twice: Checker = {
 const restarted: Checker = {
   name: "restarted",
   check: (list) =>
-    list.starts.filter(({ isEmpty }) => isEmpty).flatMap(({ atMs, node }) =>
+    list.starts.filter(({ isEmpty, isUnused }) => isEmpty && isUnused !== true).flatMap(({ atMs, node }) =>
       list.responses.filter(({ endedMs, value }) => value !== undefined && endedMs < atMs).map((append) => ({
         atMs,
         text: `starts from its args on ${node} at ${Math.round(atMs)} ms, although it was ${describe(append)}`,

@@ -183,7 +183,7 @@ export class Cluster {
       onInit: (name, isEmpty) => {
         instances.set(name, ++this.#lastInstance)
         this.list(name).holders.add(node)
-        this.list(name).starts.push({ atMs: this.nowMs, node, isEmpty })
+        this.list(name).starts.push({ atMs: this.nowMs, node, isEmpty, isUnused: true })
         this.world.trace.note(this.nowMs, `${node} starts ${name} from ${isEmpty ? "its args" : "a state"}`)
         if (!isEmpty) this.#announce({ moment: "init", target: node })
         machine.work(this.plan.workMs.init)
@@ -236,6 +236,8 @@ export class Cluster {
   }
 
   #onEvent(node: string, event: Supervisor.SupervisorEvent): void {
+    const start = event._tag === "Started" && this.list(event.ref.name).starts.findLast((one) => one.node === node)
+    if (start) start.isUnused = false
     if (event._tag !== "StateLost" && event._tag !== "StateDropped" && event._tag !== "StateUnreachable") return
     this.list(event.ref.name).lossReports.push({ atMs: this.nowMs, node, detail: event.detail })
   }

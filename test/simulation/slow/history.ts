@@ -47,8 +47,7 @@ export class ListHistory {
   readonly responses: Array<Response> = []
   readonly turns: Array<Turn> = []
   readonly executions: Array<Execution> = []
-  /** The executions of `init`. An empty start has no state to continue from. */
-  readonly starts: Array<{ readonly atMs: number; readonly node: string; readonly isEmpty: boolean }> = []
+  readonly starts: Array<Start> = []
   readonly registrarQueries: Array<RegistrarQuery> = []
   readonly lossReports: Array<LossReport> = []
   /** The times at which the list's node was killed, or was cut from its store for long enough to lose its lease. */
@@ -62,6 +61,16 @@ export class ListHistory {
     this.name = name
     this.hasSnapshots = hasSnapshots
   }
+}
+
+/** An execution of `init`. */
+export interface Start {
+  readonly atMs: number
+  readonly node: string
+  /** Whether the instance has no state to continue from. */
+  readonly isEmpty: boolean
+  /** Whether the instance has not been reported as started. A failover drops its instance if another node was faster. */
+  isUnused?: boolean
 }
 
 /** A time in which a node had a fault. */

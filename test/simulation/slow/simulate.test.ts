@@ -20,6 +20,16 @@ describe("a slow cluster", () => {
     async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
   )
 
+  it.each(variants<Seed>([["gossip", 175], ["gossip", 233], ["gossip", 231], ["majority", 9]]))(
+    "starts nothing twice while a member doesn't know a new node: %s, seed %i",
+    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+  )
+
+  it.each(variants<Seed>([["postgres", 100], ["etcd", 100]]))(
+    "loses nothing if a replica leaves while a killed node restarts with its id: %s, seed %i",
+    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+  )
+
   it.each(variants<Setup>(["etcd", "gossip"]))("can aim at each step, and repeats its history: %s", async (setup) => {
     const moments = [...MOVE_MOMENTS, ...JOIN_MOMENTS].filter((at) => at !== "registry" || !isStrict(setup))
     const aims = moments.map((at): Step => ({
