@@ -11,6 +11,7 @@ import type { Transport } from "../../../src/Transport.ts"
 import { type Execution, History, ListHistory, type RegistrarQuery } from "./history.ts"
 import { isStrict, type Moment, type Plan } from "./plan.ts"
 import { hasSnapshots, type Lists, type Probe, type Program, programOf } from "./program.ts"
+import { withRequestTimeout } from "./requestTimeout.ts"
 import { type Listener, tap } from "./wiretap.ts"
 
 /** A step of a move or of a join. The code of a process doesn't know the other node of its move. */
@@ -127,7 +128,7 @@ export class Cluster {
       peers: () => this.living.filter((other) => other !== node),
       settings: this.#expectingCluster.has(node) ? { expect: "existing" } : {},
       hasDatabase: false,
-      stores,
+      stores: { ...stores, strict: withRequestTimeout(stores.strict) },
       etcd: this.#etcd
     })
     const logger = Logger.make(({ logLevel, message }) => {

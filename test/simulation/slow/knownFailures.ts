@@ -21,6 +21,10 @@ export const knownFailures: ReadonlyArray<KnownFailure> = [{
   seed: 74,
   why: "two nodes are cut from the database until they are dead, and the third restarts, so all nodes are lost at once",
   restartsLastNode: true
+}, {
+  setup: "etcd",
+  seed: 248,
+  why: "a list's node is killed while its only replica is cut both from etcd and from the node that takes the list over"
 }]
 
 /** Joins, leaves and restarts are ordinary operations, unless the new node is throttled. */
