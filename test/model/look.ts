@@ -1,7 +1,7 @@
 /** The view of a node that rules get, and the type of their decisions. */
 import type { Held, NameView } from "./claims.ts"
 import { rewrite, setCopy, write } from "./copies.ts"
-import { edit, isGone, makeClaim, type Node, type SectionId, type State } from "./state.ts"
+import { edit, isGone, linked, makeClaim, type Node, nodeOf, type SectionId, type State } from "./state.ts"
 import type { Rules } from "./switches.ts"
 
 export interface Step {
@@ -45,4 +45,16 @@ export const release = (s: State, node: Node, successor: SectionId, give: (s: St
   const released = s.world.rules.released ? makeClaim({ ...node.own.claim!, mode: "released", successor }) : undefined
   give(s, node.id)
   write(edit(s, node.id), { claim: released })
+}
+
+/** Returns the node with the latest kept state, of those that have released the name and can be reached. */
+export const keeperOf = (s: State, node: Node, claims: ReadonlyArray<Held>): Node | undefined => {
+  let latest: Node | undefined
+  for (const { claim, section } of claims) {
+    const stateHolder = s.nodes[nodeOf(section)]!
+    const canBeAsked = stateHolder === node || (!isGone(node, section) && linked(s, node.id, stateHolder.id))
+    if (claim.mode !== "released" || !canBeAsked || stateHolder.kept === undefined) continue
+    if (stateHolder.kept.epoch > (latest?.kept?.epoch ?? 0)) latest = stateHolder
+  }
+  return latest
 }

@@ -1,7 +1,7 @@
 /** The end of a move (R6): a prepared copy serves or closes, and the source drops the state that it has kept. */
 import { bestLive, type Held, regsOf, supersedes } from "./claims.ts"
-import { dropKept, end, giveBack, rewrite, setCopy } from "./copies.ts"
-import { isTopGone, type Look, release, renew, step } from "./look.ts"
+import { dropKept, end, giveBack, rewrite, setCopy, stampOf, start } from "./copies.ts"
+import { isTopGone, keeperOf, type Look, release, renew, step } from "./look.ts"
 import { type Claim, epochOfClaim, isGone, sectionOfClaim } from "./state.ts"
 
 // ---- the target
@@ -10,28 +10,16 @@ const sourceOf = ({ node, view }: Look): Claim | undefined =>
   view.claims.find(({ section }) => section === node.copy!.from)?.claim
 
 /**
- * Returns the claim above this one: that of the source, or, if the source lives without a claim, that of the present
- * holder.
- */
-const aboveMine = (look: Look): Claim | undefined => {
-  const { node, rules, view } = look
-  const mine: Held = { section: node.section, claim: node.own.claim! }
-  const source = sourceOf(look)
-  if (source !== undefined) return source.epoch > mine.claim.epoch ? source : undefined
-  if (isGone(node, node.copy!.from)) return undefined
-  const best = bestLive(node, view)
-  return best !== undefined && supersedes(rules, best, mine) ? best.claim : undefined
-}
-
-/**
  * Whether the source has withdrawn the offer by resuming above it. A source that started afresh has not: this copy has
  * the real state.
  */
 const isWithdrawn = (look: Look): boolean => {
   if (isTakenIn(look)) return true
-  const above = aboveMine(look)
-  const { life } = look.node.own.claim!
-  return above !== undefined && above.successor !== look.node.section && (!look.rules.sameLife || above.life <= life)
+  const { node, rules } = look
+  const source = sourceOf(look)
+  const { epoch, life } = node.own.claim!
+  return source !== undefined && source.epoch > epoch && source.successor !== node.section &&
+    (!rules.sameLife || source.life <= life)
 }
 
 /** Whether a copy has continued from the state that the source kept, of this offer or of a later one. */
@@ -41,49 +29,77 @@ const isTakenIn = ({ node, view }: Look): boolean =>
     merged.some((id) => sectionOfClaim(id) === node.copy!.from && epochOfClaim(id) >= node.own.claim!.epoch)
   )
 
-/** Whether the source has released the name to this node. A missing claim is no proof. */
-const hasLetGo = (look: Look): boolean => {
-  const { node, rules } = look
-  if (isGone(node, node.copy!.from)) return true
-  const source = sourceOf(look)
-  if (source?.mode === "released" && (source.successor === 0 || source.successor === node.section)) return true
-  const above = aboveMine(look)
-  return rules.sameLife && above?.mode === "live" && above.life > node.own.claim!.life
-}
-
+/** A prepared copy serves if its source has released the name to it. If the source is lost first, this node takes over. */
 export const r6Prepared = (look: Look): void => {
-  const { node, rules, top, view } = look
-  const { claims, highest } = view
-  const mine = node.own.claim!
-  if (isWithdrawn(look)) {
-    if (!isGone(node, node.copy!.from)) {
-      if (rules.withdrawn) step(look, "R6 withdrawn", (node, s) => release(s, node, 0, giveBack))
-      return
-    }
-    // the state is older than the one that was lost with the source, but better than none
-    if (isTopGone(look) && isBestLeft(look) && rules.goLive) {
-      step(look, "R6 serve what was taken back", (node, s) => {
-        const life = ++s.stamp
-        renew(node, highest + 1, regsOf(claims))
-        rewrite(node, { life })
-        setCopy(node, { life, root: life })
-      })
-      return
-    }
-    if (top!.claim.mode === "live" && !isGone(node, top!.section)) {
-      step(look, "R6 withdrawn", (node, s) => {
-        end(s, node.id)
-        rewrite(node, { mode: "released", successor: 0 })
-      })
-    }
+  const { node, rules, top, view: { claims, highest } } = look
+  const source = sourceOf(look)
+  const isSourceGone = isGone(node, node.copy!.from)
+  if (isWithdrawn(look) && !isSourceGone) return closeAsWithdrawn(look)
+  if (isTopGone(look) && !isBestLeft(look)) return
+  const servesElsewhere = !isTopGone(look) && top!.claim.mode === "live"
+  if (!isWithdrawn(look) && source?.mode === "released" && source.successor === node.section) {
+    if (top!.section === node.section || servesElsewhere) return goLive(look)
+    if (rules.goLive) step(look, "R6 go live above", (node) => renew(node, highest + 1, regsOf(claims)))
     return
   }
-  if (!rules.goLive || !hasLetGo(look)) return
-  if (top!.section === node.section || (top!.claim.mode === "live" && !isGone(node, top!.section))) {
-    step(look, "R6 go live", (node) => renew(node, mine.epoch, mine.regs))
-  } else if (!isTopGone(look) || isBestLeft(look)) {
-    step(look, "R6 go live above", (node) => renew(node, highest + 1, regsOf(claims)))
+  if (servesElsewhere && isWithdrawn(look)) {
+    return step(look, "R6 withdrawn", (node, s) => {
+      end(s, node.id)
+      rewrite(node, { mode: "released", successor: 0 })
+    })
   }
+  const isAbandoned = isSourceGone || (source?.mode === "released" && source.successor === 0)
+  if (servesElsewhere) return besideLiveCopy(look, top!, isAbandoned)
+  if (!isAbandoned) return
+  const living = claims.filter(({ claim, section }) => claim.mode !== "released" && !isGone(node, section))
+  const live = living.filter(({ claim }) => claim.mode === "live")
+  // A single live copy raises its own claim, but two of them wait for this one.
+  if (live.length > 1) return besideLiveCopy(look, live[0]!, true)
+  const hasPrecedence = ({ section }: Held): boolean =>
+    section !== node.section && (section === top!.section || section === source?.successor)
+  if (live.length === 0 && !living.some(hasPrecedence)) takeOver(look)
+}
+
+const closeAsWithdrawn = (look: Look): void => {
+  if (look.rules.withdrawn) step(look, "R6 withdrawn", (node, s) => release(s, node, 0, giveBack))
+}
+
+const goLive = (look: Look): void => {
+  const { epoch, regs } = look.node.own.claim!
+  if (look.rules.goLive) step(look, "R6 go live", (node) => renew(node, epoch, regs))
+}
+
+/** The prepared copy closes if the live copy descends from its state. Otherwise it serves, so that the two are merged. */
+const besideLiveCopy = (look: Look, live: Held, isAbandoned: boolean): void => {
+  const { node, rules } = look
+  const mine = node.own.claim!
+  const source = sourceOf(look)
+  const isSuperseded = supersedes(rules, live, { section: node.section, claim: mine })
+  if (isAbandoned) return isSuperseded && live.claim.life === mine.life ? closeAsWithdrawn(look) : goLive(look)
+  // The source's release may still be in flight, unless the source has started the process again.
+  if (source !== undefined) return source.mode === "live" && source.epoch > mine.epoch ? goLive(look) : undefined
+  if (isSuperseded) return rules.sameLife && live.claim.life > mine.life ? goLive(look) : closeAsWithdrawn(look)
+}
+
+/** The prepared state competes with the states that sources have kept, since the model has no snapshots. */
+const takeOver = (look: Look): void => {
+  const { rules, view: { claims, highest } } = look
+  if (!rules.goLive) return
+  const isOutdated = isWithdrawn(look)
+  step(look, "R6 take over", (node, s) => {
+    const mine = node.own.claim!
+    const keeper = keeperOf(s, node, claims)
+    if (keeper !== undefined && keeper.kept!.epoch > mine.epoch && keeper.kept!.life <= mine.life) {
+      end(s, node.id)
+      return start(s, node.id, { epoch: highest + 1, start: mine.start, regs: regsOf(claims) }, keeper)
+    }
+    renew(node, highest + 1, regsOf(claims))
+    if (!isOutdated) return
+    // The state is older than the one that was lost with the source, so it begins a new lineage.
+    const life = stampOf(s)
+    rewrite(node, { life })
+    setCopy(node, { life, root: life })
+  })
 }
 
 /** Whether no copy serves, and this prepared one is the top one. */

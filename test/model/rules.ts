@@ -14,7 +14,7 @@ import {
 } from "./claims.ts"
 import { give, rewrite, setCopy, start, takeIn, write } from "./copies.ts"
 import { r3Descendants, r3Lapsed } from "./lapses.ts"
-import { isTopGone, type Look, release, renew, type Step, step } from "./look.ts"
+import { isTopGone, keeperOf, type Look, release, renew, type Step, step } from "./look.ts"
 import { r6Kept, r6Prepared } from "./prepared.ts"
 import {
   claimId,
@@ -23,7 +23,6 @@ import {
   isDead,
   isForgotten,
   isGone,
-  linked,
   type Node,
   nodeOf,
   NODES,
@@ -84,18 +83,6 @@ const r4GoneTop = (look: Look): void => {
     const regs = rules.union ? regsOf(claims) : claim.regs
     start(s, node.id, { epoch, start: claim.start, regs }, keeperOf(s, node, claims))
   })
-}
-
-/** Returns the node with the latest kept state, of those that have released the name and can be reached. */
-const keeperOf = (s: State, node: Node, claims: ReadonlyArray<Held>): Node | undefined => {
-  let latest: Node | undefined
-  for (const { claim, section } of claims) {
-    const stateHolder = s.nodes[nodeOf(section)]!
-    const canBeAsked = stateHolder === node || (!isGone(node, section) && linked(s, node.id, stateHolder.id))
-    if (claim.mode !== "released" || !canBeAsked || stateHolder.kept === undefined) continue
-    if (stateHolder.kept.epoch > (latest?.kept?.epoch ?? 0)) latest = stateHolder
-  }
-  return latest
 }
 
 // ---- R5

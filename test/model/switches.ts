@@ -36,7 +36,7 @@ export const switches = {
   sameLife: "R6: an offer is withdrawn by the lineage that made it, not by a younger one",
   kept: "R6: the source keeps the state until the target serves, and the next holder continues from it",
   takenIn: "R6: the next holder's claim lists that state, so that copies from earlier offers close",
-  goLive: "R6: a prepared copy serves by itself when its source has released the name, or is gone",
+  goLive: "R6: a prepared copy serves by itself when its source has released the name, and takes over if that is gone",
   // merges
   freeze: "R7: a copy that loses a conflict is frozen before its state is sent (H18)",
   merged: "R7: that copy closes only when the surviving claim lists it (H18)",
