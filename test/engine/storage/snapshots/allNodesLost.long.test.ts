@@ -367,8 +367,10 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")
     await added(cluster, "b", "x")
-    cluster.world.network.partition(["a"], ["b", "c"])
-    cluster.world.network.partition(["b"], ["c"])
+    // The nodes take over in turn. If two read the row at the same moment, the first to write is the one that continues.
+    cluster.world.network.partition(["b"], ["a", "c"])
+    await cluster.until("two run it", () => cluster.running().length === 2)
+    cluster.world.network.partition(["a"], ["c"])
     await cluster.until("all run it", () => cluster.running().length === 3)
     // Of two instances with the same epoch, the one on the node with the higher id counts as newer.
     const [newest, ...outdated] = ["c", "b", "a"].sort((x, y) => cluster.epoch(y, ONE)! - cluster.epoch(x, ONE)!)
