@@ -6,6 +6,7 @@
  * takes no snapshots and no rebalanced processes, and fails no process over.
  */
 import { Deferred, Effect, Exit } from "effect"
+import type { View } from "../membership/backend.ts"
 import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
@@ -74,6 +75,7 @@ export class Readiness {
   #isReadinessRequested = false
   /** When the members first confirmed this node since it joined or rejoined. */
   #admittedMs = -Infinity
+  #viewBeforeJoin: View | undefined
   #isFailoverWaiting = false
 
   constructor(core: ReadinessCore) {
@@ -117,13 +119,15 @@ export class Readiness {
     return false
   }
 
-  /** Whether a member may have handled registrations within `joinGrace` without knowing this node. */
-  get isNewcomer(): boolean {
-    const { authority, nowMs, options } = this.#core.parts
-    if (authority !== undefined) return false
-    if (this.#isConfirmed(0)) return nowMs() - this.#admittedMs < options.joinGraceMs
-    this.#startAnnouncing()
-    return true
+  /**
+   * The view from before this node became active, for as long as a member may have handled registrations in it: until
+   * `joinGrace` after the members have confirmed this node.
+   */
+  get viewBeforeJoin(): View | undefined {
+    const { nowMs, options } = this.#core.parts
+    if (this.#viewBeforeJoin === undefined || !this.#isConfirmed(0)) return this.#viewBeforeJoin
+    if (nowMs() - this.#admittedMs >= options.joinGraceMs) this.#viewBeforeJoin = undefined
+    return this.#viewBeforeJoin
   }
 
   /** Whether this node is ready. If it isn't, reading this property starts the announcement. */
@@ -175,6 +179,9 @@ export class Readiness {
   readonly #announceToAll = Effect.gen({ self: this }, function* () {
     const { authority, causality, hasSnapshotStore, members, node: { section }, nowMs, sections } = this.#core.parts
     this.#announcedMs = nowMs()
+    if (authority === undefined && !this.#isConfirmed(0)) {
+      this.#viewBeforeJoin = members.previous().find(({ active }) => !active.some(({ id }) => id === members.self().id))
+    }
     const announcement: ConfirmedAnnouncement = {
       version: sections.replica.version(section),
       life: lifeOf(members.self()),

@@ -32,8 +32,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H15",
     edits: edit(
       registrar,
-      "for (const view of members.previous()) {",
-      "for (const view of members.previous().slice(0, 0)) {"
+      "for (const view of views) {",
+      "for (const view of views.slice(0, 0)) {"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H15]"]
   },

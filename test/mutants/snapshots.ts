@@ -44,7 +44,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit(
       "src/storage/snapshots/replicaRequests.ts",
-      "Math.max(MIN_SILENCE_MS, this.#core.parts.members.backstopMs)",
+      "Math.max(MIN_SILENCE_MS, this.#backstopMs)",
       "1000"
     ),
     test: ["test/engine/storage/snapshots/unlistedReplica.test.ts", "waits for a stalled replica"]

@@ -59,7 +59,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   }],
   ["Supervisor.Supervisor", `supervisor|${CLIENT}`],
   ["Handoff.Handoff", "handoff", { "moves finishWork": NO_MODEL }],
-  ["Membership.Membership", "membership", { "members changes awaitSynced": NO_MODEL }],
+  ["Membership.Membership", "membership", { members: NO_MODEL }],
   ["Process", "Process", {
     nodeMemory: "It is internal, and only reads a measurement.",
     rejectTurn: "It is internal, and rolls a turn back like an invalid write to a collection."
@@ -81,7 +81,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["States", "States", { "stream entries check": WITHOUT_CLUSTER }],
   ["View", "View"],
   ["Placement", "Placement", {
-    "rendezvous weighted ring boundedLoads random preferLocal where labels label deny spread pin make": PURE
+    "weighted ring boundedLoads random preferLocal where labels label deny spread pin make": PURE
   }]
 ]
 

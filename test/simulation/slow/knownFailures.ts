@@ -12,16 +12,9 @@ export interface KnownFailure {
   readonly seed: number
   /** The faults that cause the loss, and why Sworm can't prevent it. */
   readonly why: string
-  /** Whether the only node with a lease restarts. That counts as the kill, because no node can take its states. */
-  readonly restartsLastNode?: true
 }
 
 export const knownFailures: ReadonlyArray<KnownFailure> = [{
-  setup: "postgres",
-  seed: 74,
-  why: "two nodes are cut from the database until they are dead, and the third restarts, so all nodes are lost at once",
-  restartsLastNode: true
-}, {
   setup: "etcd",
   seed: 248,
   why: "a list's node is killed while its only replica is cut both from etcd and from the node that takes the list over"
@@ -32,10 +25,9 @@ const isFurtherFault = (action: Action): boolean =>
   action.kind === "join" ? action.turnMs !== undefined : !["leave", "restart", "kill"].includes(action.kind)
 
 /** Whether a script has a kill and two further faults. A failure needs them if its shortest script has them. */
-export const hasKillAndTwoFaults = (script: ReadonlyArray<Step>, restartsLastNode = false): boolean => {
+export const hasKillAndTwoFaults = (script: ReadonlyArray<Step>): boolean => {
   const actions = script.map(({ operation }) => operation.kind === "aim" ? operation.action : operation)
-  const isKill = ({ kind }: Action): boolean => kind === "kill" || (restartsLastNode && kind === "restart")
-  return actions.some(isKill) && actions.filter(isFurtherFault).length >= 2
+  return actions.some(({ kind }) => kind === "kill") && actions.filter(isFurtherFault).length >= 2
 }
 
 /**

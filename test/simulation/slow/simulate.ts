@@ -94,11 +94,11 @@ export const simulate = async (
   const known = listed.find(({ seed, setup }) => seed === plan.seed && setup === plan.setup)
   const isLoss = result.violations.every((violation) => kindOf(violation) !== "down" && kindOf(violation) !== "doubled")
   if (known === undefined || !isLoss || !result.isLossLogged) return result
-  if (!hasKillAndTwoFaults(plan.script, known.restartsLastNode)) return result
+  if (!hasKillAndTwoFaults(plan.script)) return result
   const fails = async (script: Simulation.Script<Step["operation"]>): Promise<boolean> =>
     (await play({ ...plan, script: plan.script.filter((step) => script.includes(step)) })).violations.length > 0
   const shortest = await Simulation.shrink(plan.script, fails)
-  if (!hasKillAndTwoFaults(plan.script.filter((step) => shortest.includes(step)), known.restartsLastNode)) return result
+  if (!hasKillAndTwoFaults(plan.script.filter((step) => shortest.includes(step)))) return result
   const excused: Count = { checker: "lost", unit: "known failures", excuse: known.why, units: 1, broken: 1 }
   return { ...result, violations: [], counts: [...result.counts, excused] }
 }
