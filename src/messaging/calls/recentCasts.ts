@@ -31,7 +31,7 @@ interface CastsToNode {
 
 export interface RecentCastsParts {
   readonly nowMs: () => number
-  readonly silenceTimeoutMs: number | undefined
+  readonly silenceTimeoutMs?: number | undefined
   readonly directory: Pick<Locator, "find" | "isLeaving" | "lastHeardMs">
   readonly warn: (text: string) => void
 }
