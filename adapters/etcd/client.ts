@@ -15,7 +15,7 @@ import {
   unlessNaN,
   usableOptions
 } from "../../src/util/options/numericOptions.ts"
-import { fetchPastProxies, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
+import { type Fetch, fetchPastProxies, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
 import { Endpoints } from "./endpoints.ts"
 import { EtcdClient } from "./EtcdClient.ts"
 import { EtcdError } from "./EtcdError.ts"
@@ -23,6 +23,7 @@ import type { Gateway } from "./gateway.ts"
 import * as Http from "./http.ts"
 import { makeService } from "./service.ts"
 import { Session } from "./session.ts"
+import { makeFetchWithFiles, type TlsFiles } from "./tlsFiles.ts"
 
 /** The timeouts and retries of an etcd client. */
 export interface EtcdLimits {
@@ -62,6 +63,11 @@ export interface EtcdOptions extends EtcdLimits {
    * authorities, and no client certificate.
    */
   readonly tls?: TlsOptions | undefined
+  /**
+   * The same certificates as paths of files. The files are read again every few seconds, so a renewed certificate takes
+   * effect without a restart. Default: none.
+   */
+  readonly tlsFiles?: TlsFiles | undefined
   /** The maximum size of a response, and of one message of a watch. Default 64 MiB. */
   readonly maxAnswerBytes?: number | undefined
 }
@@ -80,7 +86,7 @@ export const make = (userOptions: EtcdOptions): Effect.Effect<EtcdClient, EtcdEr
   Effect.gen(function* () {
     yield* checkEndpoints(userOptions.endpoints)
     const options = yield* checkLimits(userOptions, rules)
-    const fetch = options.tls === undefined ? fetchPastProxies : yield* makeFetch(options.tls)
+    const fetch = yield* fetchFor(options)
     const http = Context.get(
       yield* Layer.build(FetchHttpClient.layer.pipe(
         Layer.provide(Layer.succeed(FetchHttpClient.Fetch)(fetch as typeof globalThis.fetch)),
@@ -92,13 +98,23 @@ export const make = (userOptions: EtcdOptions): Effect.Effect<EtcdClient, EtcdEr
     return yield* makeClientOnGateway(Http.make(http, options.maxAnswerBytes ?? 64 * 1024 * 1024), options)
   })
 
+const fetchFor = ({ endpoints, tls, tlsFiles }: EtcdOptions): Effect.Effect<Fetch, EtcdError, Scope.Scope> =>
+  tlsFiles !== undefined
+    ? Effect.catch(
+      makeFetchWithFiles(tlsFiles, tls),
+      (problem) => failInvalid(endpoints.join(), `tlsFiles: ${problem}`)
+    )
+    : tls === undefined
+    ? Effect.succeed(fetchPastProxies)
+    : makeFetch(tls)
+
 export const layer = (options: EtcdOptions): Layer.Layer<EtcdClient, EtcdError> =>
   Layer.effect(EtcdClient)(make(options))
 
 /** Creates a client on a custom gateway. */
 export const makeClientOnGateway = (
   gateway: Gateway,
-  userOptions: Omit<EtcdOptions, "tls" | "maxAnswerBytes">
+  userOptions: Omit<EtcdOptions, "tls" | "tlsFiles" | "maxAnswerBytes">
 ): Effect.Effect<EtcdClient, EtcdError> =>
   Effect.gen(function* () {
     const endpoints = yield* checkEndpoints(userOptions.endpoints)

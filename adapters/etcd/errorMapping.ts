@@ -88,6 +88,26 @@ export const isWrongPassword = (failure: GatewayFailure): boolean =>
 export const isTransient = (reason: EtcdReason): boolean =>
   reason === "Unreachable" || reason === "Timeout" || reason === "NoLeader" || reason === "Overloaded"
 
+/**
+ * Whether an endpoint has turned the client away, or is no usable etcd. That may be true of this endpoint alone, because
+ * each member has its own certificate and flags, and may have its own proxy.
+ */
+export const isRejection = (reason: EtcdReason): boolean => rejections.includes(reason)
+
+const rejections: ReadonlyArray<EtcdReason> = [
+  "Untrusted",
+  "TooOld",
+  "Unexpected",
+  "Unauthenticated",
+  "PermissionDenied"
+]
+
+/** Adds the remedy to a message of etcd that doesn't name the flag which causes it. */
+const withRemedy = (detail: string): string =>
+  /too many operations in txn request/.test(detail)
+    ? `${detail}. Sworm's backend needs etcd's --max-txn-ops to be at least 128, which is its default`
+    : detail
+
 export interface RequestInfo {
   readonly operation: string
   readonly endpoint: string
@@ -107,7 +127,8 @@ export const toError = (failure: GatewayFailure, { endpoint, isRepeatable, opera
     })
   }
   const reason = reasonOf(failure.status, failure.code, detail)
-  return new EtcdError({ reason, operation, endpoint, detail, isUnknown: !isRepeatable && mayHaveExecuted(failure) })
+  const isUnknown = !isRepeatable && mayHaveExecuted(failure)
+  return new EtcdError({ reason, operation, endpoint, detail: withRemedy(detail), isUnknown })
 }
 
 /** Whether etcd may have executed the request. An error from a proxy may mean that only the response was lost. */

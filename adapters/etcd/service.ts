@@ -32,7 +32,8 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
       path: "/v3/kv/range",
       body: M.encodeRange(keys, options),
       decode: M.decodeRange,
-      needsLeader: options?.serializable !== true
+      needsLeader: options?.serializable !== true,
+      isLinearizable: options?.serializable !== true
     })
   return {
     range,
@@ -43,7 +44,8 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
         operation: `put ${JSON.stringify(key)}`,
         path: "/v3/kv/put",
         body: M.encodePut(key, value, options),
-        decode: M.decodePut
+        decode: M.decodePut,
+        isLinearizable: true
       }),
     deleteRange: (keys, options) =>
       session.sendRequest({
@@ -51,7 +53,8 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
         operation: `delete ${describeKeys(keys)}`,
         path: "/v3/kv/deleterange",
         body: M.encodeDeleteRange(keys, options?.previous),
-        decode: M.decodeDeleteRange
+        decode: M.decodeDeleteRange,
+        isLinearizable: true
       }),
     txn: (transaction) => txn(session, transaction),
     grant: (ttlSeconds) =>
@@ -102,7 +105,8 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
         (state) => state.ttlSeconds >= 0 ? Effect.succeed(state) : failLeaseNotFound(operation)
       )
     },
-    watch: (keys, options) => watch(session, limits, keys, options),
+    watch: (keys, options) =>
+      watch(session, limits, keys, options, Effect.asVoid(Effect.suspend(() => range(keys, { limit: 1 })))),
     compact: (revision) =>
       session.sendRequest({
         ...notIdempotent,
@@ -111,6 +115,7 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
         body: { revision: String(revision) },
         decode: M.decodeNothing
       }),
+    nextLoss: session.nextLoss,
     status: Effect.suspend(() => session.sendRequest(statusRequest(() => session.endpoint))),
     statuses: Effect.suspend(() => session.sendToAll((endpoint) => statusRequest(() => endpoint)))
   }
@@ -156,7 +161,9 @@ const txn = <Success extends ReadonlyArray<T.Operation>, Failure extends Readonl
     path: "/v3/kv/txn",
     body: M.encodeTxn(transaction),
     decode,
-    isRepeatable: steps.every((step) => "range" in step)
+    isRepeatable: steps.every((step) => "range" in step),
+    // Etcd answers a transaction from the member's own data if it has only serializable reads, or no step at all.
+    isLinearizable: steps.some((step) => !("range" in step) || step.options?.serializable !== true)
   })
 }
 

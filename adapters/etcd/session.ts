@@ -1,8 +1,8 @@
 /**
  * Sends requests to etcd's endpoints, with a timeout, the user's token, and retries at the next endpoint.
  *
- * A request is retried after a transient failure if it is idempotent, or if it was certainly not executed. An expired
- * token is renewed once per attempt.
+ * A request is retried after a transient failure if it is idempotent, or if it was certainly not executed. After an
+ * endpoint's rejection, each other endpoint gets one attempt. An expired token is renewed once per attempt.
  */
 import { Clock, Deferred, Effect, Metric, Option, Redacted, Semaphore, Stream } from "effect"
 import { warn, withSuppressedCount } from "../../src/util/log.ts"
@@ -13,6 +13,7 @@ import type { Endpoints } from "./endpoints.ts"
 import {
   isAuthDisabled,
   isLoginNeeded,
+  isRejection,
   isStaleToken,
   isTransient,
   isWrongPassword,
@@ -21,6 +22,7 @@ import {
 } from "./errorMapping.ts"
 import { EtcdError } from "./EtcdError.ts"
 import type { Gateway, GatewayFailure } from "./gateway.ts"
+import { type Break, History, type Position, positionOf } from "./history.ts"
 import { type Decode, decodeToken } from "./messages.ts"
 
 const LOG_EVERY_MS = 30_000
@@ -54,6 +56,8 @@ export interface Request<A> {
    * Whether an etcd member without a leader should fail immediately, instead of waiting for a leader. Default `true`.
    */
   readonly needsLeader?: boolean
+  /** Whether the response must reflect all earlier writes, whichever member sends it. Default `false`. */
+  readonly isLinearizable?: boolean
 }
 
 export interface WatchConnection {
@@ -71,6 +75,7 @@ export class Session {
   readonly #endpoints: Endpoints
   readonly #options: SessionOptions
   readonly #nowMs: () => number
+  readonly #history: History
   readonly #loginLock = Semaphore.makeUnsafe(1)
   readonly #logLimit: RateLimit
   /** The number of warnings of each kind that were suppressed since the last warning of that kind was logged. */
@@ -82,6 +87,7 @@ export class Session {
     this.#endpoints = endpoints
     this.#options = options
     this.#nowMs = monotonicMs(clock)
+    this.#history = new History(endpoints.all, (endpoint) => this.#askPosition(endpoint))
     this.#logLimit = new RateLimit(LOG_EVERY_MS, this.#nowMs)
   }
 
@@ -97,21 +103,48 @@ export class Session {
     return this.#nowMs()
   }
 
+  get nextLoss(): Effect.Effect<string> {
+    return this.#history.nextLoss
+  }
+
+  /** Whether so many endpoints have rejected a request that the cause lies with the client, or with all of etcd. */
+  isRejectedByMost(rejectingCount: number): boolean {
+    return 2 * rejectingCount > this.#endpoints.all.length
+  }
+
+  get endpointCount(): number {
+    return this.#endpoints.all.length
+  }
+
   /** Sends a request, and retries it at the next endpoints for up to `retryFor`, as far as that is safe. */
   sendRequest<A>(request: Request<A>): Effect.Effect<A, EtcdError> {
     return Effect.gen({ self: this }, function* () {
       const startMs = this.#nowMs()
+      const rejections = new Map<string, EtcdError>()
+      let endpoint = this.#endpoints.current
       for (let attempt = 0;; attempt++) {
-        const endpoint = this.#endpoints.current
         const result = yield* Effect.result(this.#attempt(endpoint, request))
-        if (result._tag === "Success") return result.success
+        if (result._tag === "Success") {
+          if (rejections.size > 0) yield* Effect.forEach(rejections.values(), (error) => this.warnOfEndpoint(error))
+          return result.success
+        }
         const error = result.failure
         yield* this.failed(error)
+        if (isRejection(error.reason)) rejections.set(endpoint, error)
+        else if (!isTransient(error.reason)) return yield* error
         const hasUntriedEndpoint = attempt + 1 < this.#endpoints.all.length && error.reason !== "Overloaded"
         const waitMs = hasUntriedEndpoint ? 0 : yield* backOffMs(attempt + 1 - this.#endpoints.all.length)
         const isOutOfTime = this.#nowMs() + waitMs - startMs >= this.#options.retryForMs
-        if (!isTransient(error.reason) || error.isUnknown || isOutOfTime) return yield* error
+        if (error.isUnknown || isOutOfTime) {
+          if (isRejection(error.reason) && hasUntriedEndpoint) yield* this.warnOfEndpoint(error)
+          return yield* error
+        }
+        const next = this.#endpoints.next((other) => rejections.has(other))
+        if (next === undefined || (!hasUntriedEndpoint && this.isRejectedByMost(rejections.size))) {
+          return yield* [...rejections.values()][0]!
+        }
         if (waitMs > 0) yield* Effect.sleep(waitMs)
+        endpoint = this.#endpoints.next((other) => rejections.has(other))!
       }
     })
   }
@@ -126,21 +159,37 @@ export class Session {
     return Effect.scoped(Effect.gen({ self: this }, function* () {
       const outcome = Deferred.makeUnsafe<A, EtcdError>()
       const startMs = this.#nowMs()
+      const rejections = new Map<string, EtcdError>()
+      const isFinal = (error: EtcdError): boolean =>
+        isRejection(error.reason)
+          ? rejections.set(error.endpoint, error).size >= new Set(this.#endpoints.all).size
+          : !isTransient(error.reason)
       for (let endpoint = this.#endpoints.current;; endpoint = this.#endpoints.after(endpoint)) {
         const isLast = this.#nowMs() + intervalMs - startMs >= retryForMs
+        const rejected = Deferred.makeUnsafe<void>()
         yield* Effect.forkScoped(Effect.matchEffect(this.#attempt(endpoint, request), {
           onSuccess: (response) => {
             this.#endpoints.succeeded(endpoint)
-            return Deferred.succeed(outcome, response)
+            const warnings = Effect.forEach(rejections.values(), (error) => this.warnOfEndpoint(error))
+            return Effect.andThen(warnings, Deferred.succeed(outcome, response))
           },
-          onFailure: (error) =>
-            Effect.andThen(
-              this.failed(error),
-              isLast || !isTransient(error.reason) ? Deferred.fail(outcome, error) : Effect.void
-            )
+          onFailure: (error) => {
+            const isNewRejection = isRejection(error.reason) && !rejections.has(endpoint)
+            const next = isFinal(error) || isLast
+              ? Deferred.fail(outcome, error)
+              : isNewRejection
+              ? Deferred.succeed(rejected, undefined)
+              : Effect.void
+            return Effect.andThen(this.failed(error), next)
+          }
         }))
         if (isLast) return yield* Deferred.await(outcome)
-        const response = yield* Effect.timeoutOption(Deferred.await(outcome), intervalMs)
+        // After a rejection, the next endpoint is tried immediately.
+        const ended = Effect.raceFirst(
+          Effect.asSome(Deferred.await(outcome)),
+          Effect.as(Deferred.await(rejected), Option.none<A>())
+        )
+        const response = Option.flatten(yield* Effect.timeoutOption(ended, intervalMs))
         if (Option.isSome(response)) return response.value
       }
     }))
@@ -156,12 +205,23 @@ export class Session {
     return Effect.map(sendToEach, (responses) => responses.flatMap(Option.toArray))
   }
 
-  /** Counts a failure, and switches to the next endpoint if the failure is transient. */
+  /**
+   * Counts a failure, and switches to the next endpoint if the failure may belong to this one. A rejection is logged by
+   * `warnOfEndpoint`, once another endpoint has accepted the request.
+   */
   failed(error: EtcdError): Effect.Effect<void> {
     const countFailure = Metric.update(Metric.withAttributes(failureCounter, { reason: error.reason }), 1)
+    if (isRejection(error.reason)) this.#endpoints.failed(error.endpoint)
     if (!isTransient(error.reason) || error.reason === "Overloaded") return countFailure
     this.#endpoints.failed(error.endpoint)
     return Effect.andThen(countFailure, this.warnRarely(error.reason, error.message))
+  }
+
+  warnOfEndpoint({ endpoint, message }: EtcdError): Effect.Effect<void> {
+    return this.warnRarely(
+      endpoint,
+      `The etcd endpoint ${endpoint} can't be used, so the client uses another. ${message}`
+    )
   }
 
   /** Logs a warning, at most once per kind every 30 seconds. */
@@ -181,7 +241,11 @@ export class Session {
     const open = Effect.gen({ self: this }, function* () {
       token = yield* this.#getToken(info.endpoint)
       const call = { path, body, headers: headersOf(token, true), isRepeatable: true }
-      return Stream.mapError(this.#gateway.stream(info.endpoint, call), (failure) => toError(failure, info))
+      const check = this.#history.expect(info.endpoint, false)
+      return this.#gateway.stream(info.endpoint, call).pipe(
+        Stream.mapError((failure) => toError(failure, info)),
+        Stream.tap((message) => Effect.mapError(check(positionOf(message)), (broken) => errorOfBreak(broken, info)))
+      )
     })
     return {
       messages: Stream.unwrap(this.#withTimeout(open, info, () => false)),
@@ -199,6 +263,7 @@ export class Session {
     const { isRepeatable, operation } = request
     const info = { operation, endpoint, isRepeatable }
     let isSent = false
+    const check = this.#history.expect(endpoint, request.isLinearizable === true)
     const attempt = Effect.gen({ self: this }, function* () {
       const token = yield* this.#getToken(endpoint)
       isSent = true
@@ -215,16 +280,42 @@ export class Session {
         return toError(failure, info)
       })
     })
-    return this.#withTimeout(attempt, info, () => isSent)
+    return Effect.flatMap(
+      this.#withTimeout(attempt, info, () => isSent),
+      ([result, position]) =>
+        Effect.mapBoth(check(position), { onFailure: (broken) => errorOfBreak(broken, info), onSuccess: () => result })
+    )
   }
 
-  #post<A>(endpoint: string, request: Request<A>, token: string | undefined): Effect.Effect<A, GatewayFailure> {
+  #post<A>(
+    endpoint: string,
+    request: Request<A>,
+    token: string | undefined
+  ): Effect.Effect<readonly [A, Position | undefined], GatewayFailure> {
     const { body, isRepeatable, needsLeader, path } = request
     const headers = headersOf(token, needsLeader ?? true)
     return Effect.flatMap(
       this.#gateway.post(endpoint, { path, body, headers, isRepeatable }),
-      (response) => Effect.mapError(request.decode(response), invalidResponse)
+      (response) =>
+        Effect.mapBoth(request.decode(response), {
+          onFailure: invalidResponse,
+          onSuccess: (result) => [result, positionOf(response)] as const
+        })
     )
+  }
+
+  /** Asks an endpoint for its status, which needs no leader, and no permission for any key. */
+  #askPosition(endpoint: string): Effect.Effect<Position | undefined> {
+    const call = {
+      path: "/v3/maintenance/status",
+      body: {},
+      headers: headersOf(this.#token, false),
+      isRepeatable: true
+    }
+    return Effect.match(Effect.timeout(this.#gateway.post(endpoint, call), this.#options.requestTimeoutMs), {
+      onFailure: () => undefined,
+      onSuccess: positionOf
+    })
   }
 
   #withTimeout<A>(
@@ -285,6 +376,9 @@ const headersOf = (token: string | undefined, needsLeader: boolean): Record<stri
   ...(token === undefined || token === NO_TOKEN ? {} : { authorization: token }),
   ...(needsLeader ? { "grpc-metadata-hasleader": "true" } : {})
 })
+
+const errorOfBreak = ({ detail, isElsewhere }: Break, info: RequestInfo): EtcdError =>
+  toError({ _tag: "Broken", reason: "Unexpected", detail, isSent: !isElsewhere }, info)
 
 const invalidResponse = (error: { readonly message: string }): GatewayFailure => ({
   _tag: "Broken",

@@ -5,7 +5,7 @@
  */
 import { Effect, Pull, Queue, Stream } from "effect"
 import { backOffMs } from "../../src/util/time/backOff.ts"
-import { isTransient, type RequestInfo, toError } from "./errorMapping.ts"
+import { isRejection, isTransient, type RequestInfo, toError } from "./errorMapping.ts"
 import { EtcdError } from "./EtcdError.ts"
 import { describeKeys } from "./keys.ts"
 import { decodeWatch, encodeWatch, type WatchMessage } from "./messages.ts"
@@ -15,19 +15,24 @@ import type { Keys, WatchBatch, WatchEvent, WatchOptions } from "./types.ts"
 /** The maximum number of batches that are buffered for the reader. Later events wait in etcd. */
 const MAX_BUFFERED_BATCHES = 16
 
+const PROXY_ADVICE =
+  "If other requests work, a proxy may be holding the stream back: for nginx, set proxy_buffering off"
+
 export interface WatchLimits {
   readonly watchIdleMs: number
   readonly watchRetryForMs: number
 }
 
+/** `read` is a linearizable read of the keys, which fails if etcd has lost writes. */
 export const watch = (
   session: Session,
   limits: WatchLimits,
   keys: Keys,
-  options: WatchOptions = {}
+  options: WatchOptions = {},
+  read: Effect.Effect<void, EtcdError> = Effect.void
 ): Stream.Stream<WatchBatch, EtcdError> =>
   Stream.callback<WatchBatch, EtcdError>(
-    (queue) => new ResumingWatch(session, limits, keys, options, queue).run(),
+    (queue) => new ResumingWatch(session, limits, keys, options, read, queue).run(),
     { bufferSize: MAX_BUFFERED_BATCHES, strategy: "suspend" }
   )
 
@@ -39,6 +44,7 @@ class ResumingWatch {
   readonly #limits: WatchLimits
   readonly #keys: Keys
   readonly #options: WatchOptions
+  readonly #read: Effect.Effect<void, EtcdError>
   readonly #queue: Queue.Enqueue<WatchBatch, EtcdError>
   readonly #operation: string
   /** The first revision that was not delivered yet. */
@@ -46,6 +52,8 @@ class ResumingWatch {
   /** The time since which the watch has had no working connection. */
   #brokenAtMs: number | undefined
   #failedAttempts = 0
+  /** The endpoints that have rejected the watch since it last worked. */
+  readonly #rejections = new Map<string, EtcdError>()
   #hasTriedNewToken = false
   #connection: WatchConnection | undefined
 
@@ -54,25 +62,33 @@ class ResumingWatch {
     limits: WatchLimits,
     keys: Keys,
     options: WatchOptions,
+    read: Effect.Effect<void, EtcdError>,
     queue: Queue.Enqueue<WatchBatch, EtcdError>
   ) {
     this.#session = session
     this.#limits = limits
     this.#keys = keys
     this.#options = options
+    this.#read = read
     this.#queue = queue
     this.#operation = `watch ${describeKeys(keys)}`
     this.#nextRevision = options.from
   }
 
   run(): Effect.Effect<never, EtcdError> {
-    return Effect.gen({ self: this }, function* () {
+    const follow = Effect.gen({ self: this }, function* () {
       while (true) {
         const error = yield* Effect.flip(Effect.scoped(this.#connect()))
         if (error === "idle") continue
         yield* this.#recover(error)
       }
     })
+    // After a loss, the revisions that the watch has delivered are used again for other events.
+    const failAtLoss = Effect.flatMap(this.#session.nextLoss, (detail) => {
+      const info = { operation: this.#operation, endpoint: this.#session.endpoint, isRepeatable: true }
+      return Effect.fail(this.#error(info, "FutureRevision", detail))
+    })
+    return Effect.raceFirst(follow, failAtLoss)
   }
 
   /**
@@ -86,7 +102,13 @@ class ResumingWatch {
         return
       }
       yield* this.#session.failed(error)
-      if (!isTransient(error.reason)) return yield* error
+      if (isRejection(error.reason)) {
+        const isNew = !this.#rejections.has(error.endpoint)
+        this.#rejections.set(error.endpoint, error)
+        if (this.#rejections.size >= this.#session.endpointCount) return yield* error
+        if (isNew) return
+        if (this.#session.isRejectedByMost(this.#rejections.size)) return yield* error
+      } else if (!isTransient(error.reason)) return yield* error
       const now = this.#session.nowMs()
       this.#brokenAtMs ??= now
       const waitMs = yield* backOffMs(this.#failedAttempts++)
@@ -111,6 +133,7 @@ class ResumingWatch {
             (error) =>
               this.#error(info, "Unexpected", `the message does not look like etcd's: ${error.message.slice(0, 200)}`)
           )
+          if (!isOpen && decoded.canceled === undefined) yield* this.#onOpened(decoded)
           yield* this.#onMessage(decoded, info)
           isOpen = true
         }
@@ -118,9 +141,19 @@ class ResumingWatch {
     })
   }
 
+  /** A member that is behind the watch either lags, or etcd has lost writes. Only a linearizable read can tell which. */
+  #onOpened({ revision }: WatchMessage): Effect.Effect<void, EtcdError> {
+    const rejections = [...this.#rejections.values()]
+    this.#rejections.clear()
+    return Effect.andThen(
+      Effect.forEach(rejections, (error) => this.#session.warnOfEndpoint(error)),
+      revision + 1 < (this.#nextRevision ?? 0) ? this.#read : Effect.void
+    )
+  }
+
   #pull(pull: Pull.Pull<ReadonlyArray<unknown>, EtcdError>, info: RequestInfo, isOpen: boolean) {
     const { requestTimeoutMs } = this.#session
-    const timeoutError = this.#error(info, "Timeout", `no answer within ${requestTimeoutMs} ms`)
+    const timeoutError = this.#error(info, "Timeout", `no answer within ${requestTimeoutMs} ms. ${PROXY_ADVICE}`)
     return pull.pipe(
       Pull.catchDone(() => Effect.fail(this.#error(info, "Unreachable", "the server ended the watch"))),
       Effect.timeoutOrElse({

@@ -3,6 +3,7 @@
  * without duplicates. Otherwise, many concurrent lookups would delay the renewal of this node's lease.
  */
 import { Cause, Effect, Exit } from "effect"
+import { readKeys } from "./readKeys.ts"
 import type { KeyValue, SharedStore, StoreError } from "./sharedStore.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
@@ -58,8 +59,8 @@ export class KeyLookups {
     }
     const batch = [...this.#callersByKey].slice(0, MAX_KEYS)
     for (const [key] of batch) this.#callersByKey.delete(key)
-    const response = this.#store.txn({ then: batch.map(([key]) => ({ range: { key } })) })
-    const values = Effect.map(response, ({ results }) => results.map(({ kvs }) => kvs?.[0]))
+    const response = readKeys(this.#store, batch.map(([key]) => key))
+    const values = Effect.map(response, (results) => results.map(({ kvs }) => kvs[0]))
     return Effect.onExit(values, (exit) =>
       Effect.sync(() => {
         const isShutdown = Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause)

@@ -216,6 +216,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       begin: Effect.gen(function* () {
         yield* Effect.addFinalizer(() => session.leave)
         yield* eviction.listen
+        yield* Effect.forkScoped(session.watchForLosses, { startImmediately: true })
         yield* Effect.forkScoped(session.drive)
         yield* Effect.forkScoped(Effect.forever(Effect.andThen(dial, Effect.sleep(REDIAL_MS))))
         yield* Effect.forkScoped(Effect.forever(Effect.delay(sweep, options.syncIntervalMs)))

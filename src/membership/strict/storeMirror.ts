@@ -105,6 +105,16 @@ export class StoreMirror {
     this.#writtenRevision = Math.max(this.#writtenRevision, revision)
   }
 
+  /** Forgets everything that is ordered by revisions, because the store has lost writes and uses its revisions again. */
+  forgetRevisions(): void {
+    for (const name of [...this.names.keys()]) this.updateName(name, undefined, Infinity)
+    this.revision =
+      this.appliedRevision =
+      this.deliveredRevision =
+      this.#writtenRevision =
+        0
+  }
+
   /** Completes when all changes up to a revision have been applied. */
   awaitRevision(revision: number): Effect.Effect<void> {
     return this.#waiters.until(() => this.appliedRevision >= revision)
