@@ -6,7 +6,7 @@ import * as Known from "../../src/util/options/knownOptions.ts"
 import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { checkedPort } from "./port.ts"
-import { absentSource, type Source, SourceError } from "./Source.ts"
+import { absentSource, isAbsentSource, type Source, SourceError } from "./Source.ts"
 
 /** The options of `Discover.dns`. */
 export interface DnsOptions {
@@ -23,14 +23,15 @@ export interface DnsOptions {
 const TIMEOUT_MS = 1000
 const MAX_ATTEMPTS = 2
 
-/** Runs a query on a separate resolver, so that the query has its own servers and limits and can be cancelled. */
-const query = <A>(
+/** Runs a query on a separate resolver, so that the query has its own server and limits and can be cancelled. */
+const queryOnce = <A>(
   name: string,
-  { servers }: Pick<DnsOptions, "servers">,
+  servers: ReadonlyArray<string> | undefined,
+  limits: { readonly timeout: number; readonly tries: number },
   run: (resolver: promises.Resolver) => Promise<A>
-) =>
+): Effect.Effect<A, SourceError> =>
   Effect.suspend(() => {
-    const resolver = new promises.Resolver({ timeout: TIMEOUT_MS, tries: MAX_ATTEMPTS })
+    const resolver = new promises.Resolver(limits)
     if (servers !== undefined) resolver.setServers(servers)
     return Effect.onInterrupt(
       Effect.tryPromise({
@@ -39,6 +40,27 @@ const query = <A>(
       }),
       () => Effect.sync(() => resolver.cancel())
     )
+  })
+
+/**
+ * Asks the servers in turn, until one has the records or says that there are none. The runtimes can't be left to do
+ * that: Deno never asks a second server, and others give up after SERVFAIL.
+ */
+const query = <A>(
+  name: string,
+  { servers }: Pick<DnsOptions, "servers">,
+  run: (resolver: promises.Resolver) => Promise<A>
+): Effect.Effect<A, SourceError> =>
+  Effect.suspend(() => {
+    const all = servers ?? new promises.Resolver().getServers()
+    if (all.length <= 1) return queryOnce(name, servers, { timeout: TIMEOUT_MS, tries: MAX_ATTEMPTS }, run)
+    const ask = (server: string, timeout: number): Effect.Effect<A, SourceError> =>
+      Effect.timeoutOrElse(queryOnce(name, [server], { timeout, tries: 1 }, run), {
+        duration: timeout,
+        orElse: () => Effect.fail(toSourceError(name, { code: "ETIMEOUT" }))
+      })
+    return [TIMEOUT_MS, 2 * TIMEOUT_MS].flatMap((timeout) => all.map((server) => ask(server, timeout)))
+      .reduce((earlier, next) => Effect.catchIf(earlier, (error) => !isAbsentSource(error), () => next))
   })
 
 const noRecordCodes = ["ENODATA", "ENOTFOUND"]
