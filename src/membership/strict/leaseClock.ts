@@ -2,10 +2,13 @@
  * Tracks how long this node may run its processes: until the lease could have ended by either of the node's clocks,
  * minus a margin. The node therefore stops before the store assigns its names to other nodes.
  *
+ * If only the wall clock says that the lease is over, the lease is _in doubt_: the clock was set forward, or the machine
+ * has slept. Only the store can tell which.
+ *
  * The design follows Gray and Cheriton, "Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache
  * Consistency", 1989.
  */
-import { Effect } from "effect"
+import { Effect, Latch } from "effect"
 
 /**
  * The fraction of a lease that is held in reserve, since clocks run at slightly different rates, and stopping takes a
@@ -24,6 +27,9 @@ export class LeaseClock {
   #hasBegun = false
   #beganMs = 0
   #validUntil: { readonly monotonicMs: number; readonly wallMs: number } | undefined
+  /** These latches are opposites. The first opens when a reading of the clocks finds the lease in doubt. */
+  readonly #hasDoubt = Latch.makeUnsafe(false)
+  readonly #hasNoDoubt = Latch.makeUnsafe(true)
 
   constructor(nowMs: () => number, wallMs: () => number) {
     this.#nowMs = nowMs
@@ -38,7 +44,11 @@ export class LeaseClock {
   renewed(requestedAt: { readonly monotonicMs: number; readonly wallMs: number }, ttlSeconds: number): void {
     const validMs = ttlSeconds * 1000 * (1 - MARGIN_FRACTION)
     if (this.#hasBegun) this.renewals++
-    this.#validUntil = { monotonicMs: requestedAt.monotonicMs + validMs, wallMs: requestedAt.wallMs + validMs }
+    const monotonicMs = requestedAt.monotonicMs + validMs
+    // A late response to an earlier renewal must not bring back the wall clock's time from before a step.
+    if (monotonicMs < (this.#validUntil?.monotonicMs ?? -Infinity)) return
+    this.#validUntil = { monotonicMs, wallMs: requestedAt.wallMs + validMs }
+    if (!this.isInDoubt()) this.#endDoubt()
   }
 
   /**
@@ -57,6 +67,12 @@ export class LeaseClock {
     this.failedMs = this.#nowMs()
     this.#hasBegun = false
     this.#validUntil = undefined
+    this.#endDoubt()
+  }
+
+  #endDoubt(): void {
+    this.#hasDoubt.closeUnsafe()
+    this.#hasNoDoubt.openUnsafe()
   }
 
   /**
@@ -65,7 +81,28 @@ export class LeaseClock {
    */
   holds(): boolean {
     const until = this.#validUntil
-    return this.#hasBegun && until !== undefined && this.#nowMs() < until.monotonicMs && this.#wallMs() < until.wallMs
+    return this.#hasBegun && until !== undefined && this.#nowMs() < until.monotonicMs && !this.#noteWallClock(until)
+  }
+
+  isInDoubt(): boolean {
+    const until = this.#validUntil
+    return this.#hasBegun && until !== undefined && this.#nowMs() < until.monotonicMs && this.#noteWallClock(until)
+  }
+
+  /** Returns whether the lease is over by the wall clock, and if so wakes the session, which renews the lease. */
+  #noteWallClock(until: { readonly wallMs: number }): boolean {
+    if (this.#wallMs() < until.wallMs) return false
+    this.#hasNoDoubt.closeUnsafe()
+    this.#hasDoubt.openUnsafe()
+    return true
+  }
+
+  /** Completes when the lease has been renewed or has ended. */
+  readonly untilDoubtEnds: Effect.Effect<void> = this.#hasNoDoubt.await
+
+  /** How much longer the lease lasts by the monotonic clock alone. */
+  get remainingMonotonicMs(): number {
+    return Math.max(0, (this.#validUntil?.monotonicMs ?? -Infinity) - this.#nowMs())
   }
 
   /** How long this node has been taking part in the cluster under its current lease. */
@@ -79,8 +116,10 @@ export class LeaseClock {
     return Math.max(0, Math.min(until.monotonicMs - this.#nowMs(), until.wallMs - this.#wallMs()))
   }
 
-  /** Completes when the lease has expired. */
-  readonly untilExpired: Effect.Effect<void> = Effect.suspend((): Effect.Effect<void> =>
-    this.holds() ? Effect.andThen(Effect.sleep(Math.max(1, this.remainingMs)), this.untilExpired) : Effect.void
+  readonly #untilExpired: Effect.Effect<void> = Effect.suspend((): Effect.Effect<void> =>
+    this.holds() ? Effect.andThen(Effect.sleep(Math.max(1, this.remainingMs)), this.#untilExpired) : Effect.void
   )
+
+  /** Completes when the lease has expired, or has been found in doubt. */
+  readonly untilInvalid: Effect.Effect<void> = Effect.raceFirst(this.#untilExpired, this.#hasDoubt.await)
 }

@@ -49,6 +49,8 @@ export interface SessionParts {
 
 /** The lease is renewed after this fraction of its duration. */
 const RENEWAL_FRACTION = 0.2
+/** A renewal that has to resolve a doubt about the lease may take this fraction of the lease's duration. */
+const CHECK_FRACTION = 0.4
 export const LEAVE_MS = 1000
 /**
  * A restarted watch runs for at least this long. Otherwise, a watch in the queue of a busy store would be restarted
@@ -67,6 +69,8 @@ export class StoreSession {
   #leaseLost = Deferred.makeUnsafe<void>()
   readonly #hasAnnouncement = Latch.makeUnsafe(false)
   #hasLeft = false
+  /** When the store was found to have lost writes, if this node has not rejoined since. */
+  #lossMs: number | undefined
   /** Whether this node holds a lease, as last recorded by `#setLeaseHeld`, or `undefined` before its first lease. */
   #isLeaseHeld: boolean | undefined
 
@@ -90,6 +94,31 @@ export class StoreSession {
     this.#hasAnnouncement.openUnsafe()
     if (this.#parts.members.self().status === "left") this.end()
   }
+
+  /** Ends the session whenever the store has lost writes. This effect must run beside `drive`. */
+  readonly watchForLosses: Effect.Effect<void> = Effect.suspend(() => {
+    const { leaseClock, store: { nextLoss }, ttlSeconds } = this.#parts
+    if (nextLoss === undefined) return Effect.void
+    const onLoss = (cause: string): Effect.Effect<void> => {
+      this.#lossMs = leaseClock.now().monotonicMs
+      this.end()
+      return warn(
+        `${cause}. This node stops its processes, and rejoins in ${ttlSeconds} seconds, when the other nodes have stopped ` +
+          "theirs. Names that the store has lost are no longer registered, unless they are durable"
+      )
+    }
+    return Effect.forever(Effect.flatMap(nextLoss, onLoss), { disableYield: true })
+  })
+
+  /**
+   * Waits for one lease after the store has lost writes, since other nodes may still run processes under leases that the
+   * store has forgotten. The node writes nothing meanwhile, so the revision stays low until all nodes have noticed the loss.
+   */
+  readonly #waitOutLoss: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
+    const { leaseClock, ttlSeconds } = this.#parts
+    const remainingMs = (): number => (this.#lossMs ?? -Infinity) + ttlSeconds * 1000 - leaseClock.now().monotonicMs
+    while (remainingMs() > 0) yield* Effect.sleep(remainingMs())
+  })
 
   /** Runs one session after the other, until the node leaves. */
   readonly drive: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
@@ -117,6 +146,7 @@ export class StoreSession {
     const { store, members, admission, authority, onChange, sections, leaseClock, ttlSeconds } = this.#parts
     return Effect.gen({ self: this }, function* () {
       yield* admission.untilAdmitted
+      if (this.#lossMs !== undefined) yield* this.#waitOutLoss
       this.#leaseLost = Deferred.makeUnsafe<void>()
       // The previous lease is revoked first. That lease may still exist, and any keys that are bound to it would
       // disappear when it expires.
@@ -165,6 +195,8 @@ export class StoreSession {
       commits.clear()
       authority.resetSession()
       const listed = yield* listAll(store, layout.watched)
+      if (this.#lossMs !== undefined) mirror.forgetRevisions()
+      this.#lossMs = undefined
       mirror.reset(listed)
       members.markLoaded()
       sections.rewriteAll(listed.kvs)
@@ -175,7 +207,12 @@ export class StoreSession {
       onChange()
       this.#setLeaseHeld(true)
       this.#parts.eviction.examineMembers()
-      yield* Effect.raceAllFirst([this.#watch, commits.drive, this.#writeAnnouncements(lease), leaseClock.untilExpired])
+      yield* Effect.raceAllFirst([
+        this.#watch,
+        commits.drive,
+        this.#writeAnnouncements(lease),
+        this.#untilExpired(lease)
+      ])
     })
   }
 
@@ -192,20 +229,14 @@ export class StoreSession {
    * work continue.
    */
   #renew(lease: string): Effect.Effect<never, StoreError> {
-    const { store, authority, onChange, onError, leaseClock, ttlSeconds } = this.#parts
+    const { onError, leaseClock, ttlSeconds } = this.#parts
     const everyMs = ttlSeconds * 1000 * RENEWAL_FRACTION
     const renewal = Effect.suspend(() => {
-      const requestedAt = leaseClock.now()
-      return Effect.matchEffect(store.keepAlive(lease), {
-        onSuccess: (renewedLease) => {
-          const wasValid = leaseClock.holds()
-          leaseClock.renewed(requestedAt, Math.min(renewedLease.ttlSeconds, ttlSeconds))
-          authority.leaseRenewed()
-          if (!wasValid && leaseClock.holds()) onChange()
-          // The time until the next renewal is measured from when this renewal was requested, since the renewed lease
-          // may have begun then.
-          return Effect.sleep(Math.max(0, requestedAt.monotonicMs + everyMs - leaseClock.now().monotonicMs))
-        },
+      // The time until the next renewal is measured from when this renewal is requested, since the renewed lease may
+      // begin then.
+      const nextMs = leaseClock.now().monotonicMs + everyMs
+      return Effect.matchEffect(this.#renewOnce(lease), {
+        onSuccess: () => Effect.sleep(Math.max(0, nextMs - leaseClock.now().monotonicMs)),
         onFailure: (error) => {
           if (error.reason === "LeaseNotFound") return Effect.fail(error)
           leaseClock.failedMs = leaseClock.now().monotonicMs
@@ -215,6 +246,33 @@ export class StoreSession {
       })
     })
     return Effect.andThen(Effect.sleep(everyMs), Effect.forever(renewal))
+  }
+
+  #renewOnce(lease: string): Effect.Effect<void, StoreError> {
+    const { store, authority, onChange, leaseClock, ttlSeconds } = this.#parts
+    return Effect.suspend(() => {
+      const requestedAt = leaseClock.now()
+      return Effect.map(store.keepAlive(lease), (renewedLease) => {
+        const wasValid = leaseClock.holds()
+        leaseClock.renewed(requestedAt, Math.min(renewedLease.ttlSeconds, ttlSeconds))
+        authority.leaseRenewed()
+        if (!wasValid && leaseClock.holds()) onChange()
+      })
+    })
+  }
+
+  /** Completes when the lease has expired. A lease in doubt gets one immediate renewal, and ends if that fails. */
+  #untilExpired(lease: string): Effect.Effect<void, StoreError> {
+    const { leaseClock, ttlSeconds } = this.#parts
+    return Effect.gen({ self: this }, function* () {
+      while (true) {
+        yield* leaseClock.untilInvalid
+        const limitMs = Math.min(ttlSeconds * 1000 * CHECK_FRACTION, leaseClock.remainingMonotonicMs)
+        if (limitMs === 0) return
+        const renewal = yield* Effect.timeoutOption(this.#renewOnce(lease), limitMs)
+        if (renewal._tag === "None" && !leaseClock.holds()) return
+      }
+    })
   }
 
   /** Applies the changes of other nodes. If events were lost, the whole store is read again. */

@@ -19,7 +19,7 @@ import { beginTiming, endTiming, rejectAsStopped } from "./replies.ts"
 import type { WaitGraph } from "./waitGraph.ts"
 
 interface QueueingProcess extends StoringProcess, WaitingProcess {
-  readonly owner: Pick<OwnerOf<this>, "sends" | "timings">
+  readonly owner: Pick<OwnerOf<this>, "awaitLease" | "sends" | "timings">
   readonly probation: Probation | undefined
   readonly handlers: ProcessHandlers
   readonly mailbox: Mailbox
@@ -114,7 +114,7 @@ export class Mailbox {
       if (this.#queue.length === 0) return void (this.#shedding = undefined)
       if (isStackDeep()) return queueMicrotask(() => this.processQueued())
       if (this.#process.loadMonitor.pacer.isBusy) return this.#pumpAfterPacer()
-      this.#beginNext()
+      if (!this.#beginNext()) return
     }
   }
 
@@ -132,21 +132,25 @@ export class Mailbox {
     this.#process.loadMonitor.pacer.admitted.add({ run })
   }
 
-  /** Begins the first queued message. */
-  #beginNext(): void {
+  /** Begins or rejects the first queued message. Returns `false` if the message has to wait. */
+  #beginNext(): boolean {
     const process = this.#process
-    if (!this.#mayBeginNext || this.#queue.length === 0) return
-    if (process.snapshots?.expectsLateWrite === true && process.mayHandle(this.#queue[0])) {
+    if (!this.#mayBeginNext || this.#queue.length === 0) return false
+    const mayHandle = process.mayHandle(this.#queue[0])
+    if (!mayHandle && process.owner.awaitLease?.(process) === true) return false
+    if (mayHandle && process.snapshots?.expectsLateWrite === true) {
       process.snapshots.noteEmptyFirstTurn()
-      return process.handlers.begin(selfEnvelope(() => Exit.void, () => {}))
+      process.handlers.begin(selfEnvelope(() => Exit.void, () => {}))
+      return true
     }
     const envelope = this.#queue.shift()!
     this.#shedding?.begins(envelope)
-    if (!process.mayHandle(envelope)) rejectAsStopped(process, envelope)
+    if (!mayHandle) rejectAsStopped(process, envelope)
     else if (isRead(envelope) && process.handlers.mayRead) process.handlers.read(envelope)
     else if (isRead(envelope) && envelope.hasWaitedForStore !== true) this.#storeStateForRead(envelope)
     else process.handlers.begin(envelope)
     this.#shedding?.served()
+    return true
   }
 
   /**
@@ -193,7 +197,12 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   if (message.isStoredSendsMessage === true && submitToProbation(process, envelope)) return
   if (message.untimed! > 0) message.untimed!--
   else beginTiming(process, envelope)
-  if (!process.mayHandle(envelope)) return rejectAsStopped(process, envelope)
+  if (!process.mayHandle(envelope)) {
+    // A view and a reentrant call bypass the mailbox, so they can't wait there.
+    const mayWait = message.view === undefined && !isCycle(process, envelope) &&
+      process.owner.awaitLease?.(process) === true
+    return mayWait ? enqueue(process, envelope) : rejectAsStopped(process, envelope)
+  }
   if (process.loadMonitor.store.isSlow && shedIfStoreIsSlow(process, envelope)) return
   const { handlers, status, waiting } = process
   if (message.view !== undefined) return process.followers.show(envelope, message.view)
@@ -210,7 +219,12 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
       process.snapshots?.expectsLateWrite !== true
     return mayBeginNow ? handlers.begin(envelope) : process.mailbox.addAndPump(envelope)
   }
-  if (status === "closed") return envelope.answer(rejectedCall(process, "Stopped", ""))
+  enqueue(process, envelope)
+}
+
+/** Queues a message that can't begin now, unless the process is closed or refuses messages. */
+const enqueue = (process: QueueingProcess, envelope: Envelope): void => {
+  if (process.status === "closed") return envelope.answer(rejectedCall(process, "Stopped", ""))
   const refusal = process.lifecycle.refusal
   if (refusal !== undefined) return envelope.answer(refusal)
   if (isCycle(process, envelope)) return handleReentrantCall(process, envelope)

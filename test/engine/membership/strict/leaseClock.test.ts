@@ -149,7 +149,7 @@ describe("a node's countdown of its lease", () => {
       const leaseClock = new LeaseClock(nowMs, nowMs)
       leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
       leaseClock.begin()
-      const over = yield* Effect.forkChild(leaseClock.untilExpired)
+      const over = yield* Effect.forkChild(leaseClock.untilInvalid)
       yield* TestClock.adjust(3000)
       leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
       yield* TestClock.adjust(HELD_MS - 1)
