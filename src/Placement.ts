@@ -475,7 +475,8 @@ export const quorum = (size: number, then: Placement = rendezvous): Placement =>
  *
  * It receives the ids of the members on this side, including this node, and all members that have a vote. On gossip, a
  * dead node has a vote until it has certainly ended, as `keepMajority` describes. If a member has replaced dead nodes at
- * its address, `formerId` is the id of the first of them, which the other side may still count instead. On PostgreSQL and
+ * its address, `formerId` is the id of the first of them, which the other side may still count instead. For a member of
+ * this side, it can also be the higher id of a node that has left, until all members have seen the replacement. On PostgreSQL and
  * etcd, only nodes with a lease have a vote. While a node that has just joined has yet to respond, the policy may be asked
  * again without that node.
  */

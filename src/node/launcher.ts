@@ -17,11 +17,14 @@ import type { CoreParts } from "./coreParts.ts"
 import type { EventReporter } from "./eventReporter.ts"
 import type { Quorum } from "./placement/quorum.ts"
 
+/** This error means that the node has ended a start for a reason of its own, which says nothing about the program. */
+export class StartAborted extends StartFailed {}
+
 /**
  * This error means that the node lost its quorum or its lease during a start. The process isn't at fault, and may start
  * elsewhere.
  */
-export class QuorumLostDuringStart extends StartFailed {}
+export class QuorumLostDuringStart extends StartAborted {}
 
 export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailable
 
@@ -230,7 +233,7 @@ export class Launcher {
     }
     // The process was closed during `init`, because the node left or stopped hosting the sworm.
     if (process.status === "closed" || processes.get(sworm, name) !== process) {
-      return Exit.fail(new StartFailed({ name, node: node.id, detail: "it was stopped while it started" }))
+      return Exit.fail(new StartAborted({ name, node: node.id, detail: "it was stopped while it started" }))
     }
     return Exit.succeed(process)
   }

@@ -49,6 +49,26 @@ export const withoutEndedMembers = (
   )
 }
 
+/**
+ * Returns the highest id of the members that have left a voter's address before the voter took it, for each voter that
+ * has a lower id. A member that has missed the replacement breaks a tie with that higher id. Members that began before
+ * `knownBootAt(address)` are skipped, since all members know a later one.
+ */
+export const higherFormerIds = (
+  voters: ReadonlyArray<MemberRecord>,
+  everyone: ReadonlyArray<MemberRecord>,
+  knownBootAt: (address: string) => number
+): ReadonlyMap<string, string> => {
+  const votersByAddress = new Map(voters.map((voter) => [voter.address, voter]))
+  const formerIds = new Map<string, string>()
+  for (const { address, boot, id, status } of everyone) {
+    const voter = address === "" || status !== "left" ? undefined : votersByAddress.get(address)
+    if (voter === undefined || boot > voter.boot || boot < knownBootAt(address)) continue
+    if (id > (formerIds.get(voter.id) ?? voter.id)) formerIds.set(voter.id, id)
+  }
+  return formerIds
+}
+
 /** A member with a vote, as a placement's `survives` sees it. */
 export interface Voter {
   readonly id: string
