@@ -7,6 +7,7 @@ import { Effect, Latch, type Scope } from "effect"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
+import { remainingStayMs } from "../protocol/rules/quarantine.ts"
 import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import type { HandoffFailure } from "../SwormError.ts"
 import { debug, warn, withLogSubject } from "../util/log.ts"
@@ -260,7 +261,11 @@ export const makeRebalancer = (
     const now: Array<LocalProcess> = []
     let waitMs = Infinity
     const checkEach = inSlices(moving, (process) => {
-      const remainingMs = Math.max(budget.remainingResidenceMs(process), isContested(process) ? CONFLICT_RECHECK_MS : 0)
+      const remainingMs = Math.max(
+        budget.remainingResidenceMs(process),
+        remainingStayMs(core.names.extras(process.sworm, process.name)?.suspicion, core.parts.wallMs()),
+        isContested(process) ? CONFLICT_RECHECK_MS : 0
+      )
       if (remainingMs === 0) now.push(process)
       else waitMs = Math.min(waitMs, remainingMs)
     })

@@ -34,6 +34,7 @@ import type { Decision } from "../protocol/rules/decide.ts"
 import { isUnstored, LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { isTransactional, overlap } from "../protocol/rules/lives.ts"
+import { avoidsLastNode } from "../protocol/rules/quarantine.ts"
 import {
   headShowsDeleted,
   isEmptyRow,
@@ -248,7 +249,19 @@ export class Takeovers {
         Effect.flatMap((isTaken) => isTaken ? this.#awaitNewClaim(slot) : attempt([...excludedNodes, target]))
       )
     }
-    return inOperationSpan(isTraced, "takeOver", slot, () => attempt([]))
+    const avoided = this.#nodesToAvoid(slot, decision)
+    const excludedNodes = avoided.length > 0 && select(avoided) === undefined ? [] : avoided
+    return inOperationSpan(isTraced, "takeOver", slot, () => attempt(excludedNodes))
+  }
+
+  /**
+   * Returns the node on which a process has just died for the second time, which may have restarted with its id. That node
+   * is no longer avoided once the other nodes have failed to start the process.
+   */
+  #nodesToAvoid({ name, sworm, view }: NameSlot, { from }: TakeOver): ReadonlyArray<string> {
+    if (!avoidsLastNode(from.extras?.suspicion, this.#core.parts.wallMs())) return []
+    const lastHolder = view.claims.find(({ claim }) => claim.mode === "live")
+    return lastHolder === undefined || this.#backoffs.has(keyOf(sworm, name)) ? [] : [nodeOf(lastHolder.section)]
   }
 
   /** Asks another node to start a process. A silent node is awaited, unless the store would fence a second instance. */

@@ -7,6 +7,9 @@
  * 2. From the second takeover on, a mark is stored before each attempt, and removed after it.
  * 3. If the next holder finds a mark, the node died during that attempt. Such suspects run in ever smaller groups.
  * 4. After two deaths during the same attempt, while no other suspect ran, the process is quarantined.
+ *
+ * Only deaths of different nodes say anything about the process. From its second takeover on, a process therefore keeps
+ * away from the node that has just died, which may be crashing for a reason of its own.
  */
 
 /**
@@ -104,6 +107,16 @@ export const suspicionAfterPassedTrial = (before: Suspicion): Suspicion => ({
 })
 
 export const needsMarks = ({ takeovers }: Suspicion): boolean => takeovers >= TAKEOVERS_BEFORE_MARKING
+
+/** Whether a failover at this time follows an earlier one, and should therefore avoid the node that has just died. */
+export const avoidsLastNode = (before: Suspicion | undefined, nowMs: number): boolean =>
+  before !== undefined && nowMs - before.atMs < SUCCESSIVE_WITHIN_MS
+
+/** Returns how much longer rebalancing leaves a process where it is after successive failovers. */
+export const remainingStayMs = (suspicion: Suspicion | undefined, nowMs: number): number =>
+  suspicion === undefined || !needsMarks(suspicion)
+    ? 0
+    : Math.max(0, Math.min(SUCCESSIVE_WITHIN_MS, suspicion.atMs + SUCCESSIVE_WITHIN_MS - nowMs))
 
 /**
  * Whether the suspected work may be about to run again, so that the evidence must be kept. A send comes back only with

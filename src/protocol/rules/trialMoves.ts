@@ -20,10 +20,11 @@ const MOVE_BACK_RESERVE_MS = 2000
 export const MIN_RECOVERY_WAIT_MS = 180_000
 const MAX_RECOVERY_WAIT_MS = 3_600_000
 /**
- * In a large sworm, some processes are always broken, such as those of devices that are offline. Before the first long
- * wait, trials may therefore take down one process for each `PROCESSES_PER_RISKED`, up to `MAX_RISKED`.
+ * Some processes are always broken, such as those of devices that are offline. Before the first long wait, trials may
+ * therefore take down one process for each `PROCESSES_PER_RISKED`, but at least `MIN_RISKED` and at most `MAX_RISKED`.
  */
 const PROCESSES_PER_RISKED = 200
+const MIN_RISKED = 2
 const MAX_RISKED = 4
 
 interface FailedTrials {
@@ -96,7 +97,7 @@ const pauseAfter = ({ count, hasRecovered, swormSize, tookMs }: FailedTrials): n
   if (hasRecovered) {
     return Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_PER_START * tookMs) * PAUSE_GROWTH ** (count - 1))
   }
-  const riskedCount = Math.max(1, Math.min(MAX_RISKED, Math.ceil(swormSize / PROCESSES_PER_RISKED)))
+  const riskedCount = Math.max(MIN_RISKED, Math.min(MAX_RISKED, Math.ceil(swormSize / PROCESSES_PER_RISKED)))
   return count < riskedCount
     ? MIN_PAUSE_MS
     : Math.min(MAX_RECOVERY_WAIT_MS, MIN_RECOVERY_WAIT_MS * 2 ** (count - riskedCount))
