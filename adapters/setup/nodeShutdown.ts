@@ -3,7 +3,7 @@
  * before that server drains. The first web server or sworm to close drains all servers, and calls to sworms work until
  * then. `node.run` can use any of the program's layers, so it works only until those layers begin to close.
  */
-import { Effect, Exit, Fiber, FiberSet, Scope } from "effect"
+import { Duration, Effect, Exit, Fiber, FiberSet, Scope } from "effect"
 import { type DrainingNode, runDrainStep, type ServerDrain } from "../../src/util/serverDrains.ts"
 
 const FINISH_CALLS_MS = 5000
@@ -38,6 +38,7 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
     const [servers, closedFiberSets] = [new Set<ServerDrain>(), new Set<FiberSet.FiberSet>()]
     /** The calls that have already had their time to finish. It is `undefined` until the finalizers begin. */
     let awaitedCalls: ReadonlySet<unknown> | undefined
+    let waitedForCallsMs = 0
 
     const rejectCalls = (): void => void closedFiberSets.add(callFibers).add(runFibers).add(streamPullFibers)
     const awaitNewCalls = (...sets: ReadonlyArray<FiberSet.FiberSet>): Effect.Effect<unknown> =>
@@ -73,14 +74,15 @@ export const makeNodeShutdown = (scope: Scope.Closeable): Effect.Effect<NodeShut
       streamPullFibers,
       accepts: (fibers) => !closedFiberSets.has(fibers),
       callScope,
-      forLayers: { servers, drainIfClosing: ifClosing(endCalls) },
+      forLayers: { servers, drainIfClosing: ifClosing(endCalls), waitedForCallsMs: () => waitedForCallsMs },
       forCalls: { servers, drainIfClosing: ifClosing(drain) },
       // If the layers contain no server, none of them has to close before the drain.
       onStarted: Effect.suspend(() => Scope.addFinalizer(scope, ifClosing(servers.size > 0 ? endRuns : endCalls))),
       run: Effect.gen(function* () {
         if (servers.size === 0) rejectCalls()
         const runningCalls = new Set([...callFibers, ...runFibers])
-        yield* awaitCalls(runningCalls)
+        const [waited] = yield* Effect.timed(awaitCalls(runningCalls))
+        waitedForCallsMs = Duration.toMillis(waited)
         awaitedCalls = runningCalls
         yield* Effect.ensuring(Scope.close(scope, Exit.void), ifClosing(endCalls))
       })

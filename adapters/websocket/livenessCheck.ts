@@ -88,6 +88,11 @@ export class LivenessCheck {
     return this.#isSuspected && !this.#hasNewPong && this.#overdueMs() >= this.#timeoutMs * SUSPECT_AFTER_FRACTION
   }
 
+  /** How long a pong has been overdue, or 0 if the connection is not doubted. */
+  get silentMs(): number {
+    return this.isDoubted ? this.#overdueMs() : 0
+  }
+
   /**
    * Returns how long the oldest pending ping had waited at the last tick, minus the time to transfer the data ahead of
    * its pong.

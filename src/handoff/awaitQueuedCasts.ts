@@ -21,6 +21,8 @@ export const awaitCastsOfPublisher = (
   return Effect.timeoutOption(repeatWhile(hasCasts, () => Effect.sleep(RECHECK_INTERVAL_MS)), limitMs)
 }
 
+const describeCasts = (): string => "the members of groups to which this node has published casts"
+
 /** Waits for the casts whose members may still start on other nodes. This node has handed off its own processes. */
 export const awaitCastsToOtherHosts = ({ parts }: Core, withinBudget: WithinLeaveBudget): Effect.Effect<unknown> => {
   const queues = parts.dispatch.castQueues.published().filter(({ sworm }) =>
@@ -28,7 +30,7 @@ export const awaitCastsToOtherHosts = ({ parts }: Core, withinBudget: WithinLeav
   )
   return queues.length === 0
     ? Exit.void
-    : withinBudget(() => Effect.forEach(queues, ({ awaitSettled }) => awaitSettled), 0)
+    : withinBudget(describeCasts, () => Effect.forEach(queues, ({ awaitSettled }) => awaitSettled), 0)
 }
 
 /**
@@ -52,5 +54,9 @@ export const awaitCastsAsLastHost = (
   }
   const awaitHandled = (queue: PublishedCasts): Effect.Effect<void> =>
     Effect.andThen(queue.awaitSettled, repeatWhile(() => hasMessages(queue), () => Effect.sleep(RECHECK_INTERVAL_MS)))
-  return withinBudget((limitMs) => Effect.timeoutOption(Effect.forEach(queues, awaitHandled), limitMs / 2), 0)
+  return withinBudget(
+    describeCasts,
+    (limitMs) => Effect.timeoutOption(Effect.forEach(queues, awaitHandled), limitMs / 2),
+    0
+  )
 }

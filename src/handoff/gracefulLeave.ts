@@ -1,7 +1,7 @@
 /** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
 import { Effect } from "effect"
 import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
-import type { Hosted } from "../model/hosted/hostedSworm.ts"
+import { type Hosted, labelOf } from "../model/hosted/hostedSworm.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
@@ -66,6 +66,13 @@ const hasNewMember = (core: Core): boolean => {
  */
 const movePriority = ({ snapshots, type }: LocalProcess): number =>
   !type.hasState || snapshots?.isAtomic === true ? 0 : snapshots === undefined ? 2 : 1
+
+/** Describes processes by their number and one example, preferably one that is handling a message. */
+const describeProcesses = (processes: ReadonlyArray<LocalProcess>): string => {
+  const { currentEnvelope, name, sworm } = processes.find((one) => one.currentEnvelope !== undefined) ?? processes[0]!
+  const turn = currentEnvelope === undefined ? "" : ` (it is handling "${labelOf(currentEnvelope.message)}")`
+  return `${processes.length === 1 ? "" : `${processes.length} processes, such as `}"${name}" of "${sworm}"${turn}`
+}
 
 /** Hands off all processes of one sworm, or of all sworms if `sworm` is omitted. `shutdownTimeout` limits the time. */
 export type HandOffAll = (sworm?: string) => Effect.Effect<void>
@@ -200,7 +207,17 @@ export const makeHandOffAll = (
       }
     })
     if (sworm !== undefined) swormsInHandoff.add(sworm)
-    const moves = withinBudget((limitMs) => Effect.raceFirst(moveInRounds(limitMs), awaitStandstill), MOVES_OVERTIME_MS)
+    const describeMoves = (): string =>
+      awaitsDeadMembers()
+        ? "the certainty that a dead member has stopped, before any process can move"
+        : remainingProcesses().length === 0
+        ? "another node to fetch the states that this node has kept"
+        : `the handoff of ${describeProcesses(remainingProcesses())}`
+    const moves = withinBudget(
+      describeMoves,
+      (limitMs) => Effect.raceFirst(moveInRounds(limitMs), awaitStandstill),
+      MOVES_OVERTIME_MS
+    )
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && swormsInHandoff.delete(sworm)))
     const unmovedProcesses = remainingProcesses()
     const isLastNode = stayingMembers(core.parts.members).length === 0
@@ -212,13 +229,17 @@ export const makeHandOffAll = (
     )
     yield* isLastNode
       ? warnOfUnencodableState(core, willingProcesses)
-      : withinBudget(() => replicateFinalStates(core, undecodableProcesses))
+      : withinBudget(() => "replicas to take the states that no other node can decode", () =>
+        replicateFinalStates(core, undecodableProcesses))
     // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
     const closed = Effect.andThen(
       closeInOrder(core, finalStates, unmovedProcesses),
       core.closingProcesses.awaitAllClosed(sworm)
     )
-    yield* withinBudget(() => Effect.timeoutOption(closed, options.standstillMs))
+    const describeClosing = (): string =>
+      "the last commits, the `stop` hooks and the finalizers" +
+      (unmovedProcesses.length === 0 ? "" : ` of ${describeProcesses(unmovedProcesses)}`)
+    yield* withinBudget(describeClosing, () => Effect.timeoutOption(closed, options.standstillMs))
     const count = unmovedProcesses.filter((process) => isLastNode || !obstacles.has(process.key)).length
     yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast: isLastNode, obstacles })
   })
@@ -244,7 +265,10 @@ export const makeLeave = (
     // The handoff limits its own steps. A limit around it would end with the moves, and leave no time for the last
     // commits.
     yield* handOffAll()
-    yield* withinBudget(() => Effect.andThen(awaitReplicaHandoff(core, heldSnapshots), awaitLastWrites))
+    yield* withinBudget(
+      () => "other nodes to take the snapshots and the last writes of this node",
+      () => Effect.andThen(awaitReplicaHandoff(core, heldSnapshots), awaitLastWrites)
+    )
     yield* awaitCastsToOtherHosts(core, withinBudget)
     members.announce({ status: "left" })
   })

@@ -16,6 +16,7 @@ import { Hosts } from "./placement/hosts.ts"
 import { NodeSelector } from "./placement/nodeSelector.ts"
 import { Quorum } from "./placement/quorum.ts"
 import { Readiness } from "./readiness.ts"
+import { StartFailures } from "./startFailures.ts"
 
 const MAX_CONCURRENT_RESTORES = 64
 
@@ -46,6 +47,7 @@ export class Core {
   readonly readiness: Readiness
   readonly nodeSelector: NodeSelector
   readonly awaitedNames: AwaitedNames
+  readonly startFailures: StartFailures
   readonly badDeployDetector: BadDeployDetector
 
   constructor(parts: CoreParts) {
@@ -70,6 +72,7 @@ export class Core {
       warn: (...line) => this.reports.warnAbout(...line)
     })
     this.awaitedNames = new AwaitedNames(parts, hosts)
+    this.startFailures = new StartFailures(parts, hosts)
     this.badDeployDetector = new BadDeployDetector(parts, warn)
     this.readiness = new Readiness(this)
     this.launcher = new Launcher(this)

@@ -92,6 +92,8 @@ export interface CoreParts {
   readonly random: () => number
   /** Whether a tracer is installed. */
   readonly isTraced: boolean
+  /** How long a closing node of `Setup.start` has waited for its calls before the handoff. */
+  readonly waitedForCallsMs: (() => number) | undefined
   /** Runs an effect that logs. Unlike `fork`, it still works after the node has closed, since user code can outlive its node. */
   readonly forkLog: (effect: Effect.Effect<void>) => void
   /** Runs an effect in the background, in the backend's scope. */

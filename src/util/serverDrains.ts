@@ -17,6 +17,8 @@ export interface DrainingNode {
   readonly servers: Set<ServerDrain>
   /** If the whole node is closing, drains all of its servers, and waits for its calls. */
   readonly drainIfClosing: Effect.Effect<void>
+  /** How long the closing node has waited for its running calls. That time comes out of the handoff's overtime. */
+  readonly waitedForCallsMs?: (() => number) | undefined
 }
 
 /** The node that `Setup.start` has started, or `undefined` outside of such a node. */

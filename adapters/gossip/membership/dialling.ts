@@ -29,6 +29,10 @@ export interface DiallingParts {
   readonly onConnectedPeer: (peer: string) => void
 }
 
+/** Whether the latest member at an address has left. A fixed list of peers still has that address. */
+const hasLeft = (address: string, members: ReadonlyArray<MemberRecord>): boolean =>
+  members.filter((member) => member.address === address).sort((a, b) => b.boot - a.boot)[0]?.status === "left"
+
 /**
  * Returns an effect that dials every address from discovery and every unconnected member. The effect completes when
  * each dial has succeeded or failed, and returns the addresses that have timed out, and `SILENT_DISCOVERY` if discovery
@@ -72,10 +76,12 @@ export const makeDial = (
       yield* info(`No node answers by ${family}: that is fine if the nodes do not listen on it`)
     }
     loggedUnusedFamily = family
-    for (const [address, error] of failures) if (!hasFamily(family, address)) yield* logFailure(error)
-    const timedOut = [...failures].flatMap(([address, { reason }]) =>
-      reason === "Timeout" && address !== transport.address && !hasFamily(family, address) ? address : []
-    )
+    // A dial of this node's own address times out if the node is too busy to accept it.
+    const ofPeers = [...failures].filter(([address]) => address !== transport.address && !hasFamily(family, address))
+    for (const [address, error] of ofPeers) {
+      if (error.reason !== "Refused" || !hasLeft(address, knownMembers)) yield* logFailure(error)
+    }
+    const timedOut = ofPeers.flatMap(([address, { reason }]) => reason === "Timeout" ? address : [])
     return discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...timedOut] : timedOut
   })
 }

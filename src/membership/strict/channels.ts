@@ -18,5 +18,6 @@ export const ownChannels = (transport: Transport): Transport => ({
   peers: () => transport.peers(),
   versionWith: transport.versionWith,
   relayOf: transport.relayOf,
+  silentMs: transport.silentMs,
   deathProofs: transport.deathProofs
 })

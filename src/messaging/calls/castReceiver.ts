@@ -147,6 +147,8 @@ export class CastReceiver {
       this.#parts.deliver(process, message)
     }
     if (log.lost > 0) this.#parts.drops.addMissed(process.sworm, process.name, log.takeLost())
+    const unknownCount = log.takeUnknown()
+    if (unknownCount > 0) this.#parts.drops.addUnknown(process.sworm, process.name, unknownCount)
     if (!log.hasEarly) return
     this.#processesWithGaps.add(process)
     this.#armGapTimer()
@@ -242,6 +244,11 @@ export class CastReceiver {
    */
   mergeDedup(process: LocalProcess, progress: ReadonlyArray<CastProgress>, isAll: boolean): void {
     if (progress.length > 0 || isAll) this.#castLogOf(process).mergeProgress(progress, isAll, this.#parts.nowMs())
+  }
+
+  /** Records that the process continues from a snapshot, which may lack the casts that changed no state. */
+  markRestored(process: LocalProcess): void {
+    this.#castLogs.get(process)?.markRestored()
   }
 
   /** Removes and returns the casts that wait for an earlier cast, so that they can move to the next holder. */

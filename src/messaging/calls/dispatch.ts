@@ -47,7 +47,7 @@ export interface LocalDispatch extends Dispatch {
   readonly calls: CallDelivery["calls"]
   readonly callersWithSameSchemas: CallDelivery["callersWithSameSchemas"]
   /** How far each process has handled the casts of each sender. This progress moves with the process. */
-  readonly casts: Pick<CallDelivery["casts"], "progress" | "mergeDedup" | "takeOutOfOrder">
+  readonly casts: Pick<CallDelivery["casts"], "progress" | "mergeDedup" | "markRestored" | "takeOutOfOrder">
   /** The casts of this node that wait for their receivers to start. */
   readonly castQueues: Pick<CastSender["queues"], "awaitReceivers" | "hasCastsOf" | "published" | "statusOf">
   /**

@@ -61,6 +61,16 @@ export class DroppedCasts {
     this.#queueForLog(sworm, name, count, `one to "${name}" of "${sworm}": ${detail}`)
   }
 
+  /**
+   * Reports the casts between a failover's snapshot and the next cast of their sender. The previous instance has usually
+   * handled them, so only the event is emitted. The sender logs the casts that were in flight.
+   */
+  addUnknown(sworm: string, name: string, count: number): void {
+    const detail = "it is unknown whether it was handled: the previous instance may have handled the cast since the " +
+      "last snapshot"
+    this.#onDropped(sworm, name, { message: undefined, count, detail })
+  }
+
   #queueForLog(sworm: string, name: string, count: number, text: string): void {
     this.#unloggedCount += count
     this.#lastText = text

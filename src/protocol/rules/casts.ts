@@ -178,6 +178,8 @@ interface SenderRecord<A> {
    */
   readonly early: Array<EarlyCast<A>>
   usedMs: number
+  /** Whether this instance has delivered a cast of the sender. */
+  hasDelivered?: true
 }
 
 /**
@@ -198,6 +200,9 @@ export class CastLog<A> {
   #earlyCount = 0
   #usedMs = 0
   #lostCount = 0
+  /** Whether the process has failed over, so that its previous instance may have handled casts that no snapshot lists. */
+  #isRestored = false
+  #unknownCount = 0
 
   /**
    * Receives a cast, and returns the cast to deliver now, if any. `next` may then return more casts. The received cast
@@ -258,7 +263,10 @@ export class CastLog<A> {
   }
 
   #deliver(record: SenderRecord<A>, { number, series }: CastPosition, item: A, countsLosses = true): A {
-    if (countsLosses) this.#lostCount += number - 1 - (series === record.series ? record.last : 0)
+    const gap = countsLosses ? number - 1 - (series === record.series ? record.last : 0) : 0
+    if (this.#isRestored && record.hasDelivered !== true) this.#unknownCount += gap
+    else this.#lostCount += gap
+    record.hasDelivered = true
     record.series = series
     record.last = number
     return item
@@ -331,6 +339,18 @@ export class CastLog<A> {
     const lost = this.#lostCount
     this.#lostCount = 0
     return lost
+  }
+
+  /** Records that the process continues from a snapshot. The first gap of each sender then counts as unknown. */
+  markRestored(): void {
+    this.#isRestored = true
+  }
+
+  /** Returns and resets the number of missing casts that the previous instance may have handled. */
+  takeUnknown(): number {
+    const unknown = this.#unknownCount
+    this.#unknownCount = 0
+    return unknown
   }
 
   /**

@@ -10,7 +10,11 @@ it.effect("stuck steps share the shutdown timeout and the overtime, and the budg
     const within = makeLeaveBudget(stub({ parts: { nowMs, options: { shutdownTimeoutMs: 20_000 } } }))
     const limitsMs: Array<number> = []
     const stuck = (overtimeMs?: number) =>
-      within((limitMs) => Effect.andThen(Effect.sync(() => limitsMs.push(limitMs)), Effect.never), overtimeMs)
+      within(
+        () => "a step",
+        (limitMs) => Effect.andThen(Effect.sync(() => limitsMs.push(limitMs)), Effect.never),
+        overtimeMs
+      )
     fork(Effect.all([Effect.sleep(5000), stuck(), stuck(), stuck(), stuck(0), Effect.sleep(15_100), stuck()]))
     yield* TestClock.adjust("1 minute")
     expect(limitsMs).toEqual([20_000, 3000, 2000, 100, 10_000])
