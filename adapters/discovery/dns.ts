@@ -12,7 +12,7 @@ import { absentSource, isAbsentSource, type Source, SourceError } from "./Source
 export interface DnsOptions {
   /** The port of the nodes. Default 4100. */
   readonly port?: number | undefined
-  /** The DNS servers, each as `address` or `address:port`. Default: the system's servers. */
+  /** The DNS servers, each as `address` or `address:port`. They are asked in turn. Default: the system's servers. */
   readonly servers?: ReadonlyArray<string> | undefined
 }
 

@@ -72,7 +72,7 @@ const sources: Readonly<Record<string, string>> = {
 }
 
 /** Options whose value has options of its own. */
-const NESTED = ["snapshot", "restartLimit", "tls", "ssl", "observe", "etcd", "rateLimit"]
+const NESTED = ["snapshot", "restartLimit", "tls", "tlsFiles", "ssl", "observe", "etcd", "rateLimit"]
 
 const membersOf = (type: ts.Type): ReadonlyArray<ts.Type> => type.isUnion() ? type.types : [type]
 

@@ -109,7 +109,7 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/etcd/Options.ts", ["BackendOptions", "EtcdBackendOptions"]),
   "Both `Etcd.layer` and `Etcd.layerEtcdClient` take the client options:",
   tableOf("adapters/etcd/client.ts", ["EtcdOptions", "EtcdLimits"]),
-  "`tls` has these fields:",
+  "`tls` has these fields. `tlsFiles` takes the same fields, with the paths of files.",
   tableOf("adapters/internal/httpClient/fetch.ts", ["TlsOptions"]),
 
   "## WebSockets",
