@@ -17,7 +17,14 @@ const watchThrough = (...connections: Array<Stream.Stream<unknown>>) =>
       dials.push({ atMs: nowMs(), from: body.create_request.start_revision })
       return { messages: connections.shift() ?? Stream.empty, dropToken: () => false }
     }
-    const session = { connect, nowMs, endpoint: "stub", requestTimeoutMs: 100, failed: () => Effect.void }
+    const session = {
+      connect,
+      nowMs,
+      endpoint: "stub",
+      requestTimeoutMs: 100,
+      failed: () => Effect.void,
+      nextLoss: Effect.never
+    }
     const fiber = yield* watch(stub(session), { watchIdleMs: 9000, watchRetryForMs: 300 }, { key: "k" }).pipe(
       Stream.runForEach(({ revision }) => Effect.sync(() => revisions.push(revision))),
       Effect.flip,

@@ -58,7 +58,12 @@ describe.each(variants(["gossip", "postgres"] as const))(
       withPoison(backend, function* (cluster) {
         yield* cluster.client(Billing).ensure(Office, "office@a", {}).Order({ ids: IDS })
         yield* awaitQuarantine(cluster)
-        yield* cluster.eventually(cluster.nodeOf(Billing, RECEIVER), (node) => node === "b")
+        // Rebalancing leaves a suspected process alone, so the test moves the process to its home.
+        const moveHome = Effect.ignore(Handoff.Handoff.use(({ move }) => move("Billing", RECEIVER, "b")))
+        yield* cluster.eventually(
+          Effect.andThen(cluster.on("a", moveHome), cluster.nodeOf(Billing, RECEIVER)),
+          (node) => node === "b"
+        )
         const restart = Effect.flatMap(internals, ({ restart }) => restart("Billing", RECEIVER))
         const isQuarantined = (node: string) =>
           cluster.on(

@@ -11,6 +11,7 @@ const reconcile = async (names: ReadonlyArray<string>, duplicates: number) => {
   const [merges, warnings]: [Array<string>, Array<string>] = [[], []]
   const core = stub<Core>({
     awaitedNames: { listener: { connect: () => {} } },
+    startFailures: { local: { connect: () => {} } },
     nameLocks: {
       isLocked: (_: string, name: string) => name === "locked",
       run: (_sworm: string, _name: string, begin: () => unknown) => begin()
