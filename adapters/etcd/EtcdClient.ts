@@ -51,7 +51,7 @@ export interface EtcdClient {
   readonly statuses?: Effect.Effect<ReadonlyArray<T.Status>>
   /**
    * Completes with a description when the client next finds that etcd has lost writes. Requests that are in flight then
-   * fail with `Unexpected`, and later ones use etcd as it is. A custom client may omit this member.
+   * fail with `FutureRevision`, and later ones use etcd as it is. A custom client may omit this member.
    */
   readonly nextLoss?: Effect.Effect<string>
 }

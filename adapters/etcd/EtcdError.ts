@@ -32,7 +32,7 @@ const reasons = [
  * - `NoSpace`: the database is full. Reads and deletions still work.
  * - `Overloaded`: etcd has too many pending requests.
  * - `Compacted`: the revision was deleted. `compactRevision` is the oldest remaining revision, if etcd reported it.
- * - `FutureRevision`: the revision does not exist yet.
+ * - `FutureRevision`: the revision does not exist yet, or etcd has lost writes.
  * - `LeaseNotFound`: the lease has expired, or never existed.
  * - `TooLarge`: the request exceeds etcd's limit, or the response exceeds `maxAnswerBytes`.
  * - `TooOld`: the server doesn't support the request, because it is older than etcd 3.4 or is not etcd.

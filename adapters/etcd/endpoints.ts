@@ -18,12 +18,6 @@ export class Endpoints {
     return this.all[(this.all.indexOf(endpoint) + 1) % this.all.length] ?? this.all[0]
   }
 
-  /** Returns the current endpoint, or else the next one that is not excluded. */
-  next(isExcluded: (endpoint: string) => boolean): string | undefined {
-    const inOrder = [...this.all.slice(this.#currentIndex), ...this.all.slice(0, this.#currentIndex)]
-    return inOrder.find((endpoint) => !isExcluded(endpoint))
-  }
-
   /** Switches from a failed endpoint to the next, unless a concurrent request has already switched. */
   failed(endpoint: string): void {
     if (endpoint === this.current) this.succeeded(this.after(endpoint))

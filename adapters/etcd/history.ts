@@ -23,27 +23,40 @@ export const positionOf = (response: unknown): Position | undefined => {
 /** Why a response can't be used. */
 export interface Break {
   readonly detail: string
-  /** Whether the endpoint belongs to another cluster than this client uses, so that a write there had no effect. */
-  readonly isElsewhere: boolean
+  /**
+   * A `"stray"` endpoint belongs to another cluster than the one with the data, so a write there had no effect. After a
+   * `"loss"`, the client uses etcd as it is.
+   */
+  readonly kind: "stray" | "behind" | "loss"
 }
 
 type Survey = ReadonlyMap<string, Position>
 
+/** The interval at which a choice of a cluster without a majority of the endpoints is checked again. */
+const RECHECK_MS = 5000
+
 export class History {
   readonly #endpoints: ReadonlyArray<string>
   readonly #askPosition: (endpoint: string) => Effect.Effect<Position | undefined>
+  readonly #nowMs: () => number
   readonly #surveyLock = Semaphore.makeUnsafe(1)
   #seen: Position | undefined
   #nextLoss = Deferred.makeUnsafe<string>()
   /** The number of histories that this client has abandoned. */
   #lossCount = 0
+  /** The verdict on each endpoint from the latest survey about it. Requests that have waited for that survey share it. */
+  readonly #verdicts = new Map<string, Break>()
+  /** When the choice of the cluster is checked again, if too few endpoints have confirmed it. */
+  #recheckAtMs = Infinity
 
   constructor(
     endpoints: ReadonlyArray<string>,
-    askPosition: (endpoint: string) => Effect.Effect<Position | undefined>
+    askPosition: (endpoint: string) => Effect.Effect<Position | undefined>,
+    nowMs: () => number
   ) {
     this.#endpoints = [...new Set(endpoints)]
     this.#askPosition = askPosition
+    this.#nowMs = nowMs
   }
 
   /** Completes with a description when etcd is next found to have lost writes. */
@@ -62,27 +75,59 @@ export class History {
       return true
     }
     return (position) => {
-      if (position === undefined || (lossCount === this.#lossCount && tryAccept(position))) return Exit.void
-      return this.#surveyLock.withPermits(1)(Effect.suspend(() => {
-        if (lossCount !== this.#lossCount) return Effect.fail({ detail: "etcd has lost writes", isElsewhere: false })
+      if (position === undefined) return Exit.void
+      if (lossCount === this.#lossCount && tryAccept(position)) return this.#recheckIfDue(endpoint, position)
+      const earlierVerdict = this.#verdicts.get(endpoint)
+      return this.#surveyLock.withPermits(1)(Effect.suspend((): Effect.Effect<void, Break> => {
+        if (lossCount !== this.#lossCount) return Effect.fail({ detail: "etcd has lost writes", kind: "loss" })
         if (tryAccept(position)) return Exit.void
-        const seen = this.#seen
-        return seen === undefined ? this.#choose(endpoint, position) : this.#judge(endpoint, position, seen)
+        const [seen, verdict] = [this.#seen, this.#verdicts.get(endpoint)]
+        if (verdict !== undefined && verdict !== earlierVerdict) return Effect.fail(verdict)
+        return Effect.tapError(
+          seen === undefined ? this.#choose(endpoint, position) : this.#judge(endpoint, position, seen),
+          (broken) => Effect.sync(() => this.#verdicts.set(endpoint, broken))
+        )
       }))
     }
   }
 
-  /** Accepts the first cluster that responds, unless more endpoints, or as many with more writes, belong to another one. */
-  #choose(endpoint: string, position: Position): Effect.Effect<void, Break> {
+  /**
+   * Returns the cluster to which most responding endpoints belong, or the one with the most writes in a tie. The choice is
+   * checked again later if silent endpoints could change it.
+   */
+  #findMainCluster(endpoint: string, position: Position): Effect.Effect<readonly [string, Position]> {
     const isDecided = (survey: Survey): boolean => position.cluster === "" || this.#isMajority(survey, position.cluster)
-    return Effect.flatMap(this.#survey(endpoint, position, isDecided), (survey) => {
+    return Effect.map(this.#survey(endpoint, position, isDecided), (survey) => {
       const sizeOf = ({ cluster }: Position): number => countIn(survey, cluster)
-      const [chosenEndpoint, chosen] = [...survey]
-        .toSorted(([, a], [, b]) => sizeOf(b) - sizeOf(a) || b.revision - a.revision)[0]!
-      const isChosen = chosen.cluster === position.cluster
-      this.#seen = isChosen ? position : chosen
-      return isChosen ? Exit.void : Effect.fail(otherCluster(chosenEndpoint))
+      const main = [...survey].toSorted(([, a], [, b]) => sizeOf(b) - sizeOf(a) || b.revision - a.revision)[0]!
+      const isFinal = isDecided(survey) || this.#isMajority(survey, main[1].cluster) ||
+        survey.size === this.#endpoints.length
+      this.#recheckAtMs = isFinal ? Infinity : this.#nowMs() + RECHECK_MS
+      return main
     })
+  }
+
+  #choose(endpoint: string, position: Position): Effect.Effect<void, Break> {
+    return Effect.flatMap(this.#findMainCluster(endpoint, position), ([mainEndpoint, main]) => {
+      const isMain = main.cluster === position.cluster
+      this.#seen = isMain ? position : main
+      return isMain ? Exit.void : Effect.fail(strayFrom(mainEndpoint))
+    })
+  }
+
+  /** Checks in the background whether this client has chosen a stray member while the real cluster was unreachable. */
+  #recheckIfDue(endpoint: string, position: Position): Effect.Effect<void> {
+    if (this.#recheckAtMs === Infinity || this.#nowMs() < this.#recheckAtMs) return Exit.void
+    this.#recheckAtMs = Infinity
+    const recheck = Effect.flatMap(
+      this.#findMainCluster(endpoint, position),
+      ([mainEndpoint, main]) =>
+        main.cluster === position.cluster || this.#seen?.cluster !== position.cluster ? Effect.void : this.#startOver(
+          main,
+          `etcd has lost the writes to ${endpoint}, which belongs to another etcd cluster than ${mainEndpoint}`
+        )
+    )
+    return Effect.asVoid(Effect.forkDetach(recheck))
   }
 
   #judge(endpoint: string, position: Position, seen: Position): Effect.Effect<void, Break> {
@@ -90,26 +135,29 @@ export class History {
       [...survey].find(([, { cluster, revision }]) => cluster === seen.cluster && revision >= seen.revision)?.[0]
     return Effect.flatMap(this.#survey(endpoint, position, (survey) => holderIn(survey) !== undefined), (survey) => {
       const holder = holderIn(survey)
-      const isElsewhere = position.cluster !== seen.cluster
-      const lack = isElsewhere
+      const isOtherCluster = position.cluster !== seen.cluster
+      const lack = isOtherCluster
         ? "it belongs to another etcd cluster than before"
         : `its revision has gone back from ${seen.revision} to ${position.revision}`
+      const behind = (detail: string): Effect.Effect<never, Break> => Effect.fail({ detail, kind: "behind" })
       if (holder !== undefined) {
-        return Effect.fail(
-          isElsewhere ? otherCluster(holder) : { detail: `${lack}, unlike that of ${holder}`, isElsewhere }
-        )
+        return isOtherCluster ? Effect.fail(strayFrom(holder)) : behind(`${lack}, unlike that of ${holder}`)
       }
       if (!this.#isMajority(survey, position.cluster)) {
-        const detail = `${lack}, and the other endpoints may still have the writes. Start most of the listed members`
-        return Effect.fail({ detail, isElsewhere })
+        return behind(`${lack}, and the other endpoints may still have the writes. Start most of the listed members`)
       }
       const detail = `etcd has lost writes, as after a restore from a snapshot or a start without its data: ${lack}`
-      const loss = this.#nextLoss
-      this.#seen = position
-      this.#lossCount++
-      this.#nextLoss = Deferred.makeUnsafe()
-      return Effect.andThen(Deferred.succeed(loss, detail), Effect.fail({ detail, isElsewhere: false }))
+      return Effect.andThen(this.#startOver(position, detail), Effect.fail<Break>({ detail, kind: "loss" }))
     })
+  }
+
+  #startOver(position: Position, detail: string): Effect.Effect<void> {
+    const loss = this.#nextLoss
+    this.#seen = position
+    this.#lossCount++
+    this.#verdicts.clear()
+    this.#nextLoss = Deferred.makeUnsafe()
+    return Effect.asVoid(Deferred.succeed(loss, detail))
   }
 
   #isMajority(survey: Survey, cluster: string): boolean {
@@ -133,8 +181,8 @@ export class History {
 const countIn = (survey: Survey, cluster: string): number =>
   [...survey.values()].filter((position) => position.cluster === cluster).length
 
-const otherCluster = (goodEndpoint: string): Break => ({
+const strayFrom = (goodEndpoint: string): Break => ({
   detail:
     `it belongs to another etcd cluster than ${goodEndpoint}, which has the data. Remove the member, and add it again`,
-  isElsewhere: true
+  kind: "stray"
 })

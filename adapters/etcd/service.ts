@@ -33,7 +33,8 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
       body: M.encodeRange(keys, options),
       decode: M.decodeRange,
       needsLeader: options?.serializable !== true,
-      isLinearizable: options?.serializable !== true
+      isLinearizable: options?.serializable !== true,
+      probe: () => M.encodeRange(keys, { limit: 1, keysOnly: true })
     })
   return {
     range,

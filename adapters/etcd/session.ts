@@ -23,7 +23,8 @@ import {
 import { EtcdError } from "./EtcdError.ts"
 import type { Gateway, GatewayFailure } from "./gateway.ts"
 import { type Break, History, type Position, positionOf } from "./history.ts"
-import { type Decode, decodeToken } from "./messages.ts"
+import { type Decode, decodeNothing, decodeToken } from "./messages.ts"
+import { Rejections } from "./rejections.ts"
 
 const LOG_EVERY_MS = 30_000
 
@@ -58,6 +59,8 @@ export interface Request<A> {
   readonly needsLeader?: boolean
   /** Whether the response must reflect all earlier writes, whichever member sends it. Default `false`. */
   readonly isLinearizable?: boolean
+  /** Returns the body of a cheap linearizable read that the user is allowed to make, with which endpoints can be compared. */
+  readonly probe?: () => unknown
 }
 
 export interface WatchConnection {
@@ -81,13 +84,14 @@ export class Session {
   /** The number of warnings of each kind that were suppressed since the last warning of that kind was logged. */
   readonly #suppressedWarningCounts = new Map<string, number>()
   #token: string | undefined
+  #probe: Request<unknown>["probe"]
 
   constructor(gateway: Gateway, endpoints: Endpoints, options: SessionOptions, clock: Clock.Clock) {
     this.#gateway = gateway
     this.#endpoints = endpoints
     this.#options = options
     this.#nowMs = monotonicMs(clock)
-    this.#history = new History(endpoints.all, (endpoint) => this.#askPosition(endpoint))
+    this.#history = new History(endpoints.all, (endpoint) => this.#askPosition(endpoint), this.#nowMs)
     this.#logLimit = new RateLimit(LOG_EVERY_MS, this.#nowMs)
   }
 
@@ -107,46 +111,43 @@ export class Session {
     return this.#history.nextLoss
   }
 
-  /** Whether so many endpoints have rejected a request that the cause lies with the client, or with all of etcd. */
-  isRejectedByMost(rejectingCount: number): boolean {
-    return 2 * rejectingCount > this.#endpoints.all.length
-  }
-
-  get endpointCount(): number {
-    return this.#endpoints.all.length
+  newRejections(): Rejections {
+    return new Rejections(this.#endpoints)
   }
 
   /** Sends a request, and retries it at the next endpoints for up to `retryFor`, as far as that is safe. */
   sendRequest<A>(request: Request<A>): Effect.Effect<A, EtcdError> {
     return Effect.gen({ self: this }, function* () {
       const startMs = this.#nowMs()
-      const rejections = new Map<string, EtcdError>()
-      let endpoint = this.#endpoints.current
-      for (let attempt = 0;; attempt++) {
+      const rejections = this.newRejections()
+      this.#probe = request.probe ?? this.#probe
+      for (let attempt = 0, endpoint = this.#endpoints.current;; attempt++) {
         const result = yield* Effect.result(this.#attempt(endpoint, request))
         if (result._tag === "Success") {
-          if (rejections.size > 0) yield* Effect.forEach(rejections.values(), (error) => this.warnOfEndpoint(error))
+          if (attempt > 0) yield* this.#succeeded(endpoint, rejections)
           return result.success
         }
         const error = result.failure
         yield* this.failed(error)
-        if (isRejection(error.reason)) rejections.set(endpoint, error)
+        if (isRejection(error.reason)) rejections.add(error)
         else if (!isTransient(error.reason)) return yield* error
         const hasUntriedEndpoint = attempt + 1 < this.#endpoints.all.length && error.reason !== "Overloaded"
         const waitMs = hasUntriedEndpoint ? 0 : yield* backOffMs(attempt + 1 - this.#endpoints.all.length)
         const isOutOfTime = this.#nowMs() + waitMs - startMs >= this.#options.retryForMs
         if (error.isUnknown || isOutOfTime) {
-          if (isRejection(error.reason) && hasUntriedEndpoint) yield* this.warnOfEndpoint(error)
+          if (hasUntriedEndpoint) yield* this.warnOfEndpoints(rejections)
           return yield* error
         }
-        const next = this.#endpoints.next((other) => rejections.has(other))
-        if (next === undefined || (!hasUntriedEndpoint && this.isRejectedByMost(rejections.size))) {
-          return yield* [...rejections.values()][0]!
-        }
+        if (rejections.areAll || (rejections.areMost && !hasUntriedEndpoint)) return yield* rejections.errors[0]!
         if (waitMs > 0) yield* Effect.sleep(waitMs)
-        endpoint = this.#endpoints.next((other) => rejections.has(other))!
+        if (error.reason !== "Overloaded") endpoint = rejections.after(endpoint)
       }
     })
+  }
+
+  #succeeded(endpoint: string, rejections: Rejections): Effect.Effect<void> {
+    this.#endpoints.succeeded(endpoint)
+    return this.warnOfEndpoints(rejections)
   }
 
   /**
@@ -159,25 +160,20 @@ export class Session {
     return Effect.scoped(Effect.gen({ self: this }, function* () {
       const outcome = Deferred.makeUnsafe<A, EtcdError>()
       const startMs = this.#nowMs()
-      const rejections = new Map<string, EtcdError>()
-      const isFinal = (error: EtcdError): boolean =>
-        isRejection(error.reason)
-          ? rejections.set(error.endpoint, error).size >= new Set(this.#endpoints.all).size
-          : !isTransient(error.reason)
-      for (let endpoint = this.#endpoints.current;; endpoint = this.#endpoints.after(endpoint)) {
+      const rejections = this.newRejections()
+      for (let endpoint = this.#endpoints.current;; endpoint = rejections.after(endpoint)) {
         const isLast = this.#nowMs() + intervalMs - startMs >= retryForMs
         const rejected = Deferred.makeUnsafe<void>()
         yield* Effect.forkScoped(Effect.matchEffect(this.#attempt(endpoint, request), {
-          onSuccess: (response) => {
-            this.#endpoints.succeeded(endpoint)
-            const warnings = Effect.forEach(rejections.values(), (error) => this.warnOfEndpoint(error))
-            return Effect.andThen(warnings, Deferred.succeed(outcome, response))
-          },
+          onSuccess: (response) =>
+            Effect.andThen(this.#succeeded(endpoint, rejections), Deferred.succeed(outcome, response)),
           onFailure: (error) => {
-            const isNewRejection = isRejection(error.reason) && !rejections.has(endpoint)
-            const next = isFinal(error) || isLast
+            const isRejected = isRejection(error.reason)
+            if (isRejected) rejections.add(error)
+            const isFinal = isLast || (isRejected ? rejections.areAll : !isTransient(error.reason))
+            const next = isFinal
               ? Deferred.fail(outcome, error)
-              : isNewRejection
+              : isRejected
               ? Deferred.succeed(rejected, undefined)
               : Effect.void
             return Effect.andThen(this.failed(error), next)
@@ -207,7 +203,7 @@ export class Session {
 
   /**
    * Counts a failure, and switches to the next endpoint if the failure may belong to this one. A rejection is logged by
-   * `warnOfEndpoint`, once another endpoint has accepted the request.
+   * `warnOfEndpoints`, once another endpoint has accepted the request.
    */
   failed(error: EtcdError): Effect.Effect<void> {
     const countFailure = Metric.update(Metric.withAttributes(failureCounter, { reason: error.reason }), 1)
@@ -217,11 +213,10 @@ export class Session {
     return Effect.andThen(countFailure, this.warnRarely(error.reason, error.message))
   }
 
-  warnOfEndpoint({ endpoint, message }: EtcdError): Effect.Effect<void> {
-    return this.warnRarely(
-      endpoint,
-      `The etcd endpoint ${endpoint} can't be used, so the client uses another. ${message}`
-    )
+  warnOfEndpoints({ errors }: Rejections): Effect.Effect<void> {
+    const warnOf = ({ endpoint, message }: EtcdError): Effect.Effect<void> =>
+      this.warnRarely(endpoint, `The etcd endpoint ${endpoint} can't be used, so the client uses another. ${message}`)
+    return Effect.forEach(errors, warnOf, { discard: true })
   }
 
   /** Logs a warning, at most once per kind every 30 seconds. */
@@ -260,10 +255,20 @@ export class Session {
   }
 
   #attempt<A>(endpoint: string, request: Request<A>): Effect.Effect<A, EtcdError> {
+    const info = { operation: request.operation, endpoint, isRepeatable: request.isRepeatable }
+    const check = this.#history.expect(endpoint, request.isLinearizable === true)
+    return Effect.flatMap(
+      this.#exchange(endpoint, request),
+      ([result, position]) =>
+        Effect.mapBoth(check(position), { onFailure: (broken) => errorOfBreak(broken, info), onSuccess: () => result })
+    )
+  }
+
+  /** Sends a request to one endpoint, and returns its result with the position in that endpoint's history. */
+  #exchange<A>(endpoint: string, request: Request<A>): Effect.Effect<readonly [A, Position | undefined], EtcdError> {
     const { isRepeatable, operation } = request
     const info = { operation, endpoint, isRepeatable }
     let isSent = false
-    const check = this.#history.expect(endpoint, request.isLinearizable === true)
     const attempt = Effect.gen({ self: this }, function* () {
       const token = yield* this.#getToken(endpoint)
       isSent = true
@@ -280,11 +285,7 @@ export class Session {
         return toError(failure, info)
       })
     })
-    return Effect.flatMap(
-      this.#withTimeout(attempt, info, () => isSent),
-      ([result, position]) =>
-        Effect.mapBoth(check(position), { onFailure: (broken) => errorOfBreak(broken, info), onSuccess: () => result })
-    )
+    return this.#withTimeout(attempt, info, () => isSent)
   }
 
   #post<A>(
@@ -304,17 +305,18 @@ export class Session {
     )
   }
 
-  /** Asks an endpoint for its status, which needs no leader, and no permission for any key. */
+  /**
+   * Asks an endpoint for its position. A linearizable read is preferred to the status, which may lag, and which a proxy or
+   * etcd's permissions may deny.
+   */
   #askPosition(endpoint: string): Effect.Effect<Position | undefined> {
-    const call = {
-      path: "/v3/maintenance/status",
-      body: {},
-      headers: headersOf(this.#token, false),
-      isRepeatable: true
-    }
-    return Effect.match(Effect.timeout(this.#gateway.post(endpoint, call), this.#options.requestTimeoutMs), {
+    const call = this.#probe === undefined
+      ? { path: "/v3/maintenance/status", body: {} }
+      : { path: "/v3/kv/range", body: this.#probe() }
+    const request = { ...call, operation: "compare the endpoints", decode: decodeNothing, isRepeatable: true }
+    return Effect.match(this.#exchange(endpoint, request), {
       onFailure: () => undefined,
-      onSuccess: positionOf
+      onSuccess: ([, position]) => position
     })
   }
 
@@ -377,8 +379,12 @@ const headersOf = (token: string | undefined, needsLeader: boolean): Record<stri
   ...(needsLeader ? { "grpc-metadata-hasleader": "true" } : {})
 })
 
-const errorOfBreak = ({ detail, isElsewhere }: Break, info: RequestInfo): EtcdError =>
-  toError({ _tag: "Broken", reason: "Unexpected", detail, isSent: !isElsewhere }, info)
+/** A loss is final, whereas another endpoint may succeed after the other kinds of break. */
+const errorOfBreak = ({ detail, kind }: Break, info: RequestInfo): EtcdError =>
+  toError(
+    { _tag: "Broken", reason: kind === "loss" ? "FutureRevision" : "Unexpected", detail, isSent: kind !== "stray" },
+    info
+  )
 
 const invalidResponse = (error: { readonly message: string }): GatewayFailure => ({
   _tag: "Broken",

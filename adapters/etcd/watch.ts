@@ -9,6 +9,7 @@ import { isRejection, isTransient, type RequestInfo, toError } from "./errorMapp
 import { EtcdError } from "./EtcdError.ts"
 import { describeKeys } from "./keys.ts"
 import { decodeWatch, encodeWatch, type WatchMessage } from "./messages.ts"
+import type { Rejections } from "./rejections.ts"
 import type { Session, WatchConnection } from "./session.ts"
 import type { Keys, WatchBatch, WatchEvent, WatchOptions } from "./types.ts"
 
@@ -53,7 +54,7 @@ class ResumingWatch {
   #brokenAtMs: number | undefined
   #failedAttempts = 0
   /** The endpoints that have rejected the watch since it last worked. */
-  readonly #rejections = new Map<string, EtcdError>()
+  #rejections: Rejections
   #hasTriedNewToken = false
   #connection: WatchConnection | undefined
 
@@ -70,6 +71,7 @@ class ResumingWatch {
     this.#keys = keys
     this.#options = options
     this.#read = read
+    this.#rejections = session.newRejections()
     this.#queue = queue
     this.#operation = `watch ${describeKeys(keys)}`
     this.#nextRevision = options.from
@@ -103,11 +105,9 @@ class ResumingWatch {
       }
       yield* this.#session.failed(error)
       if (isRejection(error.reason)) {
-        const isNew = !this.#rejections.has(error.endpoint)
-        this.#rejections.set(error.endpoint, error)
-        if (this.#rejections.size >= this.#session.endpointCount) return yield* error
-        if (isNew) return
-        if (this.#session.isRejectedByMost(this.#rejections.size)) return yield* error
+        const isFirst = this.#rejections.add(error)
+        if (this.#rejections.areAll || (this.#rejections.areMost && !isFirst)) return yield* error
+        if (isFirst) return
       } else if (!isTransient(error.reason)) return yield* error
       const now = this.#session.nowMs()
       this.#brokenAtMs ??= now
@@ -143,12 +143,11 @@ class ResumingWatch {
 
   /** A member that is behind the watch either lags, or etcd has lost writes. Only a linearizable read can tell which. */
   #onOpened({ revision }: WatchMessage): Effect.Effect<void, EtcdError> {
-    const rejections = [...this.#rejections.values()]
-    this.#rejections.clear()
-    return Effect.andThen(
-      Effect.forEach(rejections, (error) => this.#session.warnOfEndpoint(error)),
-      revision + 1 < (this.#nextRevision ?? 0) ? this.#read : Effect.void
-    )
+    return Effect.flatMap(revision + 1 < (this.#nextRevision ?? 0) ? this.#read : Effect.void, () => {
+      const rejections = this.#rejections
+      this.#rejections = this.#session.newRejections()
+      return this.#session.warnOfEndpoints(rejections)
+    })
   }
 
   #pull(pull: Pull.Pull<ReadonlyArray<unknown>, EtcdError>, info: RequestInfo, isOpen: boolean) {

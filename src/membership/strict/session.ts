@@ -97,10 +97,11 @@ export class StoreSession {
 
   /** Ends the session whenever the store has lost writes. This effect must run beside `drive`. */
   readonly watchForLosses: Effect.Effect<void> = Effect.suspend(() => {
-    const { leaseClock, store: { nextLoss }, ttlSeconds } = this.#parts
+    const { authority, leaseClock, store: { nextLoss }, ttlSeconds } = this.#parts
     if (nextLoss === undefined) return Effect.void
     const onLoss = (cause: string): Effect.Effect<void> => {
       this.#lossMs = leaseClock.now().monotonicMs
+      authority.lastFailure = { text: cause, atMs: this.#lossMs }
       this.end()
       return warn(
         `${cause}. This node stops its processes, and rejoins in ${ttlSeconds} seconds, when the other nodes have stopped ` +

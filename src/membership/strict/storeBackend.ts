@@ -202,7 +202,8 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
         reached: (revision) =>
           // The wait is skipped if the revision has been applied. It is also skipped if this node has lost its lease,
           // since the node then has no watch that could deliver the revision.
-          mirror.appliedRevision >= revision || (members.self().synced && !leaseClock.holds())
+          mirror.appliedRevision >= revision ||
+            (members.self().synced && !leaseClock.holds() && !leaseClock.isInDoubt())
             ? Effect.void
             : Effect.timeoutOrElse(mirror.awaitRevision(revision), {
               duration: REVISION_TIMEOUT_MS,

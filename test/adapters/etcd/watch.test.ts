@@ -23,7 +23,9 @@ const watchThrough = (...connections: Array<Stream.Stream<unknown>>) =>
       endpoint: "stub",
       requestTimeoutMs: 100,
       failed: () => Effect.void,
-      nextLoss: Effect.never
+      nextLoss: Effect.never,
+      newRejections: () => undefined,
+      warnOfEndpoints: () => Effect.void
     }
     const fiber = yield* watch(stub(session), { watchIdleMs: 9000, watchRetryForMs: 300 }, { key: "k" }).pipe(
       Stream.runForEach(({ revision }) => Effect.sync(() => revisions.push(revision))),
