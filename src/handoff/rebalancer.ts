@@ -251,6 +251,9 @@ export const makeRebalancer = (
       claims.some(({ claim, section }) => section !== node.section && claim.mode === "live" && !members.isGone(section))
   }
 
+  const stayMsOf = ({ name, sworm }: LocalProcess): number =>
+    remainingStayMs(core.names.extras(sworm, name)?.suspicion, core.parts.wallMs())
+
   /**
    * Returns the processes that may move now, and the milliseconds until the next process may move, or `Infinity` if no
    * process waits.
@@ -263,7 +266,7 @@ export const makeRebalancer = (
     const checkEach = inSlices(moving, (process) => {
       const remainingMs = Math.max(
         budget.remainingResidenceMs(process),
-        remainingStayMs(core.names.extras(process.sworm, process.name)?.suspicion, core.parts.wallMs()),
+        stayMsOf(process),
         isContested(process) ? CONFLICT_RECHECK_MS : 0
       )
       if (remainingMs === 0) now.push(process)
@@ -319,7 +322,9 @@ export const makeRebalancer = (
     if (members.self().status !== "alive" || budget.isPaused) return false
     const all = yield* findMisplacedProcesses
     const [moving, residenceWaitMs] = yield* selectReadyToMove(all)
-    const [excess, excessWaitMs] = yield* selectReadyToMove(all.length > 0 ? [] : yield* selectExcessProcesses)
+    // A suspected process stays for minutes, so it must not hold up the balancing of the others.
+    const hasMisplaced = all.some((process) => stayMsOf(process) === 0)
+    const [excess, excessWaitMs] = yield* selectReadyToMove(hasMisplaced ? [] : yield* selectExcessProcesses)
     const round = new RebalancingRound()
     const moved = (yield* moveInChunks(moving, { round })) +
       (yield* moveInChunks(excess, { round, isExcess: true }))
@@ -331,7 +336,7 @@ export const makeRebalancer = (
     const waitMs = Math.min(retryMs, residenceWaitMs, excessWaitMs)
     // Another round follows if this node runs more than its share, because a round with misplaced processes moves no
     // excess processes.
-    const hasExcessToMove = all.length > 0 && [...processes.sworms()].some((hosted) => excessCountOf(hosted) > 0)
+    const hasExcessToMove = hasMisplaced && [...processes.sworms()].some((hosted) => excessCountOf(hosted) > 0)
     if (waitMs === Infinity) {
       if (hasExcessToMove) roundRequestLatch.openUnsafe()
       return false

@@ -6,8 +6,8 @@
  * takes no snapshots and no rebalanced processes, and fails no process over.
  */
 import { Deferred, Effect, Exit } from "effect"
-import type { View } from "../membership/backend.ts"
-import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
+import type { Members, View } from "../membership/backend.ts"
+import { sectionOf, stayingMembers, viewOf } from "../membership/memberViews.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { lifeOf, type MemberRecord } from "../protocol/rules/members.ts"
@@ -37,6 +37,14 @@ const HOLD_MS = 250
  */
 const timeLimit = (limitMs: number): Effect.Effect<void> =>
   Effect.asVoid(Effect.repeat(Effect.sleep(WAIT_STEP_MS), { times: Math.ceil(limitMs / WAIT_STEP_MS) - 1 }))
+
+/** Returns the view that the members had before this node joined, or after they had evicted it. A first node has none. */
+const viewWithoutSelf = (members: Members): View | undefined => {
+  const isSelf = ({ id }: MemberRecord): boolean => id === members.self().id
+  return lifeOf(members.self()) > 0
+    ? viewOf(members.view().present.filter((member) => !isSelf(member)))
+    : members.previous().find(({ active }) => !active.some(isSelf))
+}
 
 /** The parts of `Core` that readiness uses. */
 export interface ReadinessCore {
@@ -179,9 +187,7 @@ export class Readiness {
   readonly #announceToAll = Effect.gen({ self: this }, function* () {
     const { authority, causality, hasSnapshotStore, members, node: { section }, nowMs, sections } = this.#core.parts
     this.#announcedMs = nowMs()
-    if (authority === undefined && !this.#isConfirmed(0)) {
-      this.#viewBeforeJoin = members.previous().find(({ active }) => !active.some(({ id }) => id === members.self().id))
-    }
+    if (authority === undefined && !this.#isConfirmed(0)) this.#viewBeforeJoin = viewWithoutSelf(members)
     const announcement: ConfirmedAnnouncement = {
       version: sections.replica.version(section),
       life: lifeOf(members.self()),

@@ -102,6 +102,7 @@ export const UNSHARED_CLASSES: NamesByReason = {
   "Only a node's engine creates and tests the instances.": [
     "PatchedBytes",
     "QuorumLostDuringStart",
+    "StartAborted",
     "StateWithResponses",
     "StreamWriter",
     "WatchedCell"

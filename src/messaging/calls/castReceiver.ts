@@ -248,7 +248,7 @@ export class CastReceiver {
 
   /** Records that the process continues from a snapshot, which may lack the casts that changed no state. */
   markRestored(process: LocalProcess): void {
-    this.#castLogs.get(process)?.markRestored()
+    this.#castLogs.get(process)?.markRestored(this.#parts.nowMs())
   }
 
   /** Removes and returns the casts that wait for an earlier cast, so that they can move to the next holder. */

@@ -137,7 +137,7 @@ export class Mailbox {
     const process = this.#process
     if (!this.#mayBeginNext || this.#queue.length === 0) return false
     const mayHandle = process.mayHandle(this.#queue[0])
-    if (!mayHandle && process.owner.awaitLease?.(process) === true) return false
+    if (!mayHandle && waitsForLease(process)) return false
     if (mayHandle && process.snapshots?.expectsLateWrite === true) {
       process.snapshots.noteEmptyFirstTurn()
       process.handlers.begin(selfEnvelope(() => Exit.void, () => {}))
@@ -200,7 +200,7 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   if (!process.mayHandle(envelope)) {
     // A view and a reentrant call bypass the mailbox, so they can't wait there.
     const mayWait = message.view === undefined && !isCycle(process, envelope) &&
-      process.owner.awaitLease?.(process) === true
+      waitsForLease(process)
     return mayWait ? enqueue(process, envelope) : rejectAsStopped(process, envelope)
   }
   if (process.loadMonitor.store.isSlow && shedIfStoreIsSlow(process, envelope)) return
@@ -229,8 +229,17 @@ const enqueue = (process: QueueingProcess, envelope: Envelope): void => {
   if (refusal !== undefined) return envelope.answer(refusal)
   if (isCycle(process, envelope)) return handleReentrantCall(process, envelope)
   process.mailbox.add(envelope)
-  if (process.status === "passive" && process.waiting > 0) process.lifecycle.wake()
+  if (needsWake(process) && !waitsForLease(process)) process.lifecycle.wake()
 }
+
+const needsWake = ({ status, waiting }: QueueingProcess): boolean => status === "passive" && waiting > 0
+
+/** Whether the node is checking its lease. If so, the queued messages continue afterwards, and no `init` runs before. */
+const waitsForLease = (process: QueueingProcess): boolean =>
+  process.owner.awaitLease?.(process, () => {
+    if (!needsWake(process)) process.processQueued()
+    else if (!waitsForLease(process) && process.mayHandle(process.queued[0])) process.lifecycle.wake()
+  }) === true
 
 /**
  * Queues several messages before any of them is handled, since one message may cancel the timer that has sent another.
@@ -242,8 +251,8 @@ export const receiveBatch = (process: QueueingProcess, receive: () => void): voi
   } finally {
     batchingProcess = undefined
   }
-  if (process.status === "passive" && process.waiting > 0) process.lifecycle.wake()
-  else process.processQueued()
+  if (!needsWake(process)) process.processQueued()
+  else if (!waitsForLease(process)) process.lifecycle.wake()
 }
 
 const isCycle = ({ existing }: QueueingProcess, envelope: Envelope): boolean =>

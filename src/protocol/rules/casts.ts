@@ -200,8 +200,8 @@ export class CastLog<A> {
   #earlyCount = 0
   #usedMs = 0
   #lostCount = 0
-  /** Whether the process has failed over, so that its previous instance may have handled casts that no snapshot lists. */
-  #isRestored = false
+  /** When the process continued from a snapshot, which may lack casts that the previous instance has handled. */
+  #restoredMs = -Infinity
   #unknownCount = 0
 
   /**
@@ -264,7 +264,9 @@ export class CastLog<A> {
 
   #deliver(record: SenderRecord<A>, { number, series }: CastPosition, item: A, countsLosses = true): A {
     const gap = countsLosses ? number - 1 - (series === record.series ? record.last : 0) : 0
-    if (this.#isRestored && record.hasDelivered !== true) this.#unknownCount += gap
+    // After a longer pause, the sender has begun a new series, of which the previous instance has handled nothing.
+    const isAfterRestore = record.hasDelivered !== true && record.usedMs - this.#restoredMs < MAX_IN_FLIGHT_MS
+    if (isAfterRestore) this.#unknownCount += gap
     else this.#lostCount += gap
     record.hasDelivered = true
     record.series = series
@@ -342,8 +344,8 @@ export class CastLog<A> {
   }
 
   /** Records that the process continues from a snapshot. The first gap of each sender then counts as unknown. */
-  markRestored(): void {
-    this.#isRestored = true
+  markRestored(nowMs: number): void {
+    this.#restoredMs = nowMs
   }
 
   /** Returns and resets the number of missing casts that the previous instance may have handled. */
