@@ -22,6 +22,8 @@ export interface DnsOptions {
  */
 const TIMEOUT_MS = 1000
 const MAX_ATTEMPTS = 2
+/** Deno reports SERVFAIL as a missing name, so the next server may still have the records. */
+const hidesServerFailures = "Deno" in globalThis
 
 /** Runs a query on a separate resolver, so that the query has its own server and limits and can be cancelled. */
 const queryOnce = <A>(
@@ -59,21 +61,17 @@ const query = <A>(
         duration: timeout,
         orElse: () => Effect.fail(toSourceError(name, { code: "ETIMEOUT" }))
       })
-    return [TIMEOUT_MS, 2 * TIMEOUT_MS].flatMap((timeout) => all.map((server) => ask(server, timeout)))
-      .reduce((earlier, next) => Effect.catchIf(earlier, (error) => !isAbsentSource(error), () => next))
+    const askEach = (timeout: number): Effect.Effect<A, SourceError> =>
+      all.map((server) => ask(server, timeout)).reduce((earlier, next) =>
+        Effect.catch(earlier, (error) => {
+          if (!isAbsentSource(error)) return next
+          return hidesServerFailures ? Effect.mapError(next, () => error) : Effect.fail(error)
+        })
+      )
+    return Effect.catchIf(askEach(TIMEOUT_MS), (error) => !isAbsentSource(error), () => askEach(2 * TIMEOUT_MS))
   })
 
 const noRecordCodes = ["ENODATA", "ENOTFOUND"]
-
-/** Turns the absence of records into an empty list. */
-const orEmpty = async (records: Promise<ReadonlyArray<string>>): Promise<ReadonlyArray<string>> => {
-  try {
-    return await records
-  } catch (error) {
-    if (noRecordCodes.includes((error as NodeJS.ErrnoException).code ?? "")) return []
-    throw error
-  }
-}
 
 /**
  * How long to wait for the second address family once the first family has addresses. Some servers fail or never
@@ -92,7 +90,8 @@ const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "serv
       [] as ReadonlyArray<string>
     )
     const queryFamily = (run: (resolver: promises.Resolver) => Promise<ReadonlyArray<string>>) =>
-      query(name, options, (resolver) => orEmpty(run(resolver))).pipe(
+      query(name, options, run).pipe(
+        Effect.catchIf(isAbsentSource, () => Effect.succeed([])),
         Effect.tap((addresses) => addresses.length > 0 ? firstAddressLatch.open : Effect.void),
         Effect.raceFirst(giveUpOnOtherFamily),
         Effect.exit
