@@ -89,6 +89,8 @@ interface Stop {
    * `acquire` and `init`.
    */
   restartPhase?: "waiting" | "starting"
+  /** Why the last attempt to start the process again has failed. */
+  startFailure?: string
   /** The state and other data that a move or a shutdown has captured for the next instance. */
   finalImage?: Checkpoint | undefined
   /**
@@ -192,6 +194,12 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   get isDown(): boolean {
     return this.#currentStop?.restartPhase !== undefined && this.#process.snapshots?.row.isReset !== true
+  }
+
+  /** Explains why the process handles no messages, if it is restarting and its last start has failed. */
+  get whyNotStarted(): string | undefined {
+    const failure = this.#currentStop?.startFailure
+    return failure && `it waits for a start that succeeds; the last one failed: ${failure}`
   }
 
   get refusal(): Exit.Exit<never, CallError> | undefined {
@@ -599,7 +607,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
           process.snapshots?.initialized()
           return this.#beginServing(process.epoch)
         }
-        crashDetail = describe(exit)
+        stop.startFailure = crashDetail = describe(exit)
         owner.crashed(process, exit)
       }
     }))
@@ -678,7 +686,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       if (movesOn) return
       const stop = Object.assign(this.#beginStop("failedWake", "Crashed"), { restartsFrom: image })
       stop.mustNotEnd = deferredStart !== undefined
-      this.#restart(stop, describe(exit), true)
+      stop.startFailure = describe(exit)
+      this.#restart(stop, stop.startFailure, true)
     }))
   }
 
