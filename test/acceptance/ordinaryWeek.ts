@@ -1,9 +1,9 @@
 /**
- * Judges a cluster as its operator would, through the events of an ordinary week: deploys, scaling, kills, a crash loop
+ * Judges a cluster as its operator would, through the events of an ordinary week: deploys, scaling, kills, crash loops
  * and an unreachable database. The nodes have the manual's settings, and the quiet hours between the events are left out.
  *
- * Three promises are checked. Every name answers within `ANSWER_WITHIN_MS` of an event, a graceful leave loses no state,
- * and a good node becomes ready within `READY_WITHIN_MS`.
+ * Four promises are checked. Every name answers within `ANSWER_WITHIN_MS` of an event, a graceful leave loses no state,
+ * a good node becomes ready within `READY_WITHIN_MS`, and a crash loop pauses no `run` or timer for `MAX_PAUSE_MS`.
  */
 import { Clock, Effect, Layer, Ref, Schedule, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -15,6 +15,7 @@ import { forget } from "../support/operator.ts"
 
 const ANSWER_WITHIN_MS = 30_000
 const READY_WITHIN_MS = 60_000
+const MAX_PAUSE_MS = 30_000
 /** The manifest's `minReadySeconds`. */
 const MIN_READY_MS = 15_000
 
@@ -30,14 +31,26 @@ const Device = Process.make("Device", {
   restartLimit: { max: Infinity, within: "1 minute" },
   backoff: Schedule.spaced("2 seconds")
 })
+/** A process that works without being called, in its `run` and on a timer. */
+const Feed = Process.make("Feed", { state: Schema.Int, protocol: [Rpc.make("Poll")] })
 
 const namesOf = (prefix: string, length: number) => Array.from({ length }, (_, index) => `${prefix}-${index}`)
 const [SESSIONS, ACCOUNTS, DEVICES] = [namesOf("session", 40), namesOf("account", 12), namesOf("device", 250)]
+const FEEDS = namesOf("feed", 18)
 
 const programOf = (placement: Placement.Placement) => {
   class Sessions extends Sworm.Service<Sessions>()("Sessions", { processes: [Session], durable: false, placement }) {}
   class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Account], durable: true, placement }) {}
   class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device], durable: false, placement }) {}
+  class Feeds extends Sworm.Service<Feeds>()("Feeds", { processes: [Feed], durable: true, placement }) {}
+  /** When the `run` and the timer of each feed have last worked. */
+  const lastWorkMs = new Map<string, number>()
+  const noteWork = (work: string) => Effect.map(Clock.currentTimeMillis, (nowMs) => void lastWorkMs.set(work, nowMs))
+  const feed = Feeds.toLayer(Feed, {
+    init: ({ timers }) => Effect.as(timers.every("Poll", "5 seconds"), 0),
+    run: ({ name }) => Effect.forever(Effect.andThen(noteWork(`the run of ${name}`), Effect.sleep("1 second"))),
+    handlers: { Poll: (_, { name }) => noteWork(`the timer of ${name}`) }
+  })
   const offlineDevices = new Set<string>()
   /** The nodes whose first device goes offline just as they try to connect to it. */
   const unluckyNodes = new Set<string>()
@@ -54,12 +67,13 @@ const programOf = (placement: Placement.Placement) => {
     Layer.mergeAll(
       Layer.provide(Sessions.layer, Sessions.toLayer(Session, counter)),
       Layer.provide(Accounts.layer, Accounts.toLayer(Account, counter)),
+      Layer.provide(Feeds.layer, feed),
       Layer.provide(
         Devices.layer,
         Devices.toLayer(Device, connectFrom(node), { init: () => Effect.void, handlers: { Ping: () => Effect.void } })
       )
     )
-  return { Sessions, Accounts, Devices, layer, offlineDevices, unluckyNodes }
+  return { Sessions, Accounts, Devices, Feeds, layer, lastWorkMs, offlineDevices, unluckyNodes }
 }
 
 type Program = ReturnType<typeof programOf>
@@ -67,7 +81,7 @@ type Program = ReturnType<typeof programOf>
 /** The actions and the checks of an operator. */
 const operatorOf = (
   cluster: TestCluster.Cluster<unknown>,
-  { Accounts, Devices, Sessions, offlineDevices }: Program
+  { Accounts, Devices, Feeds, Sessions, lastWorkMs, offlineDevices }: Program
 ) => {
   const [sessions, accounts, devices] = [cluster.client(Sessions), cluster.client(Accounts), cluster.client(Devices)]
   const balances = new Map<string, number>()
@@ -96,6 +110,17 @@ const operatorOf = (
     ], { concurrency: 2 })
   )
   const checkAllNames = Effect.all([checkNamesInMemory, forAll(ACCOUNTS, deposit)], { concurrency: 2 })
+
+  const startFeeds = forAll(FEEDS, (name) => Effect.orDie(cluster.client(Feeds).register(name, Feed, {})))
+  /** Lets time pass, and checks every second that the `run` and the timer of each feed have worked recently. */
+  const watchFeeds = Effect.fnUntraced(function* (seconds: number) {
+    assert.equal(lastWorkMs.size, 2 * FEEDS.length)
+    for (let second = 0; second < seconds; second++) {
+      yield* cluster.advance("1 second")
+      const nowMs = yield* Clock.currentTimeMillis
+      for (const [work, atMs] of lastWorkMs) assert.ok(nowMs - atMs < MAX_PAUSE_MS, `${work} has paused`)
+    }
+  })
 
   /** Waits until a node has passed its readiness probes for `MIN_READY_MS`, and has taken over some devices. */
   const awaitAvailable = Effect.fnUntraced(function* (node: string) {
@@ -136,14 +161,25 @@ const operatorOf = (
       return cluster.eventually(cluster.on(cluster.nodes[0]!, Effect.when(forget(node), isListed)))
     })
 
-  return { addPod, awaitAvailable, checkAllNames, checkNamesInMemory, forgetWhenDead, nextPod, stop }
+  return {
+    addPod,
+    awaitAvailable,
+    checkAllNames,
+    checkNamesInMemory,
+    forgetWhenDead,
+    nextPod,
+    startFeeds,
+    stop,
+    watchFeeds
+  }
 }
 
 export const runOrdinaryWeek = (backend: TestCluster.BackendName, placement: Placement.Placement): Promise<void> => {
   const program = programOf(placement)
   return TestCluster.run(program.layer, { backend, timeLimit: "3 minutes" }, function* (cluster) {
     const operator = operatorOf(cluster as TestCluster.Cluster<unknown>, program)
-    const { addPod, awaitAvailable, checkAllNames, nextPod, stop } = operator
+    const { addPod, awaitAvailable, checkAllNames, nextPod, stop, watchFeeds } = operator
+    yield* operator.startFeeds
     yield* checkAllNames
 
     // Monday: a rolling deploy gives each node a new id. The first device that each new node tries is offline.
@@ -183,6 +219,18 @@ export const runOrdinaryWeek = (backend: TestCluster.BackendName, placement: Pla
       yield* cluster.advance("2 seconds")
     }
     yield* cluster.advance("15 seconds")
+    yield* checkAllNames
+
+    // On Thursday night, a sick node crashes again and again, and restarts with its id each time.
+    const sickNode = cluster.nodes.at(-1)!
+    for (let crashes = 0; crashes < 6; crashes++) {
+      yield* watchFeeds(12)
+      yield* cluster.kill(sickNode)
+      yield* watchFeeds(2)
+      yield* cluster.add(sickNode)
+    }
+    yield* watchFeeds(30)
+    assert.deepEqual(cluster.warnings.filter((line) => line.includes("is in quarantine")), [])
     yield* checkAllNames
 
     // Friday: of five nodes, one is killed, and another is stopped two seconds later.
