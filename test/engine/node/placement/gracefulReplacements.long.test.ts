@@ -52,18 +52,21 @@ describe.each([1, 2])("with the seed %i", { timeout: TIMEOUT_MS }, (seed) => {
     ["a node restarts twice with ever lower ids", [["p", "b"], ["p", "a"]]],
     ["a node restarts with a higher id, and then with the lowest", [["p", "z"], ["p", "a"]]],
     ["both nodes restart with lower ids", [["p", "b"], ["q", "a"]]]
-  ])("the stopped half stays stopped if %s", (_, restarts) =>
-    withWorkers(["m", "n", "p", "q"], seed, function* (cluster, expectAllOn) {
-      yield* cluster.partition(["m", "n"], ["p", "q"])
-      yield* cluster.advance("30 seconds")
-      expectAllOn(["m", "n"])
-      for (const [host, id] of restarts) {
-        yield* cluster.restart(host, { id })
-        yield* cluster.advance("5 seconds")
-      }
-      yield* cluster.advance("30 seconds")
-      expectAllOn(["m", "n"])
-    }))
+  ])(
+    "the stopped half stays stopped if %s",
+    (_, restarts) =>
+      withWorkers(["m", "n", "p", "q"], seed, function* (cluster, expectAllOn) {
+        yield* cluster.partition(["m", "n"], ["p", "q"])
+        yield* cluster.advance("30 seconds")
+        expectAllOn(["m", "n"])
+        for (const [host, id] of restarts) {
+          yield* cluster.restart(host, { id })
+          yield* cluster.advance("5 seconds")
+        }
+        yield* cluster.advance("30 seconds")
+        expectAllOn(["m", "n"])
+      })
+  )
 
   it.each([
     { one: ["m"], other: ["p"], host: "p", id: "a" },
