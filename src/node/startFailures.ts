@@ -4,6 +4,7 @@
  */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
+import { describeFailedStart } from "../protocol/wire/failureText.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 import { LateBound } from "../util/lateBound.ts"
@@ -42,10 +43,16 @@ export class StartFailures {
     )
   }
 
-  /** Reports that a caller on this node waits for a registered process that no node runs. */
+  /** Whether no node runs a process, or its node is restarting it. */
+  #isDown(sworm: string, name: string): boolean {
+    const { directory } = this.#parts
+    return directory.find(sworm, name) === undefined || directory.firstClaim(sworm, name)?.extras?.isDown === true
+  }
+
+  /** Reports that a caller on this node waits for a registered process. */
   watch(sworm: string, name: string): void {
     const { fork, isVisitor } = this.#parts
-    if (isVisitor) return
+    if (isVisitor || !this.#isDown(sworm, name)) return
     const names = this.#unaskedNames.get(sworm)
     if (names === undefined) {
       this.#unaskedNames.set(sworm, new Set([name]))
@@ -55,17 +62,17 @@ export class StartFailures {
 
   /** Describes the failure of the process's last start, if the process still doesn't run. */
   describe(sworm: string, name: string): string | undefined {
-    const { directory, nowMs } = this.#parts
-    if (directory.find(sworm, name) !== undefined) return undefined
+    const { nowMs } = this.#parts
+    if (!this.#isDown(sworm, name)) return undefined
     const remote = this.#remoteFailures.get(keyOf(sworm, name))
     const failure = this.local.connected?.(sworm, name) ??
       (remote !== undefined && nowMs() - remote.atMs < MAX_AGE_MS ? remote.text : undefined)
-    return failure && `it waits for a start that succeeds; the last one failed: ${failure}`
+    return describeFailedStart(failure)
   }
 
   #askHosts(sworm: string): Effect.Effect<void> {
-    const { directory, node, nowMs, requests } = this.#parts
-    const names = [...this.#unaskedNames.get(sworm)!].filter((name) => directory.find(sworm, name) === undefined)
+    const { node, nowMs, requests } = this.#parts
+    const names = [...this.#unaskedNames.get(sworm)!].filter((name) => this.#isDown(sworm, name))
     this.#unaskedNames.delete(sworm)
     const hosts = names.length === 0
       ? []

@@ -5,6 +5,7 @@
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import { whyHostsDropSends } from "../node/placement/sendSupport.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
+import { describeFailedStart } from "../protocol/wire/failureText.ts"
 import type { Core } from "../node/core.ts"
 import type { Takeovers } from "./takeover.ts"
 import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
@@ -23,8 +24,8 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
   if (successor !== undefined && successor !== node.section && !directory.isGone(successor)) {
     return `it was released to "${nodeOf(successor)}", and waits for that node to claim it`
   }
-  const failure = takeovers.lastFailure(sworm, name)
-  if (failure !== undefined) return `it waits for a start that succeeds; the last one failed: ${failure}`
+  const failure = describeFailedStart(takeovers.lastFailure(sworm, name))
+  if (failure !== undefined) return failure
   if (core.nameLocks.isLocked(sworm, name)) {
     return `"${node.id}" is starting it, and waits for its state, its init, or the node that it has asked`
   }

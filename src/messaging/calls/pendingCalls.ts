@@ -201,8 +201,8 @@ export class PendingCalls {
     for (const call of [...this.#calls.values()]) if (call.node === node) call.resume(reply)
   }
 
-  /** Resends the calls that have no response yet. */
-  resend(): void {
+  /** Resends the calls that have no response yet, and passes each to `onResend`. */
+  resend(onResend?: (sworm: string, name: string) => void): void {
     const now = this.#nowMs()
     // After a suspension, one round is skipped, so that the node first reads the responses that have arrived meanwhile.
     this.#wasSuspended = now - this.#lastCheckMs > SUSPENSION_MS && !this.#wasSuspended
@@ -217,6 +217,7 @@ export class PendingCalls {
       }
       call.sentFrames++
       call.resend()
+      if (call.sworm !== undefined) onResend?.(call.sworm, call.name)
     }
   }
 }

@@ -196,10 +196,9 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     return this.#currentStop?.restartPhase !== undefined && this.#process.snapshots?.row.isReset !== true
   }
 
-  /** Explains why the process handles no messages, if it is restarting and its last start has failed. */
-  get whyNotStarted(): string | undefined {
-    const failure = this.#currentStop?.startFailure
-    return failure && `it waits for a start that succeeds; the last one failed: ${failure}`
+  /** Why the last start has failed, if the process is restarting. */
+  get startFailure(): string | undefined {
+    return this.#currentStop?.startFailure
   }
 
   get refusal(): Exit.Exit<never, CallError> | undefined {

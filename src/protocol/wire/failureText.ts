@@ -89,3 +89,7 @@ const firstItemsOf = (items: Iterable<unknown>): ReadonlyArray<unknown> => {
 }
 
 const truncate = (text: string): string => text.length <= MAX_STRING ? text : `${text.slice(0, MAX_STRING)}…`
+
+/** Explains why a process handles no messages, given the failure of its last start. */
+export const describeFailedStart = (failure: string | undefined): string | undefined =>
+  failure && `it waits for a start that succeeds; the last one failed: ${failure}`

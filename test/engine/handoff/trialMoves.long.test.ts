@@ -86,19 +86,18 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     ["fails slowly", (node, name) => Effect.delay(fails(node, name), 3000), {}],
     ["hangs", hangs, {}]
   ])(
-    "if `init` can't succeed on any node (it %s), only one process goes down, and the new node is not ready",
+    "if `init` can't succeed on any node (it %s), only two processes go down, and the new node is not ready",
     async (_, load, options) => {
       const { app, cluster, countDown, isReady, untilMoved, untilUnready } = await addNode(load, options)
       await untilUnready()
       await cluster.always("the node is not ready", () => isReady() === false, 2.5 * MINUTE)
-      expect([await countDown(), app.closed.size]).toEqual([1, 1])
-      // The first trial may still be paused when the next trial lets the others move.
-      const [trial] = app.closed
-      let hasRestarted = false
-      app.load = (_, name) => Effect.sync(() => void (hasRestarted ||= name === trial))
+      expect([await countDown(), app.closed.size]).toEqual([2, 2])
+      // The first trials may still be paused when the next trial lets the others move.
+      const trials = new Set(app.closed)
+      app.load = (_, name) => Effect.sync(() => void trials.delete(name))
       const deadlineMs = cluster.nowMs + 2.5 * MINUTE
-      await cluster.until("the trial has restarted", () => hasRestarted, deadlineMs - cluster.nowMs)
-      await untilMoved(SIZE - 1, deadlineMs - cluster.nowMs)
+      await cluster.until("the trials have restarted", () => trials.size === 0, deadlineMs - cluster.nowMs)
+      await untilMoved(SIZE - 2, deadlineMs - cluster.nowMs)
       expect([await countDown(), isReady()]).toEqual([0, true])
     }
   )
@@ -221,9 +220,9 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     "during an outage, each attempt to rebalance interrupts `run` in only one of %i processes",
     async (size) => {
       const { app, cluster } = await addNode(fails, { size })
-      // The rounds begin after 0, 1, 3, 7, 15 and 31 seconds.
-      await cluster.always("at most six runs have restarted", () => app.runs <= size + 6, 50_000)
-      expect(app.closed.size).toBe(1)
+      // The pause between rounds doubles from one second, and starts over after the second trial.
+      await cluster.always("at most nine runs have restarted", () => app.runs <= size + 9, 50_000)
+      expect(app.closed.size).toBe(2)
     }
   )
 

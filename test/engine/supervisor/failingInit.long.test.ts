@@ -42,9 +42,7 @@ const scenarios = [
 
 describe.each(TestCluster.backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   describe.each(scenarios)("if `init` keeps failing in $start", ({ durable, idleTimeout, restarted }) => {
-    // A passivated process without a store stays in the registry, so only its own node knows why a call waits.
-    const callers = durable || restarted.length > 0 ? CALLERS : ["a"]
-    it.each(callers)("the timeout of a call from %s names the failure", (caller) => {
+    it.each(CALLERS)("the timeout of a call from %s names the failure", (caller) => {
       const { Meter, Meters, driver, program } = makeMeters(durable, idleTimeout)
       return TestCluster.run(program, { backend, nodes: CALLERS }, function* (cluster) {
         expect(yield* cluster.client(Meters, "a").ensure(Meter, NAME, {}).Add()).toBe(1)
@@ -56,7 +54,8 @@ describe.each(TestCluster.backends)("on %s", { timeout: TIMEOUT_MS }, (backend) 
         const { code, message } = yield* Effect.flip(add)
         expect({ code, message }).toEqual({ code: "Timeout", message: expect.stringContaining(FAILURE) })
         driver.isMissing = false
-        expect(yield* cluster.eventually(add)).toBe(2)
+        // The call that has timed out may still run, if the start succeeds before the cancellation arrives.
+        expect(yield* cluster.eventually(add)).toBeOneOf([2, 3])
       })
     })
   })
