@@ -47,7 +47,7 @@ needing(withEtcd).describe("the cluster recovers", () => {
       const lossMs = performance.now()
       yield* startAll(servers)
       yield* Effect.forEach([a, b], (node) => node.untilLogged(LOSS))
-      yield* b.readEventually(names)
+      const counts = yield* b.readEventually(names)
       assert.deepStrictEqual(yield* a.readEventually(namesOf("new", 6)), all(0))
       yield* Effect.forEach([a, b], (node) => node.untilMembers("a", "b"))
       assertSafeTakeover(cluster, lossMs)
@@ -55,7 +55,7 @@ needing(withEtcd).describe("the cluster recovers", () => {
       assert.match((yield* sworm(observe.listen, ["doctor"])).out, LOSS)
 
       assert.strictEqual(yield* b.tabs.ensure(Note, "note", {}).Get(), 0)
-      const resetNames = ["note"]
+      const resetNames = ["note", ...names.filter((_, index) => counts[index] === 0)]
       const isReported = (name: string): boolean => [a, b].some(({ lostStates }) => lostStates.includes(name))
       yield* waitUntil("each lost state is reported", () => resetNames.every(isReported), "10 seconds")
     }))
