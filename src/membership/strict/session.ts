@@ -101,6 +101,7 @@ export class StoreSession {
     if (nextLoss === undefined) return Effect.void
     const onLoss = (cause: string): Effect.Effect<void> => {
       this.#lossMs = leaseClock.now().monotonicMs
+      authority.hasLostWrites = true
       authority.lastFailure = { text: cause, atMs: this.#lossMs }
       this.end()
       return warn(
@@ -160,6 +161,7 @@ export class StoreSession {
       yield* Effect.raceAllFirst([this.#renew(lease.id), this.#join(lease.id), Deferred.await(this.#leaseLost)])
     }).pipe(Effect.ensuring(Effect.sync(() => {
       leaseClock.end()
+      if (sections.synced) authority.hasLostWrites = this.#lossMs !== undefined
       this.#memberKey = undefined
       sections.synced = false
       sections.abandonPendingWrites()

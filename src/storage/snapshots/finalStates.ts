@@ -244,7 +244,17 @@ export class FinalStates {
     const canKnowFate = state.snapshot === undefined || (sections.synced && quorum.holds(processes.hosted(sworm)!))
     const isLost = canKnowFate ? this.#isLost(state) : undefined
     if (isLost !== undefined) this.#states.delete(keyOf(sworm, name))
-    if (isLost === true) reportLoss(this.#core, state)
+    if (isLost === true) reportLoss(this.#core, this.#lossOf(state))
+  }
+
+  /** Describes a loss. Replicas are no backup if the strict backend has lost the registration, to which they belong. */
+  #lossOf(state: FinalState): Loss {
+    const { authority, directory, hasSnapshotStore } = this.#core.parts
+    const { backup, ref, registrations } = state
+    const isRegistered = directory.view(ref.sworm, ref.name).claims
+      .some(({ claim }) => overlap(claim.registrations, registrations))
+    if (authority?.hasLostWrites !== true || isRegistered) return state
+    return { ref, backup: hasSnapshotStore ? backup : "none", why: `${authority.store} has lost its registration` }
   }
 
   /**
