@@ -23,7 +23,7 @@ import type { Gateway } from "./gateway.ts"
 import * as Http from "./http.ts"
 import { makeService } from "./service.ts"
 import { Session } from "./session.ts"
-import { makeFetchWithFiles, type TlsFiles } from "./tlsFiles.ts"
+import { type EtcdTlsFiles, makeFetchWithFiles } from "./tlsFiles.ts"
 
 /** The timeouts and retries of an etcd client. */
 export interface EtcdLimits {
@@ -67,7 +67,7 @@ export interface EtcdOptions extends EtcdLimits {
    * The same certificates as paths of files. The files are read again every few seconds, so a renewed certificate takes
    * effect without a restart. Default: none.
    */
-  readonly tlsFiles?: TlsFiles | undefined
+  readonly tlsFiles?: EtcdTlsFiles | undefined
   /** The maximum size of a response, and of one message of a watch. Default 64 MiB. */
   readonly maxAnswerBytes?: number | undefined
 }

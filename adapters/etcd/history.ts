@@ -35,7 +35,7 @@ type Survey = ReadonlyMap<string, Position>
 /** The interval at which a choice of a cluster without a majority of the endpoints is checked again. */
 const RECHECK_MS = 5000
 
-export class History {
+export class EtcdHistory {
   readonly #endpoints: ReadonlyArray<string>
   readonly #askPosition: (endpoint: string) => Effect.Effect<Position | undefined>
   readonly #nowMs: () => number

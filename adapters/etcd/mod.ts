@@ -29,7 +29,7 @@ export { EtcdError, type EtcdReason } from "./EtcdError.ts"
 export * as EtcdMemory from "./memory.ts"
 export type { BackendOptions, EtcdBackendOptions } from "./Options.ts"
 export type { TlsOptions } from "../internal/httpClient/fetch.ts"
-export type { TlsFiles } from "./tlsFiles.ts"
+export type { EtcdTlsFiles } from "./tlsFiles.ts"
 export type * from "./types.ts"
 export type { Services } from "../../src/services/services.ts"
 

@@ -22,7 +22,7 @@ import {
 } from "./errorMapping.ts"
 import { EtcdError } from "./EtcdError.ts"
 import type { Gateway, GatewayFailure } from "./gateway.ts"
-import { type Break, History, type Position, positionOf } from "./history.ts"
+import { type Break, EtcdHistory, type Position, positionOf } from "./history.ts"
 import { type Decode, decodeNothing, decodeToken } from "./messages.ts"
 import { Rejections } from "./rejections.ts"
 
@@ -78,7 +78,7 @@ export class Session {
   readonly #endpoints: Endpoints
   readonly #options: SessionOptions
   readonly #nowMs: () => number
-  readonly #history: History
+  readonly #history: EtcdHistory
   readonly #loginLock = Semaphore.makeUnsafe(1)
   readonly #logLimit: RateLimit
   /** The number of warnings of each kind that were suppressed since the last warning of that kind was logged. */
@@ -91,7 +91,7 @@ export class Session {
     this.#endpoints = endpoints
     this.#options = options
     this.#nowMs = monotonicMs(clock)
-    this.#history = new History(endpoints.all, (endpoint) => this.#askPosition(endpoint), this.#nowMs)
+    this.#history = new EtcdHistory(endpoints.all, (endpoint) => this.#askPosition(endpoint), this.#nowMs)
     this.#logLimit = new RateLimit(LOG_EVERY_MS, this.#nowMs)
   }
 

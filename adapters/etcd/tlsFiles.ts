@@ -7,7 +7,7 @@ import { info, warn } from "../../src/util/log.ts"
 import { type Fetch, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
 
 /** The paths of the files with the certificates for etcd, in PEM format. */
-export interface TlsFiles {
+export interface EtcdTlsFiles {
   /** The file with the CA certificates that sign etcd's certificate. Default: `tls.ca`. */
   readonly ca?: string | undefined
   /** The file with the client certificate. Default: `tls.cert`. */
@@ -20,10 +20,11 @@ const RELOAD_INTERVAL = "5 seconds"
 const READ_TIMEOUT = "30 seconds"
 
 /** Reads the files, and fails with the reason if they can't be used, as in the middle of a renewal. */
-const read = (files: TlsFiles, fixed: TlsOptions): Effect.Effect<TlsOptions, string> =>
+const read = (files: EtcdTlsFiles, fixed: TlsOptions): Effect.Effect<TlsOptions, string> =>
   Effect.tryPromise({
     try: async () => {
-      const textAt = (part: keyof TlsFiles) => files[part] === undefined ? fixed[part] : readFile(files[part], "utf8")
+      const textAt = (part: keyof EtcdTlsFiles) =>
+        files[part] === undefined ? fixed[part] : readFile(files[part], "utf8")
       const [ca, cert, key] = await Promise.all([textAt("ca"), textAt("cert"), textAt("key")])
       if (ca?.includes("-----END CERTIFICATE-----") === false) throw new Error(`"ca" holds no certificate`)
       if ((cert === undefined) !== (key === undefined)) throw new Error(`"cert" and "key" must be given together`)
@@ -39,7 +40,7 @@ const read = (files: TlsFiles, fixed: TlsOptions): Effect.Effect<TlsOptions, str
 
 /** Fails with the reason if the files can't be used at first. Later, the last usable certificates stay in use. */
 export const makeFetchWithFiles = Effect.fnUntraced(
-  function* (files: TlsFiles, fixed: TlsOptions = {}): Effect.fn.Return<Fetch, string, Scope.Scope> {
+  function* (files: EtcdTlsFiles, fixed: TlsOptions = {}): Effect.fn.Return<Fetch, string, Scope.Scope> {
     const parent = yield* Effect.scope
     const open = Effect.fnUntraced(function* (tls: TlsOptions) {
       const scope = yield* Scope.fork(parent)

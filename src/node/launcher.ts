@@ -195,6 +195,12 @@ export class Launcher {
     )
   }
 
+  /** Removes and closes a prepared instance, which has never served. Its claim and its name stay with this node. */
+  discardPrepared(process: LocalProcess): Effect.Effect<void> {
+    this.#core.parts.processes.remove(process)
+    return this.#core.closingProcesses.close(process, "Superseded")
+  }
+
   /** Notifies this node's adopted processes that the node has gained or lost its lease in the external store. */
   leaseChanged(isHeld: boolean): void {
     for (const adopted of [...this.#core.adopted.values()]) isHeld ? adopted.lost() : adopted.leaseLost()

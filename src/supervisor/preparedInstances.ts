@@ -65,18 +65,18 @@ export const servePrepared = (
  * nodes keep waiting. If no instance starts here, the claim is released, and the name's home tries next.
  */
 export const replacePrepared = (
-  { closingProcesses, hosts, names, parts: { processes }, reports }: Core,
+  { hosts, launcher, names, reports }: Core,
   process: LocalProcess,
   start: () => Effect.Effect<unknown>
 ): Effect.Effect<undefined> => {
   const { name, ref, sworm } = process
-  processes.remove(process)
+  const closed = launcher.discardPrepared(process)
   reports.emit({ _tag: "Stopped", ref })
   const releaseUnlessStarted = Effect.sync(() => {
     const isStillPrepared = names.entry(sworm, name)?.claim?.mode === "prepared"
     if (isStillPrepared) names.apply(sworm, name, { _tag: "Release", successor: undefined })
   })
-  return closingProcesses.close(process, "Superseded").pipe(
+  return closed.pipe(
     Effect.flatMap(() => hosts.own(sworm) === undefined ? Effect.void : start()),
     Effect.as(undefined),
     Effect.ensuring(releaseUnlessStarted)

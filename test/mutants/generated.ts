@@ -83,8 +83,8 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     ...ofPrograms,
     edits: edit(
       finalStates,
-      "if (isLost === true) reportLoss(this.#core, state)",
-      "if (isLost === true && state.snapshot === undefined) reportLoss(this.#core, state)"
+      "if (isLost === true) reportLoss(this.#core, this.#lossOf(state))",
+      "if (isLost === true && state.snapshot === undefined) reportLoss(this.#core, this.#lossOf(state))"
     )
   },
   {

@@ -102,6 +102,7 @@ export const nodesOf = (oracle: Oracle, count: number) =>
   seeds: ReadonlyArray<string>,
   machine: Simulation.Machine
 ): Layer.Layer<Services, unknown, VirtualNetwork.VirtualNetwork> => {
+  oracle.startedMs.set(machine, machine.nowMs)
   const begun = (swormId: string, name: string, epoch: number, isNew: boolean) =>
     Effect.gen(function* () {
       const sinceMs = machine.nowMs

@@ -183,6 +183,7 @@ export class Oracle {
   /** Messages handled by processes with a quorum, in the order of events. */
   readonly ticks: Array<Tick> = []
   readonly asked: Array<Asked> = []
+  readonly startedMs = new Map<Simulation.Machine, number>()
   /** Messages whose calls have succeeded. */
   readonly answered = new Set<number>()
   /** Casts by message. */

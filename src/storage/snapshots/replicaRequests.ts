@@ -35,7 +35,7 @@ export interface Recalled {
   readonly silent: ReadonlyArray<SectionId>
 }
 
-type Outcome = ReadonlyArray<Snapshot> | "gone" | "silent"
+type RecallOutcome = ReadonlyArray<Snapshot> | "gone" | "silent"
 
 /** Sends the requests with which a failover or a merge collects snapshots. */
 export class ReplicaRequests {
@@ -73,7 +73,7 @@ export class ReplicaRequests {
     return hasSnapshotStore ? 0 : members.backstopMs
   }
 
-  #ask(section: SectionId, { listed, possible }: AskedNodes, body: Recall): Effect.Effect<Outcome> {
+  #ask(section: SectionId, { listed, possible }: AskedNodes, body: Recall): Effect.Effect<RecallOutcome> {
     if (listed.includes(section)) return this.#askReplica(section, body)
     if (!possible.includes(section)) {
       return Effect.orElseSucceed(this.#request(section, body, MEMBER_TIMEOUT_MS), () => [])
@@ -88,14 +88,14 @@ export class ReplicaRequests {
     return Effect.catch(withProgressTimeout(this.#askReplica(section, body), limit), Effect.succeed)
   }
 
-  #askReplica(section: SectionId, body: Recall): Effect.Effect<Outcome> {
+  #askReplica(section: SectionId, body: Recall): Effect.Effect<RecallOutcome> {
     const { members, nowMs, options } = this.#core.parts
     const untilMs = nowMs() + Math.max(options.handoffTimeoutMs, this.#backstopMs)
     const isGone = (): boolean => members.isGone(section)
     const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RECALL_RETRY_MS), { until: isGone }), "gone" as const)
-    const attempt: Effect.Effect<Outcome> = Effect.catch(
+    const attempt: Effect.Effect<RecallOutcome> = Effect.catch(
       Effect.raceFirst(this.#request(section, body, RECALL_TIMEOUT_MS), awaitGone),
-      (): Effect.Effect<Outcome> =>
+      (): Effect.Effect<RecallOutcome> =>
         isGone()
           ? Effect.succeed("gone")
           : nowMs() >= untilMs

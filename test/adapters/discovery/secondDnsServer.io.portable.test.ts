@@ -40,11 +40,12 @@ describe.concurrent("with two DNS servers", () => {
     }))
 
   // Deno can't tell NXDOMAIN from SERVFAIL, and therefore asks the second server after both.
-  it.live.skipIf("Deno" in globalThis)(
-    "the second is not asked if the first answers NXDOMAIN",
+  it.live(
+    "the second is asked after NXDOMAIN only on Deno",
     () =>
       Effect.gen(function* () {
         const servers = [...(yield* startDns).servers, yield* workingServer]
+        if ("Deno" in globalThis) return expect(yield* dns(HOST, { servers }).look).toHaveLength(1)
         expect((yield* Effect.flip(dns(HOST, { servers }).look)).detail).toBe("it has no addresses")
         expect((yield* Effect.flip(dnsSrv(SERVICE, { servers }).look)).detail).toMatch(/there is no such name/)
       })

@@ -9,6 +9,9 @@ const CHANGE_MS = 45_000
 /** A cast waits for its process where that is not running, each for as long as a call does by default. */
 const CAST_MS = 5000
 
+/** A node whose peers are silent holds its operations for at most two backstops. Their timeouts start afterwards. */
+const START_HOLD_MS = 8000
+
 const limitOf = ({ operation }: Asked): number =>
   operation._tag === "Add"
     ? operation.messages.length * CALL_MS
@@ -30,9 +33,10 @@ export const deadlines: Checker = {
       const tookMs = (endedMs ?? world.timeline.nowMs) - sinceMs - node.machine.heldMs
       const late = `late: ${what} at ${node.id} ${endedMs === undefined ? "hangs" : `took ${tookMs} ms`}`
       const isGone = node.machine.isDead || node.leaving !== undefined
+      const holdMs = Math.max(0, (oracle.startedMs.get(node.machine) ?? -Infinity) + START_HOLD_MS - sinceMs)
       return judge({
         ...request,
-        violations: tookMs <= limitOf(asked) * 1.15 + 250 ? [] : [late],
+        violations: tookMs <= (holdMs + limitOf(asked)) * 1.15 + 250 ? [] : [late],
         excuse: isGone ? "the client's node is gone" : undefined
       })
     })

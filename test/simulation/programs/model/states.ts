@@ -218,7 +218,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     })
 }, {
   id: "partition on gossip",
-  cites: ["cluster-reference", "On gossip, the network is partitioned or nodes stall for several seconds"],
+  cites: ["cluster-reference", "On gossip, the network is partitioned or nodes stall until they count as dead"],
   applies: (mark, facts) => facts.faults.isSplit(mark.target, lossPeriodOf(mark, facts))
 }, {
   id: "deleted by a node that was cut off",
