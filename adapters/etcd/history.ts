@@ -16,8 +16,8 @@ export interface Position {
 export const positionOf = (response: unknown): Position | undefined => {
   const message = isRecord(response) && isRecord(response["result"]) ? response["result"] : response
   const header = isRecord(message) ? message["header"] : undefined
-  if (!isRecord(header)) return undefined
-  return { cluster: String(header["cluster_id"] ?? ""), revision: Number(header["revision"]) || 0 }
+  const revision = isRecord(header) ? Number(header["revision"]) : 0
+  return isRecord(header) && revision > 0 ? { cluster: String(header["cluster_id"] ?? ""), revision } : undefined
 }
 
 /** Why a response can't be used. */
@@ -70,8 +70,10 @@ export class EtcdHistory {
     const [minRevision, lossCount] = [isLinearizable ? this.#seen?.revision ?? 0 : 0, this.#lossCount]
     const tryAccept = (position: Position): boolean => {
       const seen = this.#seen
-      if (seen?.cluster !== position.cluster || position.revision < minRevision) return false
-      if (position.revision > seen.revision) this.#seen = position
+      if (seen === undefined || position.revision < minRevision) return false
+      // A proxy may omit the cluster's id from some responses, which is no sign of another cluster.
+      if (seen.cluster !== position.cluster && seen.cluster !== "" && position.cluster !== "") return false
+      this.#seen = { cluster: seen.cluster || position.cluster, revision: Math.max(seen.revision, position.revision) }
       return true
     }
     return (position) => {

@@ -120,7 +120,6 @@ export class Session {
     return Effect.gen({ self: this }, function* () {
       const startMs = this.#nowMs()
       const rejections = this.newRejections()
-      this.#probe = request.probe ?? this.#probe
       for (let attempt = 0, endpoint = this.#endpoints.current;; attempt++) {
         const result = yield* Effect.result(this.#attempt(endpoint, request))
         if (result._tag === "Success") {
@@ -257,11 +256,10 @@ export class Session {
   #attempt<A>(endpoint: string, request: Request<A>): Effect.Effect<A, EtcdError> {
     const info = { operation: request.operation, endpoint, isRepeatable: request.isRepeatable }
     const check = this.#history.expect(endpoint, request.isLinearizable === true)
-    return Effect.flatMap(
-      this.#exchange(endpoint, request),
-      ([result, position]) =>
-        Effect.mapBoth(check(position), { onFailure: (broken) => errorOfBreak(broken, info), onSuccess: () => result })
-    )
+    return Effect.flatMap(this.#exchange(endpoint, request), ([result, position]) => {
+      this.#probe = request.probe ?? this.#probe
+      return Effect.as(Effect.mapError(check(position), (broken) => errorOfBreak(broken, info)), result)
+    })
   }
 
   /** Sends a request to one endpoint, and returns its result with the position in that endpoint's history. */

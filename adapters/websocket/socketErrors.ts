@@ -24,7 +24,7 @@ export const dialFailure = (error: Error): readonly [TransportError["reason"], s
     return ["Refused", "nobody listens there: check that the node runs, and which address and port it listens on"]
   }
   if (is("ETIMEDOUT", /timed out|timeout/i)) return ["Timeout", "no answer in time"]
-  // These two failures mean that a DNS server or a machine has not responded, so a node may still exist there.
+  // EAI_AGAIN and EHOSTUNREACH mean that a DNS server or a machine has not responded, so a node may still exist there.
   if (is("EAI_AGAIN", /temporary failure in name resolution/i)) {
     return ["Timeout", `no DNS server answers, so ${UNRESOLVED_NAME}`]
   }

@@ -27,7 +27,7 @@ export class LeaseClock {
   #hasBegun = false
   #beganMs = 0
   #validUntil: { readonly monotonicMs: number; readonly wallMs: number } | undefined
-  /** These latches are opposites. The first opens when a reading of the clocks finds the lease in doubt. */
+  /** `#hasDoubt` opens when a reading of the clocks finds the lease in doubt, and `#hasNoDoubt` is its opposite. */
   readonly #hasDoubt = Latch.makeUnsafe(false)
   readonly #hasNoDoubt = Latch.makeUnsafe(true)
 

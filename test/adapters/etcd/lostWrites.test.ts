@@ -196,3 +196,13 @@ itLogging("a client that only watches finds a loss when its watch reconnects", (
     assert.include(yield* Fiber.join(loss), "gone back from 100 to 50")
     yield* waitUntil("the watch fails", seen.error)
   }))
+
+itVirtual("a response without a cluster id is no loss", () =>
+  Effect.gen(function* () {
+    const [member] = threeMembers()
+    const { assertNoLoss, revision } = yield* open([member])
+    yield* revision
+    member.cluster = { ...member.cluster, id: "" }
+    assert.strictEqual(yield* revision, 100)
+    yield* assertNoLoss
+  }))
