@@ -11,6 +11,7 @@ import { hash32 } from "../../protocol/rules/hash.ts"
 import { historyOf } from "../../protocol/rules/history.ts"
 import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
+import { remainingStayMs } from "../../protocol/rules/quarantine.ts"
 import { pickWithoutQuorum } from "../../protocol/rules/pickWithoutQuorum.ts"
 import type { DurableEntry } from "../../Registry.ts"
 import { registrarOf } from "../../registry/registrarOf.ts"
@@ -135,7 +136,10 @@ export const localExplanation = (
   const process = processes.get(sworm, registeredName)
   const status = statusOf(core, top, claims.length > 0)
   const isHolderCordoned = core.hosts.of(sworm).some(({ id, isCordoned }) => id === holder?.node && isCordoned)
-  const moveTarget = process === undefined
+  const isStaying = remainingStayMs(top?.claim.extras?.suspicion, core.parts.wallMs()) > 0
+  const moveTarget = isStaying
+    ? undefined
+    : process === undefined
     ? holder !== undefined && home !== undefined && home !== holder.node && !isHolderCordoned ? home : undefined
     : rebalancer.target(process)
   const offeredType = type !== undefined && hasSendsMark(directory, sworm, registeredName)
@@ -152,7 +156,7 @@ export const localExplanation = (
       }" is cordoned and keeps its processes: this process stays there until the node is drained or uncordoned`
       : status === "waiting"
       ? whyWaiting(core, takeovers, sworm, registeredName)
-      : placementReason(core, sworm, status, holder?.node, home),
+      : placementReason(core, sworm, status, isStaying, holder?.node, home),
     placement,
     candidates: core.hosts.candidates(sworm, offeredType).map(({ id, load }) => ({ node: id, load })),
     registrar: registrarOf(core.parts.members, name),
@@ -174,6 +178,7 @@ const placementReason = (
   core: Core,
   sworm: string,
   status: Explanation["status"],
+  isStaying: boolean,
   holder?: string,
   home?: string
 ): string => {
@@ -197,8 +202,9 @@ const placementReason = (
       : `${choice}, of ${hosts} that host "${sworm}"`
   }
   if (isFull(core, sworm, home)) return `${choice}, which is full: it stays where it is until that node has room`
-  return hosted.redistribution === "passive"
-    ? `${choice}, but redistribution is passive: it stays where it is`
+  if (hosted.redistribution === "passive") return `${choice}, but redistribution is passive: it stays where it is`
+  return isStaying
+    ? `${choice}, but it has failed over repeatedly: it stays where it is until 15 minutes after its last failover`
     : `${choice}: it is about to move, unless its process type keeps it`
 }
 

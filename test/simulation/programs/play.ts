@@ -144,10 +144,14 @@ const hasFailedOn = (node: string | undefined, name: string, { runs }: History):
     run.name === name && run.node === node && isOneOf(run.place, ["acquire", "init"]) && run.outcome !== "ok"
   )
 
+/** After its second failover, "rebalancing leaves the process where it is for 15 minutes". */
+const staysAfterFailovers = (why: string): boolean => why.includes("has failed over repeatedly")
+
 const findMisplaced = async (cluster: Cluster): Promise<ReadonlyArray<string>> =>
   (await explainAll(cluster))
-    .filter(({ holder, home, name }) =>
-      holder !== undefined && holder.node !== home && !hasFailedOn(home, name, cluster.history)
+    .filter(({ holder, home, name, why }) =>
+      holder !== undefined && holder.node !== home && !hasFailedOn(home, name, cluster.history) &&
+      !staysAfterFailovers(why)
     )
     .map(({ name, why }) => `${name} is not at its home: ${why}`)
 

@@ -14,11 +14,7 @@ export interface KnownFailure {
   readonly why: string
 }
 
-export const knownFailures: ReadonlyArray<KnownFailure> = [{
-  setup: "etcd",
-  seed: 248,
-  why: "a list's node is killed while its only replica is cut both from etcd and from the node that takes the list over"
-}]
+export const knownFailures: ReadonlyArray<KnownFailure> = []
 
 /** Joins, leaves and restarts are ordinary operations, unless the new node is throttled. */
 const isFurtherFault = (action: Action): boolean =>

@@ -30,6 +30,11 @@ describe("a slow cluster", () => {
     async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
   )
 
+  it.each(variants<Seed>([["postgres", 249], ["etcd", 248]]))(
+    "loses nothing if the only copy is on a slow node without a lease: %s, seed %i",
+    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+  )
+
   it.each(variants<Setup>(["etcd", "gossip"]))("can aim at each step, and repeats its history: %s", async (setup) => {
     const moments = [...MOVE_MOMENTS, ...JOIN_MOMENTS].filter((at) => at !== "registry" || !isStrict(setup))
     const aims = moments.map((at): Step => ({
