@@ -30,6 +30,9 @@ export interface Break {
   readonly kind: "stray" | "behind" | "loss"
 }
 
+/** Returns the position of an endpoint, if it responds. Only a linearizable read needs the endpoint to have a leader. */
+type AskPosition = (endpoint: string, isLinearizable: boolean) => Effect.Effect<Position | undefined>
+
 type Survey = ReadonlyMap<string, Position>
 
 /** The interval at which a choice of a cluster without a majority of the endpoints is checked again. */
@@ -37,7 +40,7 @@ const RECHECK_MS = 5000
 
 export class EtcdHistory {
   readonly #endpoints: ReadonlyArray<string>
-  readonly #askPosition: (endpoint: string) => Effect.Effect<Position | undefined>
+  readonly #askPosition: AskPosition
   readonly #nowMs: () => number
   readonly #surveyLock = Semaphore.makeUnsafe(1)
   #seen: Position | undefined
@@ -51,7 +54,7 @@ export class EtcdHistory {
 
   constructor(
     endpoints: ReadonlyArray<string>,
-    askPosition: (endpoint: string) => Effect.Effect<Position | undefined>,
+    askPosition: AskPosition,
     nowMs: () => number
   ) {
     this.#endpoints = [...new Set(endpoints)]
@@ -95,11 +98,11 @@ export class EtcdHistory {
 
   /**
    * Returns the cluster to which most responding endpoints belong, or the one with the most writes in a tie. The choice is
-   * checked again later if silent endpoints could change it.
+   * checked again later if silent endpoints could change it. Members that are electing a leader count too.
    */
   #findMainCluster(endpoint: string, position: Position): Effect.Effect<readonly [string, Position]> {
     const isDecided = (survey: Survey): boolean => position.cluster === "" || this.#isMajority(survey, position.cluster)
-    return Effect.map(this.#survey(endpoint, position, isDecided), (survey) => {
+    return Effect.map(this.#survey(endpoint, position, false, isDecided), (survey) => {
       const sizeOf = ({ cluster }: Position): number => countIn(survey, cluster)
       const main = [...survey].toSorted(([, a], [, b]) => sizeOf(b) - sizeOf(a) || b.revision - a.revision)[0]!
       const isFinal = isDecided(survey) || this.#isMajority(survey, main[1].cluster) ||
@@ -135,22 +138,25 @@ export class EtcdHistory {
   #judge(endpoint: string, position: Position, seen: Position): Effect.Effect<void, Break> {
     const holderIn = (survey: Survey): string | undefined =>
       [...survey].find(([, { cluster, revision }]) => cluster === seen.cluster && revision >= seen.revision)?.[0]
-    return Effect.flatMap(this.#survey(endpoint, position, (survey) => holderIn(survey) !== undefined), (survey) => {
-      const holder = holderIn(survey)
-      const isOtherCluster = position.cluster !== seen.cluster
-      const lack = isOtherCluster
-        ? "it belongs to another etcd cluster than before"
-        : `its revision has gone back from ${seen.revision} to ${position.revision}`
-      const behind = (detail: string): Effect.Effect<never, Break> => Effect.fail({ detail, kind: "behind" })
-      if (holder !== undefined) {
-        return isOtherCluster ? Effect.fail(strayFrom(holder)) : behind(`${lack}, unlike that of ${holder}`)
+    return Effect.flatMap(
+      this.#survey(endpoint, position, true, (survey) => holderIn(survey) !== undefined),
+      (survey) => {
+        const holder = holderIn(survey)
+        const isOtherCluster = position.cluster !== seen.cluster
+        const lack = isOtherCluster
+          ? "it belongs to another etcd cluster than before"
+          : `its revision has gone back from ${seen.revision} to ${position.revision}`
+        const behind = (detail: string): Effect.Effect<never, Break> => Effect.fail({ detail, kind: "behind" })
+        if (holder !== undefined) {
+          return isOtherCluster ? Effect.fail(strayFrom(holder)) : behind(`${lack}, unlike that of ${holder}`)
+        }
+        if (!this.#isMajority(survey, position.cluster)) {
+          return behind(`${lack}, and the other endpoints may still have the writes. Start most of the listed members`)
+        }
+        const detail = `etcd has lost writes, as after a restore from a snapshot or a start without its data: ${lack}`
+        return Effect.andThen(this.#startOver(position, detail), Effect.fail<Break>({ detail, kind: "loss" }))
       }
-      if (!this.#isMajority(survey, position.cluster)) {
-        return behind(`${lack}, and the other endpoints may still have the writes. Start most of the listed members`)
-      }
-      const detail = `etcd has lost writes, as after a restore from a snapshot or a start without its data: ${lack}`
-      return Effect.andThen(this.#startOver(position, detail), Effect.fail<Break>({ detail, kind: "loss" }))
-    })
+    )
   }
 
   #startOver(position: Position, detail: string): Effect.Effect<void> {
@@ -167,12 +173,17 @@ export class EtcdHistory {
   }
 
   /** Collects the positions of the other endpoints, until all have responded or failed, or `isDecided` holds. */
-  #survey(endpoint: string, position: Position, isDecided: (survey: Survey) => boolean): Effect.Effect<Survey> {
+  #survey(
+    endpoint: string,
+    position: Position,
+    isLinearizable: boolean,
+    isDecided: (survey: Survey) => boolean
+  ): Effect.Effect<Survey> {
     const survey = new Map([[endpoint, position]])
     const others = this.#endpoints.filter((other) => other !== endpoint)
     if (others.length === 0 || isDecided(survey)) return Exit.succeed(survey)
     const ask = (other: string): Effect.Effect<void, "decided"> =>
-      Effect.flatMap(this.#askPosition(other), (found) => {
+      Effect.flatMap(this.#askPosition(other, isLinearizable), (found) => {
         if (found !== undefined) survey.set(other, found)
         return isDecided(survey) ? Effect.fail("decided" as const) : Effect.void
       })

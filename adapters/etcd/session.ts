@@ -59,8 +59,8 @@ export interface Request<A> {
   readonly needsLeader?: boolean
   /** Whether the response must reflect all earlier writes, whichever member sends it. Default `false`. */
   readonly isLinearizable?: boolean
-  /** Returns the body of a cheap linearizable read that the user is allowed to make, with which endpoints can be compared. */
-  readonly probe?: () => unknown
+  /** Returns the body of a cheap read that the user is allowed to make, with which endpoints can be compared. */
+  readonly probe?: (serializable: boolean) => unknown
 }
 
 export interface WatchConnection {
@@ -91,7 +91,7 @@ export class Session {
     this.#endpoints = endpoints
     this.#options = options
     this.#nowMs = monotonicMs(clock)
-    this.#history = new EtcdHistory(endpoints.all, (endpoint) => this.#askPosition(endpoint), this.#nowMs)
+    this.#history = new EtcdHistory(endpoints.all, (...args) => this.#askPosition(...args), this.#nowMs)
     this.#logLimit = new RateLimit(LOG_EVERY_MS, this.#nowMs)
   }
 
@@ -304,14 +304,20 @@ export class Session {
   }
 
   /**
-   * Asks an endpoint for its position. A linearizable read is preferred to the status, which may lag, and which a proxy or
+   * Asks an endpoint for its position. A read is preferred to the status, which may lag, and which a proxy or
    * etcd's permissions may deny.
    */
-  #askPosition(endpoint: string): Effect.Effect<Position | undefined> {
+  #askPosition(endpoint: string, isLinearizable: boolean): Effect.Effect<Position | undefined> {
     const call = this.#probe === undefined
       ? { path: "/v3/maintenance/status", body: {} }
-      : { path: "/v3/kv/range", body: this.#probe() }
-    const request = { ...call, operation: "compare the endpoints", decode: decodeNothing, isRepeatable: true }
+      : { path: "/v3/kv/range", body: this.#probe(!isLinearizable) }
+    const request = {
+      ...call,
+      operation: "compare the endpoints",
+      decode: decodeNothing,
+      isRepeatable: true,
+      needsLeader: isLinearizable
+    }
     return Effect.match(this.#exchange(endpoint, request), {
       onFailure: () => undefined,
       onSuccess: ([, position]) => position

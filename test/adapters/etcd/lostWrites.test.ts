@@ -206,3 +206,18 @@ itVirtual("a response without a cluster id is no loss", () =>
     assert.strictEqual(yield* revision, 100)
     yield* assertNoLoss
   }))
+
+itVirtual(
+  "a new client doesn't choose an empty member while the real ones elect a leader",
+  () =>
+    Effect.gen(function* () {
+      const [first, ...others] = threeMembers()
+      first.cluster = emptyCluster()
+      for (const member of others) member.hasLeader = false
+      const { assertNoLoss, revision } = yield* open([first, ...others])
+      yield* Effect.flip(revision)
+      for (const member of others) member.hasLeader = true
+      assert.strictEqual(yield* revision, 100)
+      yield* assertNoLoss
+    })
+)

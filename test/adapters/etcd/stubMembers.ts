@@ -21,6 +21,7 @@ export class StubMember {
   override: Response | undefined
   /** The number of revisions that this member lacks in responses from its own data. */
   lag = 0
+  hasLeader = true
   /** The paths of the requests that this member has received. */
   readonly paths: Array<string> = []
 
@@ -33,9 +34,12 @@ export class StubMember {
     return this.paths.filter((path) => path === "/v3/kv/put").length
   }
 
-  respond({ body, path }: Call): Response {
+  respond({ body, headers, path }: Call): Response {
     this.paths.push(path)
     if (this.override !== undefined) return this.override
+    if (!this.hasLeader && headers["grpc-metadata-hasleader"] === "true") {
+      return Effect.fail({ _tag: "Refused", status: 503, code: 14, detail: "etcdserver: no leader" })
+    }
     if (path === "/v3/kv/put") this.cluster.revision++
     const isLinearizable = path.startsWith("/v3/kv/") && (body as { serializable?: boolean }).serializable !== true
     const revision = this.cluster.revision - (isLinearizable ? 0 : this.lag)
