@@ -19,10 +19,18 @@ describe("`hasFailed` of a discovery", () => {
       const hasSrvFailed = yield* makeLookup(dnsSrv("_sworm._tcp.example", { servers }))
       expect([yield* hasFailed, yield* hasSrvFailed]).toEqual([false, false])
       server.isBroken = true
-      expect([yield* hasFailed, yield* hasSrvFailed]).toEqual([true, true])
+      // Deno reports SERVFAIL as a missing name.
+      const isFailure = !("Deno" in globalThis)
+      expect([yield* hasFailed, yield* hasSrvFailed]).toEqual([isFailure, isFailure])
       server.isBroken = false
       server.set("nodes.example", A, ipv4("127.0.0.1"))
       expect(yield* hasFailed).toBe(false)
+    }))
+
+  it.live("is true if the DNS server is down", () =>
+    Effect.gen(function* () {
+      const { servers } = yield* Effect.scoped(startDns)
+      expect(yield* yield* makeLookup(dns("nodes.example", { servers }))).toBe(true)
     }))
 
   it.live("is false for an absent file, and true if any source can't be read", () =>
