@@ -5,7 +5,7 @@ import type { Buffer } from "node:buffer"
 import { createHash, timingSafeEqual } from "node:crypto"
 import type { IncomingMessage } from "node:http"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
-import { variable } from "../../src/util/environment.ts"
+import { ADDRESS_FORM, flagOf, variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { isValidInHeader, tokenOf } from "../internal/httpClient/token.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
@@ -155,6 +155,10 @@ export const serve = Effect.fnUntraced(function* (
 ): Effect.fn.Return<string, TransportError | InvalidInput, Scope.Scope> {
   const token = tokenOption === undefined ? undefined : tokenOf(tokenOption)
   const address = parseAddress(listen)
+  const variableName = (["SWORM_SHOWN_AT", "SWORM_OBSERVE"] as const).find((name) => variable(name) === listen)
+  if (variableName !== undefined && flagOf(listen.trim()) !== undefined) {
+    return yield* new InvalidInput({ what: `variable ${variableName}`, detail: `give ${ADDRESS_FORM}` })
+  }
   if (address instanceof TransportError) return yield* address
   if (token === "") return yield* new InvalidInput({ what: "token", detail: "it is empty: leave it out, or give one" })
   if (states === true && token === undefined) {

@@ -7,14 +7,28 @@ import type { ClusterOptions, SetupOptions } from "./options.ts"
 
 const optional = <A>(config: Config.Config<A>): Config.Config<A | undefined> => Config.withDefault(config, undefined)
 
+/** Warns of quotes in a variable, and still uses its value as it is, on which a running cluster may depend. */
+const warningOfQuotes = <A>(name: string, config: Config.Config<A>, isSecret = false): Config.Config<A> => {
+  const warning = `The value of ${name} has quotes, which Sworm keeps as a part of the value. Only a shell removes ` +
+    "them, so leave them out in an env file or a provider's form"
+  return Config.mapEffect(
+    Config.all([config, optional(Config.String(name))]),
+    ([value, text = ""]) =>
+      Effect.as(Values.hasLiteralQuotes(text, isSecret) ? warnOfMistake(warning) : Effect.void, value)
+  )
+}
+
 /** Reads a variable. A blank variable counts as missing. */
 const valueOf = <A>(name: string, { expected, read }: Values.ValueReader<A>): Config.Config<A | undefined> => {
   const isReadable = Schema.makeFilter((text: string) => text === "" || read(text) !== undefined, { expected })
   return Config.map(
-    optional(Config.schema(Schema.Trim.check(isReadable), name)),
+    warningOfQuotes(name, optional(Config.schema(Schema.Trim.check(isReadable), name))),
     (text) => text ? read(text) : undefined
   )
 }
+
+const secret = (name: string): Config.Config<Redacted.Redacted | undefined> =>
+  warningOfQuotes(name, optional(Config.Redacted(name)), true)
 
 const text = (name: string): Config.Config<string | undefined> => valueOf(name, Values.word)
 
@@ -23,7 +37,7 @@ const text = (name: string): Config.Config<string | undefined> => valueOf(name, 
  * it, and such a default must not select the gossip backend.
  */
 const peers = Config.map(
-  Config.all([optional(Config.String("SWORM_PEERS")), text("SWORM_DEFAULT_PEERS")]),
+  Config.all([warningOfQuotes("SWORM_PEERS", optional(Config.String("SWORM_PEERS"))), text("SWORM_DEFAULT_PEERS")]),
   ([configuredPeers, defaultPeers]) =>
     configuredPeers === undefined || configuredPeers === defaultPeers ? undefined : Values.itemsOf(configuredPeers)
 )
@@ -51,9 +65,9 @@ const tls = Config.flatMap(
 )
 
 /** `SWORM_SHOWN_AT` wins, because `sworm run` sets that variable to a different address for each node. */
-const observeAddress: Config.Config<string | undefined> = Config.map(
-  Config.all([text("SWORM_SHOWN_AT"), text("SWORM_OBSERVE")]),
-  ([shownAt, observe]) => shownAt ?? observe
+const observeAddress: Config.Config<string | undefined> = Config.flatMap(
+  valueOf("SWORM_SHOWN_AT", Values.address),
+  (shownAt) => shownAt === undefined ? valueOf("SWORM_OBSERVE", Values.address) : Config.succeed(shownAt)
 )
 
 interface ObserveVariables {
@@ -81,14 +95,14 @@ const observeOptionFromVariables = Effect.fnUntraced(function* ({ listen, states
 export const configWithoutDatabase: Config.Config<ClusterOptions> = Config.all({
   peers: Config.mapEffect(peers, (list) => Effect.as(warnOfNoPeers(list), list)),
   etcd: valueOf("SWORM_ETCD", Values.list),
-  listen: text("SWORM_LISTEN"),
-  advertise: text("SWORM_ADVERTISE"),
-  secret: optional(Config.Redacted("SWORM_SECRET")),
+  listen: valueOf("SWORM_LISTEN", Values.address),
+  advertise: valueOf("SWORM_ADVERTISE", Values.address),
+  secret: secret("SWORM_SECRET"),
   tls,
   observe: Config.mapEffect(
     Config.all({
       listen: observeAddress,
-      token: optional(Config.Redacted("SWORM_TOKEN")),
+      token: secret("SWORM_TOKEN"),
       states: valueOf("SWORM_STATES", Values.flag)
     }),
     observeOptionFromVariables
@@ -107,6 +121,10 @@ export const configWithoutDatabase: Config.Config<ClusterOptions> = Config.all({
 
 /** Reads the options of `layer` from environment variables. `DATABASE_URL` is required. */
 export const config: Config.Config<SetupOptions> = Config.map(
-  Config.all([Config.Redacted("DATABASE_URL"), text("SWORM_SCHEMA"), configWithoutDatabase]),
+  Config.all([
+    warningOfQuotes("DATABASE_URL", Config.Redacted("DATABASE_URL"), true),
+    text("SWORM_SCHEMA"),
+    configWithoutDatabase
+  ]),
   ([database, schema, rest]) => ({ database, schema, ...rest })
 )

@@ -3,6 +3,7 @@
  * is invalid.
  */
 import { Duration, Option } from "effect"
+import { ADDRESS_FORM, flagOf } from "../../src/util/environment.ts"
 
 export interface ValueReader<A> {
   /** Describes the valid values, for the error message. */
@@ -10,10 +11,7 @@ export interface ValueReader<A> {
   readonly read: (text: string) => A | undefined
 }
 
-export const flag: ValueReader<boolean> = {
-  expected: "true or false",
-  read: (text) => /^(true|yes|on|y|1)$/i.test(text) ? true : /^(false|no|off|n|0)$/i.test(text) ? false : undefined
-}
+export const flag: ValueReader<boolean> = { expected: "true or false", read: flagOf }
 
 const TIME_UNITS: ReadonlyArray<readonly [RegExp, number]> = [
   [/^(ms|msecs?|millis?|milliseconds?)$/, 1],
@@ -59,6 +57,15 @@ export const itemsOf = (text: string): ReadonlyArray<string> => text.split(/[\s,
 export const list: ValueReader<ReadonlyArray<string>> = { expected: "a list with commas", read: itemsOf }
 
 export const word: ValueReader<string> = { expected: "a text", read: (text) => text }
+
+export const address: ValueReader<string> = {
+  expected: ADDRESS_FORM,
+  read: (text) => flagOf(text) === undefined ? text : undefined
+}
+
+/** Whether a value still has the quotes that only a shell removes. A secret may contain quotes by chance. */
+export const hasLiteralQuotes = (text: string, isSecret: boolean): boolean =>
+  isSecret ? /^(["']).*\1$/s.test(text.trim()) : /(^|[\s,;=])(["']).*\2($|[\s,;])/s.test(text)
 
 export const labels: ValueReader<Readonly<Record<string, string>>> = {
   expected: 'labels like "zone=a,disk=ssd"',

@@ -61,6 +61,13 @@ export const variable = (
   return value === "" ? undefined : value
 }
 
+/** Reads the value of a variable as a boolean, or returns `undefined` if it is none. */
+export const flagOf = (text: string): boolean | undefined =>
+  /^(true|yes|on|y|1)$/i.test(text) ? true : /^(false|no|off|n|0)$/i.test(text) ? false : undefined
+
+/** What a variable for an address expects. It is no switch, although a word such as "true" would pass for a host's name. */
+export const ADDRESS_FORM = 'an address like "127.0.0.1:4180", or no value'
+
 /** Returns the peers that the user has set in `SWORM_PEERS`, together with the nodes that `sworm run` has started. */
 export const peersOfEnvironment = (): ReadonlyArray<string> | undefined => {
   const peers = [variable("SWORM_PEERS"), variable("SWORM_RUN_PEERS")].flatMap((list) => list?.split(",") ?? [])
