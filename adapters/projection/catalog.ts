@@ -5,7 +5,7 @@ import { sharedByCopies } from "../../src/services/extensionPoints.ts"
 
 /**
  * The kinds of columns that need different parameters. `"short text"` has a maximum length. `"any"` is a column of SQLite
- * that stores text and numbers as they are, or is declared for JSON.
+ * that stores text and numbers as they are.
  */
 export type ColumnFamily =
   | "jsonb"
@@ -43,7 +43,9 @@ const kindInSqlite = (type: string): ColumnFamily =>
     ? "other"
     : /CHAR|CLOB|TEXT/i.test(type)
     ? "text"
-    : /BLOB|JSON|^(ANY)?$/i.test(type)
+    : /JSON/i.test(type)
+    ? "json"
+    : /BLOB|^(ANY)?$/i.test(type)
     ? "any"
     : "other"
 

@@ -17,8 +17,16 @@ interface FieldValue {
 
 export interface RowColumns {
   readonly names: ReadonlyArray<string>
-  /** Returns a parameter for each of `names`, given the kinds of their columns. */
-  readonly valuesOf: (row: unknown, columns: ReadonlyArray<ColumnFamily>, isSqlite: boolean) => ReadonlyArray<unknown>
+  /**
+   * Returns a parameter for each of `names`, given the kinds of their columns. `onQuoted` gets the name of each field whose
+   * string is stored as JSON, with quotes.
+   */
+  readonly valuesOf: (
+    row: unknown,
+    columns: ReadonlyArray<ColumnFamily>,
+    isSqlite: boolean,
+    onQuoted?: (name: string) => void
+  ) => ReadonlyArray<unknown>
 }
 
 type EncodedFields = Readonly<Record<string, unknown>>
@@ -70,11 +78,19 @@ const parameterInPostgres = (field: FieldKind, column: ColumnFamily, { encoded, 
 const parameterInSqlite = (field: FieldKind, column: ColumnFamily, { encoded, json }: FieldValue): unknown => {
   if (encoded instanceof Uint8Array) return encoded
   if (json === undefined || json === null) return null
+  // SQLite sorts all text above all numbers. A driver may pass a number as a REAL, whose JSON would be "5.0".
+  if (field === "json" && column === "any" && typeof json === "number") {
+    return Number.isSafeInteger(json) ? BigInt(json) : json
+  }
   if (typeof json === "object" || (field === "json" && column !== "other")) return JSON.stringify(json)
   const value = typeof json === "boolean" ? Number(json) : json
   // A driver may pass every number as a REAL, which a TEXT column would store as "5.0".
   return column === "text" ? String(value) : value
 }
+
+/** Of all conversions of a string, only JSON makes it longer. */
+const isQuoted = (parameter: unknown, { json }: FieldValue): boolean =>
+  typeof json === "string" && typeof parameter === "string" && parameter.length > json.length
 
 /** Returns the columns of a schema, or `undefined` unless the schema encodes to a struct. */
 export const columnsOf = (schema: Schema.Top): RowColumns | undefined => {
@@ -87,12 +103,15 @@ export const columnsOf = (schema: Schema.Top): RowColumns | undefined => {
   const [encode, toJson] = [Schema.encodeSync(codec), Schema.encodeSync(Schema.toCodecJson(codec))]
   return {
     names,
-    valuesOf: (row, columns, isSqlite) => {
+    valuesOf: (row, columns, isSqlite, onQuoted) => {
       const [encoded, json] = [encode(row), toJson(row) as EncodedFields]
       const parameterOf = isSqlite ? parameterInSqlite : parameterInPostgres
-      return names.map((name, index) =>
-        parameterOf(kindsByName.get(name) ?? "json", columns[index]!, { encoded: encoded[name], json: json[name] })
-      )
+      return names.map((name, index) => {
+        const [field, value] = [kindsByName.get(name) ?? "json", { encoded: encoded[name], json: json[name] }]
+        const parameter = parameterOf(field, columns[index]!, value)
+        if (field === "json" && isQuoted(parameter, value)) onQuoted?.(name)
+        return parameter
+      })
     }
   }
 }

@@ -29,6 +29,8 @@ const isBadValue = (error: SqlError.SqlError): boolean => /^22|^42804$/.test(sql
  * prepared, because they would displace the user's prepared statements.
  */
 export class RowWrites {
+  /** The fields whose strings have got quotes in a column that is not declared as JSON. */
+  readonly quotedFields: Set<string> = new Set()
   readonly #sql: SqlClient.SqlClient
   readonly #layout: SqlTableNames
   readonly #columns: TableColumns
@@ -44,7 +46,12 @@ export class RowWrites {
   #valuesOf({ name, row, version }: ProjectedChange<unknown>): ReadonlyArray<unknown> {
     const { fields } = this.#layout
     const kinds = fields.names.map((field) => this.#columns.find(field)?.kind ?? "other")
-    return [name, version, ...fields.valuesOf(row, kinds, isSqlite(this.#sql))]
+    return [name, version, ...fields.valuesOf(row, kinds, isSqlite(this.#sql), this.#onQuoted)]
+  }
+
+  readonly #onQuoted = (field: string): void => {
+    const { kind, type = "" } = this.#columns.find(field) ?? {}
+    if (kind !== "json" && kind !== "jsonb" && !/JSON/i.test(type)) this.quotedFields.add(field)
   }
 
   #upsertOf(source: Statement.Fragment, mayUpdate: Statement.Fragment): Statement.Fragment {

@@ -78,6 +78,17 @@ export const sqlTable = <Row extends object>(
     }
   )
 
+  const reportedFields = new Set<string>()
+  const warnOfQuotes = (field: string): Effect.Effect<void> => {
+    if (reportedFields.has(field)) return Effect.void
+    reportedFields.add(field)
+    return Effect.logWarning(
+      `The field "${field}" of the projection "${projection.name}" can also be an object or an array, so the table ` +
+        `"${table}" stores its strings as JSON, with quotes, and a comparison with a plain string finds nothing. Declare ` +
+        "the column as JSON to keep the quotes, or project the strings into a field that is only a string"
+    )
+  }
+
   const write = Effect.fnUntraced(function* (changes: ReadonlyArray<ProjectedChange<Row>>) {
     const sql = yield* supportedClient
     const writes = new RowWrites(sql, layout, yield* readColumns(sql, table))
@@ -90,6 +101,7 @@ export const sqlTable = <Row extends object>(
           ? Effect.fail(error)
           : Effect.flatMap(writes.explainFailure(change, error), Effect.fail)
     )
+    yield* Effect.forEach(writes.quotedFields, warnOfQuotes)
   })
 
   const readNames = Effect.fnUntraced(function* (after: string | undefined) {
