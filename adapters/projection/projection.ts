@@ -21,6 +21,8 @@ export interface Projection<Row, Type extends Process.Any = Process.Any> {
   /** The schema of a row. */
   readonly schema: Schema.Top
   readonly select: (state: never) => Row | undefined
+  /** The option `version`, as text. */
+  readonly version?: string | undefined
 }
 
 /** The latest row of a process. */
@@ -62,6 +64,13 @@ export interface ProjectionOptions {
 export interface CaughtUpOptions {
   /** How long to wait before failing with the reason for the delay. Default 30 seconds. */
   readonly timeout?: Duration.Input | undefined
+  /**
+   * Whether a caller with a changed projection waits for the end of its deploy, and for the rebuild.
+   *
+   * Pass `false` if the deploy waits for this call, as at the start of a server. Rows may then lack new fields. Default
+   * `true`.
+   */
+  readonly waitForDeploy?: boolean | undefined
 }
 
 /** The options of `Projection.rebuild`. */
@@ -97,6 +106,12 @@ const encoderOf = (schema: Schema.Top): (row: unknown) => unknown => {
   }
 }
 
+const identityOf = ({ schema, version = "" }: Projection<unknown>) => ({
+  schema: hashOfSchema(schema),
+  version,
+  table: null
+})
+
 /**
  * Declares a projection of a process type. Call this before the sworm's layer is built. `select` must depend only on the
  * state, and can return `undefined` to leave a process out of the table. If you change `select`, change `version`, too.
@@ -115,10 +130,10 @@ export const of = <Type extends Process.Any, S extends Schema.Top>(
     const detail = `give a number, or a string of up to ${MAX_VERSION_LENGTH} characters`
     throw new SwormError.InvalidInput({ what: `version of the projection "${name}"`, detail })
   }
-  const identity = { schema: hashOfSchema(schema), version, table: null }
+  const projection = { type, name, schema, select, version }
   const encode = encoderOf(schema)
-  declareIndex("projection", type, name, (state) => [payloadFingerprint(encode(select(state)))], identity)
-  return { type, name, schema, select }
+  declareIndex("projection", type, name, (state) => [payloadFingerprint(encode(select(state)))], identityOf(projection))
+  return projection
 }
 
 const idOf = ({ key }: States.SwormClass, { name, type }: Projection<unknown>): ProjectionId => ({
@@ -195,7 +210,8 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
 
 /**
  * Waits until the table has every change that was stored before this call, including a backfill or a rebuild. During a
- * deploy that changes the projection, it waits for the end of the deploy, and for the rebuild that follows.
+ * deploy that changes the projection, a caller with the new projection waits for the end of the deploy, and for the rebuild
+ * that follows.
  */
 export const caughtUp = <Service, Types extends Process.Any, Key, Metadata>(
   sworm: ProjectedSworm<Service, Types, Key, Metadata>,
@@ -203,8 +219,12 @@ export const caughtUp = <Service, Types extends Process.Any, Key, Metadata>(
   options: CaughtUpOptions = {}
 ): Effect.Effect<void, SwormError.Unavailable, Service> =>
   Effect.flatMap(projectionsOf(sworm), (projections) => {
-    Sworm.warnOfUnknownOptions("Projection.caughtUp", ["timeout"], options)
-    return projections.caughtUp(idOf(sworm, projection), millisOfOption("timeout", options.timeout ?? "30 seconds"))
+    Sworm.warnOfUnknownOptions("Projection.caughtUp", ["timeout", "waitForDeploy"], options)
+    return projections.caughtUp(idOf(sworm, projection), {
+      timeoutMs: millisOfOption("timeout", options.timeout ?? "30 seconds"),
+      identity: identityOf(projection),
+      waitsForDeploy: options.waitForDeploy !== false
+    })
   })
 
 /** Starts to write the row of every process again. The table stays usable, and `caughtUp` waits for the end. */

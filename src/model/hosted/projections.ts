@@ -1,5 +1,6 @@
 /** What a node offers to the adapter for projections, and to operators. `storage/projections` implements it. */
 import type { Effect, Stream } from "effect"
+import type { ProjectionIdentity } from "../../protocol/rules/projectionIdentity.ts"
 import type { ProjectionId } from "../../protocol/rules/projections.ts"
 import type { Unavailable } from "../../SwormError.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
@@ -54,10 +55,17 @@ export interface ProjectionStatus extends ProjectionId {
 
 export const MAX_COUNTED_MARKERS = 1000
 
+export interface CatchUpRequest {
+  readonly timeoutMs: number
+  /** The identity of the caller's declaration, which has no table. */
+  readonly identity: ProjectionIdentity
+  readonly waitsForDeploy: boolean
+}
+
 export interface NodeProjections {
   /** Returns the effect that keeps a table up to date, or `undefined` unless this node hosts the projection. */
   writer(id: ProjectionId, target: ProjectionTarget): Effect.Effect<void> | undefined
-  caughtUp(id: ProjectionId, timeoutMs: number): Effect.Effect<void, Unavailable>
+  caughtUp(id: ProjectionId, request: CatchUpRequest): Effect.Effect<void, Unavailable>
   rebuild(id: ProjectionId, deleteUnknown: boolean): Effect.Effect<void, Unavailable>
   /** Deletes the markers of a projection that no host has. */
   purge(id: ProjectionId): Effect.Effect<void, Unavailable>

@@ -68,8 +68,23 @@ const partsDiffer = (a: string | null, b: string | null): boolean => a !== null 
 export const identitiesDiffer = (a: ProjectionIdentity, b: ProjectionIdentity): boolean =>
   a.version !== b.version || partsDiffer(a.schema, b.schema) || partsDiffer(a.table, b.table)
 
-const hostsDiffer = (hosts: ReadonlyArray<ProjectionIdentity>): boolean =>
-  (["schema", "version", "table"] as const).some((part) => new Set(hosts.flatMap((host) => host[part] ?? [])).size > 1)
+const differingParts = (identities: ReadonlyArray<ProjectionIdentity>): ReadonlyArray<keyof ProjectionIdentity> =>
+  (["schema", "version", "table"] as const).filter((part) =>
+    new Set(identities.flatMap((identity) => identity[part] ?? [])).size > 1
+  )
+
+const hostsDiffer = (hosts: ReadonlyArray<ProjectionIdentity>): boolean => differingParts(hosts).length > 0
+
+/**
+ * Whether a caller has the stored identity during a deploy. A caller that doesn't know a part in which the hosts differ may
+ * belong to either side.
+ */
+export const hasStoredIdentity = (
+  caller: ProjectionIdentity,
+  record: IdentityRecord,
+  hosts: ReadonlyArray<ProjectionIdentity>
+): boolean =>
+  differingParts([caller, record, ...hosts]).every((part) => caller[part] !== null && caller[part] === record[part])
 
 /** Whether a rebuild must wait, because some host may have another identity than the rest. */
 export const isDeployUnfinished = (hosts: ReadonlyArray<ProjectionIdentity>): boolean =>

@@ -1,10 +1,14 @@
 /** The projections of a node. A writer needs a host of the sworm, and all other operations need only the store. */
 import { Effect, type Scope } from "effect"
 import { isProjection } from "../../model/hosted/declaredIndexes.ts"
-import type { NodeProjections, ProjectionStatus, ProjectionTarget } from "../../model/hosted/projections.ts"
+import type {
+  CatchUpRequest,
+  NodeProjections,
+  ProjectionStatus,
+  ProjectionTarget
+} from "../../model/hosted/projections.ts"
 import type { Core } from "../../node/core.ts"
 import {
-  awaitsWriter,
   identitiesDiffer,
   type IdentityRecord,
   requestRebuild,
@@ -12,13 +16,9 @@ import {
 } from "../../protocol/rules/projectionIdentity.ts"
 import {
   describeProjection,
-  describeSharedTable,
-  describeUnknownRows,
   type ProjectionId,
   projectionIdOf,
-  projectionPrefix,
-  SHARED_TABLE_ADVICE,
-  UNKNOWN_ROWS_ADVICE
+  projectionPrefix
 } from "../../protocol/rules/projections.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { announcedIndexes, announceTable } from "../indexes/announcements.ts"
@@ -28,21 +28,16 @@ import type { IndexManager } from "../indexes/indexManager.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
-import { makeMarkerCheck } from "./markerCheck.ts"
+import { catchUp } from "./catchUp.ts"
 import { PollTrigger, pollWhileActive, type ProjectionTriggers } from "./pollTrigger.ts"
-import { findProjections, hostsWith, readStatus } from "./status.ts"
+import { findProjections, hostsWith, NO_HOST, readStatus } from "./status.ts"
 import { observed, projectionHosts, readIdentity, updateIdentity } from "./storedIdentity.ts"
 import { StoredProjection } from "./storedProjection.ts"
 import { runWriter } from "./writer.ts"
 
 const MONITOR_EVERY_MS = 15_000
-const CATCH_UP_POLL_MS = 200
 
 const NO_STORE = "this node doesn't have the cluster's database. Use a node that hosts the sworm"
-const NO_HOST = "no host of the sworm declares it"
-const UNFINISHED_DEPLOY =
-  "its hosts have different versions of it, and it is rebuilt when they agree. Finish the deploy"
-const WRITER_ADVICE = "Check that a host has Projection.layer, and look for warnings in that host's log"
 
 export class Projections implements NodeProjections {
   readonly #core: Core
@@ -117,52 +112,13 @@ export class Projections implements NodeProjections {
     return runWriter(writing, this.#triggers, () => durable.isPrivate)
   }
 
-  caughtUp(id: ProjectionId, timeoutMs: number): Effect.Effect<void, Unavailable> {
-    const { progress } = this.#triggers
-    return this.#withProjection("wait for", id, (stored) => {
-      let obstacle = "the store has not responded"
-      /** Repeats a check, also if the store fails, until the check finds no obstacle. */
-      const waitFor = (check: Effect.Effect<string | undefined, StoreRequestFailure>): Effect.Effect<void> =>
-        progress.poll(
-          CATCH_UP_POLL_MS,
-          Effect.map(Effect.catch(check, ({ detail }) => Effect.succeed(detail)), (found) => {
-            if (found === undefined) return true
-            obstacle = found
-            this.#wakeWriters()
-            return false
-          })
-        )
-      let refusal: string | undefined
-      const checkBuild = Effect.gen({ self: this }, function* () {
-        yield* this.#hosted(id)?.hurry ?? Effect.void
-        // This is read first, because a writer stores its boot after it has checked the identity.
-        const [{ writerBoot }, { record }] = [yield* stored.record(), yield* readIdentity(stored)]
-        if (awaitsWriter(record, projectionHosts(this.#core, stored.prefix), writerBoot)) {
-          return `no writer has reached its table. ${WRITER_ADVICE}`
-        }
-        const current = yield* readStatus(stored)
-        refusal = whyNeedsOperator(current)
-        if (current.waitsFor === "deploy") return UNFINISHED_DEPLOY
-        if (current.waitsFor === "confirmation" || current.sharesTableWith !== undefined) return undefined
-        return {
-          Following: undefined,
-          Building: current.failure ?? `its backfill has not finished. ${WRITER_ADVICE}`,
-          HostLacksIt: "a host lacks it. Finish the deploy",
-          Removed: NO_HOST
-        }[current.status]
-      })
-      const checkMarkers = Effect.map(
-        makeMarkerCheck(stored),
-        (marker) => marker && `the row of "${marker.name}" has not been written. ${WRITER_ADVICE}`
-      )
-      return Effect.andThen(waitFor(checkBuild), waitFor(checkMarkers)).pipe(
-        Effect.timeoutOrElse({
-          duration: timeoutMs,
-          orElse: () => Effect.fail({ detail: `after ${timeoutMs} ms, ${obstacle}` })
-        }),
-        Effect.flatMap(() => refusal === undefined ? Effect.void : Effect.fail({ detail: refusal }))
-      )
-    })
+  caughtUp(id: ProjectionId, request: CatchUpRequest): Effect.Effect<void, Unavailable> {
+    const hooks = {
+      progress: this.#triggers.progress,
+      hurryBuild: Effect.suspend(() => this.#hosted(id)?.hurry ?? Effect.void),
+      wakeWriters: () => this.#wakeWriters()
+    }
+    return this.#withProjection("wait for", id, (stored) => catchUp(stored, request, hooks))
   }
 
   rebuild(id: ProjectionId, deleteUnknown: boolean): Effect.Effect<void, Unavailable> {
@@ -248,11 +204,4 @@ export class Projections implements NodeProjections {
     const refreshAll = pollWhileActive(triggers, isPrivate, MONITOR_EVERY_MS, Effect.orElseSucceed(refresh, () => 0))
     return Effect.ensuring(refreshAll, forget)
   }
-}
-
-/** Says why a table differs from the store until an operator acts, if it does. */
-const whyNeedsOperator = ({ sharesTableWith, unknownRows, waitsFor }: ProjectionStatus): string | undefined => {
-  if (sharesTableWith !== undefined) return `it ${describeSharedTable(sharesTableWith)}: ${SHARED_TABLE_ADVICE}`
-  const subject = waitsFor === "confirmation" ? "it has changed, and its rebuild waits for a confirmation. It" : "it"
-  return unknownRows === 0 ? undefined : `${subject} ${describeUnknownRows(unknownRows)}: ${UNKNOWN_ROWS_ADVICE}`
 }

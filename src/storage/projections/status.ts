@@ -19,6 +19,8 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { observed, projectionHosts, readIdentity } from "./storedIdentity.ts"
 import type { StoredProjection } from "./storedProjection.ts"
 
+export const NO_HOST = "no host of the sworm declares it"
+
 const MAX_LAG_MS = 60_000
 const COMPARISON_FAILURE = "its table can't be compared with the store. The log of the writer's node has the error"
 
