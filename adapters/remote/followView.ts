@@ -53,6 +53,9 @@ const TRANSIENT_REASONS: ReadonlyArray<string | undefined> = [
  */
 const STARTUP_REASONS: ReadonlyArray<string | undefined> = ["NotRegistered", "UnknownMessage"]
 
+/** Whether the result of a live query has exceeded `maxBytes`. Servers of all releases end the error's detail like this. */
+const mayShrink = ({ detail }: CallError): boolean => detail.endsWith("(maxBytes)")
+
 /** Follows a view, and reopens its stream after transient errors. Fails with the first permanent error. */
 export const followView = (
   link: ClientLink,
@@ -102,5 +105,5 @@ export const followView = (
       return mayBeTransient && nowMs() <= (deadlineMs ??= nowMs() + connectMs)
     }
 
-    return keepSubscribed(link, { name, isStore, read, isTransient, onBreak })
+    return keepSubscribed(link, { name, isStore, read, isTransient, mayShrink, onBreak })
   })
