@@ -5,6 +5,7 @@
  */
 import { Deferred, type Duration, Effect, type Fiber } from "effect"
 import { SwormError } from "../../mod.ts"
+import { captureContext, outsideRequests } from "../../src/util/effect/asyncContext.ts"
 import type { ExtensionHandlers, ExtensionHost, PushedStream } from "../web/extensions.ts"
 import { recheckMembers } from "./hubAccessChecks.ts"
 import { resumeError, type RoomClient } from "./hubCommon.ts"
@@ -38,9 +39,8 @@ class Hub {
     this.#members = new HubMembers(name, settings, host.services)
     this.#feed = new HubFeed(name, room, settings, this.#members)
     this.#onEnd = onEnd
-    this.#fiber = Effect.runForkWith(host.services)(
-      Effect.andThen(Effect.yieldNow, this.#run(settings, host.recheckEvery))
-    )
+    const run = Effect.andThen(Effect.yieldNow, this.#run(settings, host.recheckEvery))
+    this.#fiber = outsideRequests(() => Effect.runForkWith(host.services)(run))
   }
 
   #run(settings: RoomSettings, recheckEvery: Duration.Duration): Effect.Effect<unknown> {
@@ -83,7 +83,7 @@ class Hub {
     return Effect.flatMap(this.#requestJoin(request), (welcome) => {
       if (welcome.room !== this.#feed.roomName) this.#fail(this.#feed.otherRoomError())
       else if (welcome.seq < head) return resumeError(this.#name, "an outdated instance of the room has responded")
-      return this.#failure ?? this.#admit({ welcome, position, signalPosition, stream })
+      return this.#failure ?? this.#admit({ welcome, position, signalPosition, stream, enterRequest: captureContext() })
     })
   }
 

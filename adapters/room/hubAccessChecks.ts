@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import { RpcClient } from "effect/rpc"
 import { SwormError } from "../../mod.ts"
+import { inContext } from "../../src/util/effect/asyncContext.ts"
 import { resumeError, type RoomClient } from "./hubCommon.ts"
 import type { HubMember } from "./hubMember.ts"
 import type { RoomSettings } from "./options.ts"
@@ -33,5 +34,8 @@ export const recheckMembers = (
     })
   const check = (member: HubMember): Effect.Effect<void> =>
     settings.owner === undefined ? member.stream.recheck() : Effect.andThen(member.stream.recheck(), checkOwner(member))
-  return Effect.forEach(members, check, { concurrency: CONCURRENT_RECHECKS, discard: true })
+  return Effect.forEach(members, (member) => inContext(member.enterRequest, Effect.suspend(() => check(member))), {
+    concurrency: CONCURRENT_RECHECKS,
+    discard: true
+  })
 }

@@ -1,5 +1,6 @@
 /** Sends one client its frames from the lists that all clients of a hub share. */
 import { Effect } from "effect"
+import type { EnterContext } from "../../src/util/effect/asyncContext.ts"
 import type { PushedStream } from "../web/extensions.ts"
 import { isSignalFor, NO_SIGNAL, type SignalLink } from "./hubSignals.ts"
 import * as Protocol from "./protocol.ts"
@@ -33,6 +34,8 @@ export interface JoinedClient {
   readonly position: HubFrame
   readonly signalPosition: SignalLink
   readonly stream: PushedStream
+  /** Enters the `AsyncLocalStorage` context of the client's request, in which its access is checked again. */
+  readonly enterRequest: EnterContext
 }
 
 /** A web client that is connected to the room through this server, with its position in the list of frames. */
@@ -40,6 +43,7 @@ export class HubMember {
   readonly id: number
   readonly owner: string
   readonly stream: PushedStream
+  readonly enterRequest: EnterContext
   readonly end: (outcome: Effect.Effect<void, unknown>) => void
   readonly #welcomeSeq: number
   /** The last frame that the client has been sent, or that was not for the client. */
@@ -58,7 +62,7 @@ export class HubMember {
    */
   #status: "idle" | "writing" | "closing" | "ended" = "writing"
 
-  constructor({ position, signalPosition, stream, welcome }: JoinedClient, end: HubMember["end"]) {
+  constructor({ enterRequest, position, signalPosition, stream, welcome }: JoinedClient, end: HubMember["end"]) {
     this.id = welcome.id
     this.owner = welcome.owner
     this.#welcomeSeq = welcome.seq
@@ -66,6 +70,7 @@ export class HubMember {
     this.#signalPosition = signalPosition
     this.#signalsAfter = welcome.signalsAfter
     this.stream = stream
+    this.enterRequest = enterRequest
     this.end = end
   }
 

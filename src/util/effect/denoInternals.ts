@@ -1,5 +1,6 @@
 /**
- * Repairs a memory leak of Deno 2.8 and later. This is the only file that relies on more than Deno's public API.
+ * Repairs a memory leak of Deno 2.8 and later, and leaves Deno's async context. This is the only file that relies on more
+ * than Deno's public API.
  *
  * Effect creates an `AsyncResource` each time that a fiber waits, and resumes the fiber in the scope of that resource.
  * Deno adds the resource to the async context of its scope, and the next resource captures that context. So each
@@ -10,7 +11,7 @@
  * belong to `AsyncLocalStorage` and OpenTelemetry, stay. No public API can remove an entry, so the context is read from
  * `Deno.internal`.
  *
- * Delete this file once the oldest supported Deno has no such leak.
+ * Delete the repair once the oldest supported Deno has no such leak.
  */
 import { Effect } from "effect"
 import { Probe } from "./internalsProbe.ts"
@@ -32,12 +33,31 @@ interface AsyncHooks {
   readonly executionAsyncResource: () => Resource | undefined
 }
 
+interface DenoCore {
+  readonly getAsyncContext?: ReadContext
+  readonly setAsyncContext?: (context: AsyncContext | undefined) => void
+}
+
 interface Runtime {
   readonly Deno?: {
     readonly internal: symbol
-    readonly [internal: symbol]: { readonly core?: { readonly getAsyncContext?: ReadContext } } | undefined
+    readonly [internal: symbol]: { readonly core?: DenoCore } | undefined
   }
   readonly process?: { readonly getBuiltinModule?: (id: string) => AsyncHooks }
+}
+
+/** Calls a function without Deno's async context. On other runtimes, the function keeps the current context. */
+export const withoutDenoContext = <A>(run: () => A): A => {
+  const { Deno } = globalThis as unknown as Runtime
+  const { getAsyncContext, setAsyncContext } = Deno?.[Deno.internal]?.core ?? {}
+  if (getAsyncContext === undefined || setAsyncContext === undefined) return run()
+  const outer = getAsyncContext()
+  setAsyncContext(undefined)
+  try {
+    return run()
+  } finally {
+    setAsyncContext(outer)
+  }
 }
 
 /** Calls `read` in a new fiber that has just been resumed, and therefore runs in the scope of its own resource. */
