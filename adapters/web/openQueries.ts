@@ -1,11 +1,13 @@
 /** Repeats a live query for each name that has a follower on this server, and shares the results among the followers. */
-import { type Cause, type Context, Effect, Exit, Fiber, Latch, Metric, type Schema, Stream } from "effect"
+import { Cause, type Context, Effect, Exit, Fiber, Latch, Metric, Option, type Schema, Stream } from "effect"
 import { Buffer } from "node:buffer"
 import type { ViewFrame } from "../../src/model/schemas/viewFrame.ts"
 import { LatestValue } from "../../src/process/views/latestValue.ts"
 import type { ViewCodec } from "../../src/process/views/viewCodecs.ts"
 import { hash64 } from "../../src/protocol/rules/hash.ts"
 import { CallError } from "../../src/SwormError.ts"
+import { outsideRequests } from "../../src/util/effect/asyncContext.ts"
+import { type QueryLane, QueryTurns, type RunOutcome } from "./queryTurns.ts"
 
 const openGauge = /* @__PURE__ */ Metric.gauge("sworm_query_open", {
   description: "Names for which this web server repeats a live query"
@@ -51,12 +53,16 @@ export class OpenQueries {
   readonly #rules: QueryRules
   readonly #runtime: QueryRuntime
   readonly #byName = new Map<string, OpenQuery>()
+  readonly #turns: QueryTurns
+  /** The names whose last run has timed out, up to `maxOpen`. They outlast an `OpenQuery`, which closes after a failure. */
+  readonly #timedOutNames = new Set<string>()
   /** The details of the errors that clients may read. */
   readonly details: { readonly tooMany: string; readonly tooLarge: string }
 
   constructor(rules: QueryRules, runtime: QueryRuntime) {
     this.#rules = rules
     this.#runtime = runtime
+    this.#turns = new QueryTurns(runtime.nowMs, rules.timeoutMs)
     this.details = {
       tooMany: `the server already repeats the query "${rules.query}" for ${rules.maxOpen} names (maxOpen)`,
       tooLarge: `the result of the query "${rules.query}" has more than ${rules.maxBytes} bytes (maxBytes)`
@@ -111,7 +117,7 @@ export class OpenQueries {
     count(1)
     const repeat = Effect.gen({ self: this }, function* () {
       while (open.followerCount > 0) {
-        yield* this.#run(open)
+        yield* this.#runInTurn(open)
         // A failure ends all streams. If the name closed then, the retry of each follower would cause a run of its own.
         if (open.latest.value === undefined) yield* Effect.sleep(Math.min(everyMs, RETRY_MS))
         else yield* Effect.timeoutOption(open.unfollowed.await, everyMs)
@@ -119,21 +125,49 @@ export class OpenQueries {
       // The name closes in the same step as the check above, so that no follower joins a loop that has ended.
       close()
     })
-    this.#runtime.fork(Effect.ensuring(repeat, Effect.sync(close)))
+    outsideRequests(() => this.#runtime.fork(Effect.ensuring(repeat, Effect.sync(close))))
+  }
+
+  #laneOf({ latest, name }: OpenQuery): QueryLane {
+    return this.#timedOutNames.has(name) ? "after timeout" : latest.value === undefined ? "first value" : "refresh"
+  }
+
+  /** Runs the query once it has a turn, unless the last follower leaves before that. */
+  #runInTurn(open: OpenQuery): Effect.Effect<void> {
+    const turns = this.#turns
+    const run = Effect.acquireUseRelease(
+      Effect.sync(() => turns.request(this.#laneOf(open))),
+      Effect.fnUntraced({ self: this }, function* (this: OpenQueries, turn) {
+        const hasTurn = turn.begun.isOpen() || (yield* Effect.raceFirst(turns.wait(turn), open.unfollowed.await))
+        if (hasTurn === true) return yield* this.#run(open)
+        if (hasTurn === false) {
+          this.#fail(open, Cause.fail(`no run has ended for ${this.#rules.timeoutMs} ms (timeout)`))
+        }
+      }),
+      (turn, exit) => Effect.sync(() => turns.end(turn, Exit.isSuccess(exit) ? exit.value?.outcome : undefined))
+    )
+    // The followers already know of a timeout, while a run that can't be interrupted still delays the next run.
+    return Effect.flatMap(run, (ended) => ended === undefined ? Effect.void : Fiber.interrupt(ended.fiber))
   }
 
   readonly #run = Effect.fnUntraced({ self: this }, function* (this: OpenQueries, open: OpenQuery) {
     const { codec, read, timeoutMs } = this.#rules
     const encoded = Effect.flatMap(Effect.suspend(() => read(open.name)), codec.encode)
-    const fiber = yield* Effect.forkChild(Effect.map(encoded, (value) => this.#publish(open, value as Schema.Json)))
-    const exit = yield* Effect.timeoutOrElse(Fiber.await(fiber), {
-      duration: timeoutMs,
-      orElse: () => Effect.succeed(Exit.fail(`it has taken more than ${timeoutMs} ms (timeout)`))
-    })
-    if (Exit.isFailure(exit)) this.#fail(open, exit.cause)
-    // The followers already know of a timeout, while a run that can't be interrupted still delays the next run.
-    yield* Fiber.interrupt(fiber)
+    const published = Effect.map(encoded, (value) => this.#publish(open, value as Schema.Json))
+    const fiber = yield* Effect.forkChild(published)
+    const exit = Option.getOrUndefined(yield* Effect.timeoutOption(Fiber.await(fiber), timeoutMs))
+    this.#noteTimeout(open.name, exit === undefined)
+    if (exit === undefined) this.#fail(open, Cause.fail(`it has taken more than ${timeoutMs} ms (timeout)`))
+    else if (Exit.isFailure(exit)) this.#fail(open, exit.cause)
+    const outcome: RunOutcome = exit === undefined ? "timed out" : Exit.isFailure(exit) ? "failed" : "succeeded"
+    return { fiber, outcome }
   })
+
+  #noteTimeout(name: string, hasTimedOut: boolean): void {
+    const names = this.#timedOutNames
+    names.delete(name)
+    if (hasTimedOut && names.add(name).size > this.#rules.maxOpen) names.delete(names.values().next().value!)
+  }
 
   #publish(open: OpenQuery, value: Schema.Json): void {
     const { codec, maxBytes } = this.#rules
@@ -141,7 +175,7 @@ export class OpenQueries {
     if (Buffer.byteLength(text) > maxBytes) {
       this.#runtime.warn(
         "maxBytes",
-        `The list of "${open.name}" has ended, because ${this.details.tooLarge}. Limit the query`
+        `The list of "${open.name}" has ended until it is smaller, because ${this.details.tooLarge}. Limit the query`
       )
       return this.#endStreams(
         open,

@@ -19,14 +19,14 @@ import type { Served, ServedOptions } from "./servedTypes.ts"
 export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEvery"> {
   /** The pause between two runs for one name. Default 1 second. */
   readonly every?: Duration.Input | undefined
-  /** The time after which a run counts as failed, and is interrupted. Default 5 seconds. */
+  /** The time after its start at which a run counts as failed, and is interrupted. Default 5 seconds. */
   readonly timeout?: Duration.Input | undefined
   /** The maximum number of names for which this server repeats the query. Clients for further names wait. Default 1,000. */
   readonly maxOpen?: number | undefined
   /**
    * The maximum size of a result as JSON, in bytes.
    *
-   * A larger result ends the stores that follow it. Default 262,144.
+   * A larger result ends the stores that follow it, until it fits again. Default 262,144.
    */
   readonly maxBytes?: number | undefined
 }
@@ -34,7 +34,7 @@ export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEver
 /**
  * Implements a `Remote.query` for `Web.layerAll`. The server repeats `read` for each name that has a follower. The
  * followers of one name share each run, so `read` gets only the name, and `allow` decides who may follow that name.
- * Throws `InvalidInput` for an invalid option.
+ * `read` runs in an empty `AsyncLocalStorage` context. Throws `InvalidInput` for an invalid option.
  *
  * @example
  * ```ts

@@ -1,0 +1,126 @@
+/**
+ * Finds out how many runs of a query may be in flight before they slow each other down, as they do in the queue of a
+ * connection pool. The size of that pool is unknown, and the query may have none.
+ *
+ * Each _round_ measures a few runs at the current limit. The limit rises while runs wait for a turn and take their usual
+ * time, and halves when they take longer. A change is a _trial_, which the next round undoes if a rise has slowed the runs,
+ * or if a cut has not sped them up. A source that is slower at any concurrency therefore keeps its limit.
+ */
+
+const INITIAL_LIMIT = 8
+const MIN_LIMIT = 2
+/** The limit grows by this factor until a rise has first failed, and doubles afterwards. */
+const INITIAL_GROWTH = 4
+/** Runs count as slower than others if three quarters of them exceed the others' median by this factor and this margin. */
+const [SLOWDOWN_FACTOR, SLOWDOWN_MARGIN_MS] = [1.3, 10]
+const [MIN_ROUND_SIZE, MAX_ROUND_SIZE] = [8, 32]
+/** After a failed rise, the next one waits for a number of rounds that doubles up to this. */
+const MAX_PAUSE_ROUNDS = 32
+/** The share of a round in the usual duration. That duration rises slowly, so that a gradual slowdown is noticed too. */
+const [FALLING_WEIGHT, RISING_WEIGHT] = [1 / 4, 1 / 32]
+
+/** The runs that measure one limit. */
+export class MeasuringRound {
+  readonly size: number
+  /** The number of measured runs, including the unfinished ones. */
+  runCount = 0
+  lastStartMs = 0
+  /** The durations of the finished runs in ascending order. A run that has timed out took forever. */
+  readonly durationsMs: Array<number> = []
+  maxInFlight = 0
+  hasHadQueue = false
+
+  constructor(limit: number) {
+    this.size = Math.min(MAX_ROUND_SIZE, Math.max(MIN_ROUND_SIZE, 2 * limit))
+  }
+
+  /** Returns the median once no unfinished run can change it, so that a few slow names don't prolong the round. */
+  medianMs(nowMs: number): number | undefined {
+    const medianMs = this.durationsMs[this.size / 2]
+    if (medianMs === undefined || this.runCount < this.size) return undefined
+    return this.durationsMs.length === this.size || medianMs <= nowMs - this.lastStartMs ? medianMs : undefined
+  }
+
+  isSlowerThan(medianMs: number): boolean {
+    return this.durationsMs[Math.floor(this.size / 4)]! > SLOWDOWN_FACTOR * medianMs + SLOWDOWN_MARGIN_MS
+  }
+}
+
+export class ConcurrencyLimit {
+  #value = INITIAL_LIMIT
+  #round = new MeasuringRound(INITIAL_LIMIT)
+  /** The median duration of runs that don't slow each other down. */
+  #usualMs: number | undefined
+  /** The limit and the round before the change that the current round tries. */
+  #trial: { readonly limit: number; readonly round: MeasuringRound } | undefined
+  #growth = INITIAL_GROWTH
+  #pauseRounds = 0
+  #remainingPauseRounds = 0
+
+  get value(): number {
+    return this.#value
+  }
+
+  /** Records the start of a run, which `inFlight` includes. Returns the round that measures this run, if one does. */
+  onStart(nowMs: number, inFlight: number, waiting: number): MeasuringRound | undefined {
+    const round = this.#round
+    round.maxInFlight = Math.max(round.maxInFlight, inFlight)
+    round.hasHadQueue ||= waiting > 0
+    // After a rise, many runs start together, and only the last of them feel the new limit.
+    if (round.runCount === round.size || Math.min(this.#value - inFlight, waiting) >= round.size) return undefined
+    round.runCount++
+    round.lastStartMs = nowMs
+    return round
+  }
+
+  /** Records the end of a run. A run that has failed has no duration, since a failure says nothing about the load. */
+  onEnd(nowMs: number, measuredBy: MeasuringRound | undefined, durationMs: number | undefined): void {
+    const round = this.#round
+    if (measuredBy === round) {
+      if (durationMs === undefined) round.runCount--
+      else round.durationsMs.splice(round.durationsMs.findLastIndex((other) => other <= durationMs) + 1, 0, durationMs)
+    }
+    const medianMs = round.medianMs(nowMs)
+    if (medianMs === undefined) return
+    this.#value = this.#nextLimit(round, medianMs)
+    this.#round = new MeasuringRound(this.#value)
+  }
+
+  #nextLimit(round: MeasuringRound, medianMs: number): number {
+    const [limit, trial] = [this.#value, this.#trial]
+    const half = Math.max(MIN_LIMIT, Math.floor(Math.min(limit, round.maxInFlight) / 2))
+    this.#trial = undefined
+    // Timeouts hide whether a cut has helped, so the search starts over from below.
+    if (medianMs === Infinity) {
+      this.#growth = INITIAL_GROWTH
+      this.#pauseRounds = this.#remainingPauseRounds = 0
+      return Math.min(INITIAL_LIMIT, half)
+    }
+    if (trial !== undefined && trial.limit > limit && !trial.round.isSlowerThan(medianMs)) {
+      this.#usualMs = medianMs
+      return trial.limit
+    }
+    const usualMs = this.#usualMs ??= medianMs
+    const isRise = trial !== undefined && trial.limit < limit
+    if (round.isSlowerThan(usualMs)) {
+      if (isRise) return this.#undoRise(trial.limit)
+      if (half < Math.min(limit, round.maxInFlight)) return this.#try(half, round)
+      this.#usualMs = medianMs
+      return limit
+    }
+    this.#usualMs += (medianMs - usualMs) * (medianMs < usualMs ? FALLING_WEIGHT : RISING_WEIGHT)
+    if (isRise) this.#pauseRounds = 0
+    return round.hasHadQueue && this.#remainingPauseRounds-- <= 0 ? this.#try(this.#growth * limit, round) : limit
+  }
+
+  #try(limit: number, round: MeasuringRound): number {
+    this.#trial = { limit: this.#value, round }
+    return limit
+  }
+
+  #undoRise(earlierLimit: number): number {
+    this.#growth = 2
+    this.#remainingPauseRounds = this.#pauseRounds = Math.min(MAX_PAUSE_ROUNDS, 2 * this.#pauseRounds || 1)
+    return earlierLimit
+  }
+}
