@@ -507,6 +507,7 @@ export class Takeovers {
         }
         const detailedClaim = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
         const from = isOnGossip ? detailedClaim : withoutSnapshotIfEmpty(process, detailedClaim, stored?.row)
+        if (this.#parts.durable.isResumedBy(process, latest.from)) process.noteUnaskedStart()
         this.#writeClaim(process, { ...latest, from, epoch: minEpoch }, restored, { missing, isFromArgs })
         const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
         if (isDropped && latest.from.extras?.hasSends === true) {

@@ -67,6 +67,7 @@ interface StartingProcess extends CallingProcess, RunningProcess {
   readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
   readonly handlers: CallingProcess["handlers"] & { commitPartially(): void }
   retireInstance(): void
+  noteRunFinished(hasFinished: boolean): void
 }
 
 /** Runs the `acquire`, `init`, `run` and `stop` functions of one process, and owns the resources that they open. */
@@ -252,11 +253,14 @@ export class ProcessCode {
   startRun(): void {
     const process = this.#process
     const { probation, type: { implementation } } = process
-    if (implementation?.run === undefined) return
+    const runs = implementation?.run && this.#openResources?.runs
+    if (implementation === undefined || runs === undefined) return
     const run = probation === undefined
       ? Effect.suspend(() => implementation.run!(process.self))
       : runOnProbation(process, probation, implementation)
-    this.#openResources?.runs.start(run, (exit) => {
+    process.noteRunFinished(false)
+    runs.start(run, (exit) => {
+      if (exit._tag === "Success") return process.noteRunFinished(runs.isEmpty)
       if (process.status === "running") return process.crash(exit)
       if (process.status !== "frozen") return
       // A frozen process doesn't crash, since the freeze itself can make `run` fail, by delaying or rejecting its calls

@@ -13,6 +13,7 @@
  * | `frozen`                                 | the status before   | that operation has left the process on this node           |
  * | `running`, `passive`, `waking`, `frozen` | `restarting`        | it has crashed or ended by itself, or follows one that did |
  * | `restarting`                             | `running`           | it has started                                             |
+ * | `restarting`                             | `passive`           | it is `temporary`, and nobody had asked for its start      |
  * | `restarting`                             | `frozen`            | it is moved before it has started                          |
  * | any                                      | `closed`            | it ends here, for good                                     |
  */
@@ -53,7 +54,7 @@ export const mayBecome = (from: ProcessStatus, to: ProcessStatus): boolean => {
     case "passive":
       return to === "waking" || to === "frozen" || to === "restarting" || to === "closed"
     case "restarting":
-      return to === "running" || to === "frozen" || to === "closed"
+      return to === "running" || to === "passive" || to === "frozen" || to === "closed"
     case "waking":
       return to === "running" || to === "frozen" || to === "restarting" || to === "closed"
     case "frozen":

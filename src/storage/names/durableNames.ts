@@ -18,7 +18,7 @@ import * as Rules from "../../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import type { RegistrationId } from "../../protocol/rules/ids.ts"
-import { earliestMs } from "../../protocol/rules/timers.ts"
+import { earliestMs, withoutWakeTimer } from "../../protocol/rules/timers.ts"
 import { storeKey } from "../../protocol/wire/wire.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { LateBound } from "../../util/lateBound.ts"
@@ -241,7 +241,22 @@ export class DurableNames {
    * Whether a process has to start again after all nodes have ended, although no message asks for it. A strict backend
    * does that itself, since it stores the claims of all processes in memory.
    */
-  resumes({ options, type }: LocalProcess): boolean {
+  resumes(process: LocalProcess): boolean {
+    return this.#mayResume(process) && !process.hasRunFinished
+  }
+
+  /** Stores whether a process is resumed. */
+  onRunFinishedChanged(process: LocalProcess): void {
+    if (this.#mayResume(process)) this.claimed(process.sworm, process.name, this.#core.names.claimOf(process))
+  }
+
+  /** Whether a process starts from a stored claim that was due only in order to resume its `run`. */
+  isResumedBy(process: LocalProcess, claim: Claim): boolean {
+    const { timers } = extrasOf(claim)
+    return this.#mayResume(process) && withoutWakeTimer(timers).length < timers.length
+  }
+
+  #mayResume({ options, type }: LocalProcess): boolean {
     return type.implementation?.run !== undefined && options.idleTimeoutMs === undefined &&
       this.#core.parts.authority === undefined
   }
