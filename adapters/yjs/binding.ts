@@ -7,7 +7,7 @@ import * as Room from "../room/mod.ts"
 import { shareAwareness } from "./awareness.ts"
 import { Downloads } from "./downloads.ts"
 import { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
-import type { DocumentClient, DocumentFailure, DocumentStore } from "./protocol.ts"
+import { type DocumentClient, type DocumentFailure, type DocumentStore, newJoinPayload } from "./protocol.ts"
 import { UnsavedEdits } from "./unsavedEdits.ts"
 
 /** The options of `Yjs.bind`. */
@@ -329,6 +329,6 @@ export const bind = <E>(
   doc: Y.Doc,
   options: BindOptions = {}
 ): Binding<E | DocumentFailure> => {
-  const room = client.join(name, { binding: crypto.getRandomValues(new Uint32Array(2)).join("-") })
+  const room = client.join(name, newJoinPayload())
   return new DocumentBinding(room, name, doc, options).store as Binding<E | DocumentFailure>
 }

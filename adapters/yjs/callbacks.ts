@@ -1,7 +1,9 @@
 /** Runs the application's functions on a `Y.Doc`. */
-import { Cause, Effect, Predicate } from "effect"
+import { Cause, Effect, Metric, Predicate } from "effect"
 import * as Y from "yjs"
+import { Process } from "../../mod.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
+import type { TimerSelf } from "./serverProtocol.ts"
 import { encodeIntegrated, MAX_MERGED_UPDATES } from "./updates.ts"
 
 /** A function of the application. If it returns an effect or a promise, Sworm waits for the result. */
@@ -16,17 +18,29 @@ export const withHookTimeout = <A, E>(call: Effect.Effect<A, E>): Effect.Effect<
     orElse: () => Effect.fail(new Cause.TimeoutError("it has taken more than a minute"))
   })
 
-/** Logs the failure of `initial` or `onChange`, and returns its reason. */
+const hookFailures = /* @__PURE__ */ Metric.counter("sworm_document_hook_failures_total", {
+  description: "Calls of a document's initial or onChange that have failed, by type and hook"
+})
+
+/** One of the functions of a document type. */
+export interface DocumentHook {
+  readonly type: string
+  readonly hook: "initial" | "onChange"
+}
+
+/** Counts and logs the failure of a hook, and returns its reason. An outage makes the hook fail for all documents at once. */
 export const reportHookFailure = (
-  hook: string,
-  name: string,
+  { hook, type }: DocumentHook,
+  self: TimerSelf,
   consequence: string,
   cause: Cause.Cause<unknown>
-): Effect.Effect<string> => {
-  const reason = asLine(Cause.prettyErrors(cause)[0]?.message ?? "it was interrupted")
-  const warning = `The function ${hook} has failed for the document "${asLine(name)}": ${reason}. ${consequence}`
-  return Effect.as(Effect.logWarning(warning, cause), reason)
-}
+): Effect.Effect<string> =>
+  Effect.map(Metric.update(Metric.withAttributes(hookFailures, { type, hook }), 1), () => {
+    const reason = asLine(Cause.prettyErrors(cause)[0]?.message ?? "it was interrupted")
+    const warning = `The function ${hook} has failed for the document "${asLine(self.name)}": ${reason}. ${consequence}`
+    Process.warnRarely(self, `${hook} of ${type}`, warning, cause)
+    return reason
+  })
 
 export const runCallback = <E, R>(call: () => unknown): Effect.Effect<unknown, E, R> =>
   Effect.suspend(() => {

@@ -39,11 +39,13 @@ const scheduleAfterSuccess = Effect.fnUntraced(
 
 /** Serves all documents of one type. */
 export class ChangeNotifier {
+  readonly #type: string
   readonly #debounceMs: number
   /** The keys are the `Ref`s of the processes' states. */
   readonly #states = new WeakMap<object, NotifierState>()
 
-  constructor(debounceMs: number) {
+  constructor(type: string, debounceMs: number) {
+    this.#type = type
     this.#debounceMs = debounceMs
   }
 
@@ -71,7 +73,7 @@ export class ChangeNotifier {
   }
 
   #call(self: TimerSelf, state: NotifierState, prepare: PrepareCall): Effect.Effect<void, unknown> {
-    return Effect.gen(function* () {
+    return Effect.gen({ self: this }, function* () {
       // The commit waits until all edits that the call will see are stored.
       const [version, call] = yield* Process.commit(
         self,
@@ -84,7 +86,7 @@ export class ChangeNotifier {
       }
       const pauseMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** state.failures++)
       const consequence = `The edits are stored, and the function runs again in ${pauseMs / 1000} s`
-      yield* reportHookFailure("onChange", self.name, consequence, exit.cause)
+      yield* reportHookFailure({ type: this.#type, hook: "onChange" }, self, consequence, exit.cause)
       yield* Process.commit(self, self.timers.after(NOTIFY, pauseMs))
     })
   }

@@ -66,7 +66,7 @@ export const room = <const Name extends string, M extends RpcMiddleware.AnyServi
   const schemas = {
     join,
     event: Schema.Uint8Array,
-    connection: Schema.Struct({ isBinding: flag, isReadOnly: flag }),
+    connection: Schema.Struct({ isBinding: flag, isReadOnly: flag, retriesOutOfMemory: flag }),
     presence: Schema.Struct({ client: Schema.Int, update: Schema.Uint8Array })
   }
   // Ignoring `join` would silently leave a document without the login of that message.

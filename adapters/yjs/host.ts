@@ -10,9 +10,10 @@ import { ChangeNotifier, type PrepareCall } from "./changeNotifier.ts"
 import type { AnyDocument, DocumentRoom } from "./definition.ts"
 import { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
 import { InitialContent } from "./initialContent.ts"
-import { type DocumentLimits, LoadedDocument } from "./loadedDocument.ts"
+import { type DocumentLimits, LoadedDocument, MemoryPeak } from "./loadedDocument.ts"
 import {
   type DocumentFailure,
+  editorDataOf,
   joinParts,
   LOAD_EVENT,
   type LoadHeader,
@@ -66,11 +67,11 @@ export class DocumentHost {
     // A type can be implemented several times, but can declare its collections only once.
     this.#collections = (type["~document"].collections ??= new DocumentCollections(this.#type)) as DocumentCollections
     this.#settings = settings
-    this.#initialContent = settings.initial && new InitialContent<HostSelf>(settings.initial, {
+    this.#initialContent = settings.initial && new InitialContent<HostSelf>(type.name, settings.initial, {
       isNew: (self) => Effect.map(this.#document(self), ({ isNew }) => isNew),
       write: (self, request) => this.#write(self, request)
     })
-    this.#notifier = settings.onChange && new ChangeNotifier(settings.debounceMs)
+    this.#notifier = settings.onChange && new ChangeNotifier(type.name, settings.debounceMs)
   }
 
   handlers(): object {
@@ -81,7 +82,7 @@ export class DocumentHost {
             this.#settings.access(name),
             (granted) =>
               granted === "write" || granted === "read"
-                ? Effect.succeed({ isBinding: payload !== undefined, isReadOnly: granted === "read" })
+                ? Effect.succeed(editorDataOf(payload, granted === "read"))
                 : Effect.fail(new Remote.NotAllowed({ name, tag: "join" }))
           ),
         snapshot: ({ data }, self) =>
@@ -186,8 +187,24 @@ export class DocumentHost {
     return Effect.gen({ self: this }, function* () {
       if (user !== (yield* this.#type["~document"].owner)) return yield* new UserChanged({ name: self.name })
       const writer = yield* this.#writer(self)
-      return yield* part === undefined ? this.#add(self, writer, bytes) : this.#addPart(self, writer, bytes, part)
+      return yield* Effect.catchIf(
+        part === undefined ? this.#add(self, writer, bytes) : this.#addPart(self, writer, bytes, part),
+        (error) => error instanceof MemoryPeak,
+        (error) => this.#rejectAtPeak(self, error)
+      )
     })
+  }
+
+  /** A binding of 0.5.0 takes `DocumentTooLarge` as final, and retries a `CallError`. The rollback keeps its uploaded parts. */
+  #rejectAtPeak(self: HostSelf, error: EditFailure): MemberEffect<never> {
+    const detail = "the node has too little memory left at the moment, and the page tries again"
+    return Effect.flatMap(
+      this.#type.caller(self),
+      ({ data }) =>
+        data.retriesOutOfMemory
+          ? Effect.fail(error)
+          : Process.rejectTurn(self, "store a large edit", detail, "MailboxFull")
+    )
   }
 
   /** Adds a part to the writer's draft, and the draft to the document if the part is the last one. */

@@ -16,22 +16,16 @@ export interface InitialTarget<Self> {
 
 type RunTurn = <A, E>(turn: Effect.Effect<A, E>) => Effect.Effect<A, E | SwormError.CallError>
 
-/** Web servers hide the detail of the reason `Crashed` from pages. */
-const reportFailure = (name: string, cause: Cause.Cause<unknown>): Effect.Effect<never, SwormError.CallError> =>
-  Effect.flatMap(
-    reportHookFailure("initial", name, "The document can't be opened until a retry succeeds", cause),
-    (reason) =>
-      new SwormError.CallError({ name, reason: "Crashed", detail: `its function initial has failed: ${reason}` })
-  )
-
 /** Serves all documents of one type. */
 export class InitialContent<Self extends TimerSelf> {
+  readonly #type: string
   readonly #initial: (doc: Y.Doc, name: string) => unknown
   readonly #target: InitialTarget<Self>
   /** With these locks, concurrent readers share one call of `initial`. The keys are the `Ref`s of the processes' states. */
   readonly #locks = new WeakMap<object, Semaphore.Semaphore>()
 
-  constructor(initial: (doc: Y.Doc, name: string) => unknown, target: InitialTarget<Self>) {
+  constructor(type: string, initial: (doc: Y.Doc, name: string) => unknown, target: InitialTarget<Self>) {
+    this.#type = type
     this.#initial = initial
     this.#target = target
   }
@@ -60,8 +54,8 @@ export class InitialContent<Self extends TimerSelf> {
       const [{ name }, isNew] = [self, this.#target.isNew(self)]
       if (!(yield* runTurn(isNew))) return
       const update = yield* Effect.catchCause(
-        recordEdits<unknown, never>(new Y.Doc(), (doc) => this.#initial(doc, name)),
-        (cause) => reportFailure(name, cause)
+        Process.inLayerContext(self, recordEdits<unknown, never>(new Y.Doc(), (doc) => this.#initial(doc, name))),
+        (cause) => this.#reportFailure(self, cause)
       )
       yield* writeInParts(
         update,
@@ -72,12 +66,22 @@ export class InitialContent<Self extends TimerSelf> {
   }
 
   #reportingFailures(
-    { name }: Self,
+    self: Self,
     store: Effect.Effect<void, EditFailure | SwormError.CallError>
   ): Effect.Effect<void, SwormError.CallError> {
     return Effect.catch(
       withHookTimeout(store),
-      (error) => error._tag === "CallError" ? Effect.fail(error) : reportFailure(name, Cause.fail(error))
+      (error) => error._tag === "CallError" ? Effect.fail(error) : this.#reportFailure(self, Cause.fail(error))
+    )
+  }
+
+  /** Web servers hide the detail of the reason `Crashed` from pages. */
+  #reportFailure(self: Self, cause: Cause.Cause<unknown>): Effect.Effect<never, SwormError.CallError> {
+    const [{ name }, consequence] = [self, "The document can't be opened until a retry succeeds"]
+    return Effect.flatMap(
+      reportHookFailure({ type: this.#type, hook: "initial" }, self, consequence, cause),
+      (reason) =>
+        new SwormError.CallError({ name, reason: "Crashed", detail: `its function initial has failed: ${reason}` })
     )
   }
 }

@@ -27,6 +27,11 @@ export interface DocumentLimits extends ContentSize {
 /** An update below this size in memory is accepted even by a full node, so that users can keep typing. */
 const SMALL_HEAP_BYTES = 1024 * 1024
 
+/** The node lacks the memory for an update that it could take at another time. */
+export class MemoryPeak extends DocumentTooLarge {}
+
+type ExceededLimit = keyof ContentSize | "freeMemory"
+
 const sizeOf = (update: Uint8Array): ContentSize => ({ bytes: update.length, heapBytes: heapBytesOf(update) })
 
 const sum = (a: ContentSize, b: ContentSize): ContentSize => ({
@@ -84,8 +89,8 @@ export class LoadedDocument {
       try {
         const outcome = this.#applyWithin(update, limits)
         if (typeof outcome === "object") return Effect.as(Ref.set(self.state, outcome.version), outcome)
-        const cause = outcome === "heapBytes" ? { isOutOfMemory: true } : {}
-        return Effect.fail(new DocumentTooLarge({ name, maxDocumentBytes: limits.bytes, ...cause }))
+        const fields = { name, maxDocumentBytes: limits.bytes, ...outcome !== "bytes" && { isOutOfMemory: true } }
+        return Effect.fail(outcome === "freeMemory" ? new MemoryPeak(fields) : new DocumentTooLarge(fields))
       } catch (error) {
         return Effect.fail(new InvalidUpdate({ name, detail: String(error).slice(0, 200) }))
       }
@@ -93,10 +98,12 @@ export class LoadedDocument {
   }
 
   /** Applies an update that keeps the document within its limits, or doesn't enlarge it. Otherwise, returns the exceeded limit. */
-  #applyWithin(update: Uint8Array, limits: DocumentLimits): AppliedUpdate | keyof ContentSize {
+  #applyWithin(update: Uint8Array, limits: DocumentLimits): AppliedUpdate | ExceededLimit {
     const added = sizeOf(update)
     // This check comes first, because decoding an update takes as much memory as applying it.
-    if (added.heapBytes > SMALL_HEAP_BYTES && limits.memory.isFull(added.heapBytes)) return "heapBytes"
+    if (added.heapBytes > SMALL_HEAP_BYTES && limits.memory.isFull(added.heapBytes)) {
+      return added.heapBytes > limits.heapBytes ? "heapBytes" : "freeMemory"
+    }
     const summary = summarizeValidUpdate(update)
     const inserts = !hasInsertions(this.doc, summary)
     // A deletion splits items, and so can raise the estimate. It must still be possible in a document that is too large.

@@ -44,11 +44,28 @@ export type DocumentFailure = ReadOnly | DocumentTooLarge | InvalidUpdate | User
 /** The payload of `join`. The id differs for each binding of a client, so that each binding has its own connection. */
 export type DocumentJoinPayload = { readonly binding: string } | undefined
 
-/** The stored data of a connection. The connections of legacy pages may lack both fields. */
+/**
+ * Begins the id of a binding that retries after `isOutOfMemory`. A node of 0.6.0 would warn about a field of its own. The
+ * bindings of 0.6.0 retry too, but send exactly what those of 0.5.0 send.
+ */
+const RETRIES_OUT_OF_MEMORY = "m"
+
+export const newJoinPayload = (): DocumentJoinPayload => ({
+  binding: [RETRIES_OUT_OF_MEMORY, ...crypto.getRandomValues(new Uint32Array(2))].join("-")
+})
+
+/** The stored data of a connection. The connections of legacy pages may lack all fields. */
 export interface EditorData {
   readonly isBinding?: boolean
   readonly isReadOnly?: boolean
+  readonly retriesOutOfMemory?: boolean
 }
+
+export const editorDataOf = (payload: DocumentJoinPayload, isReadOnly: boolean): EditorData => ({
+  isBinding: payload !== undefined,
+  isReadOnly,
+  retriesOutOfMemory: payload?.binding.startsWith(RETRIES_OUT_OF_MEMORY) ?? false
+})
 
 /** The awareness state of one Yjs client, as `y-protocols` encodes it. */
 export interface EditorPresence {

@@ -1,5 +1,5 @@
 /** Declares the internals of a running process, which `Process`, `Collection` and `Log` reach through its `self`. */
-import type { Effect } from "effect"
+import type { Cause, Effect } from "effect"
 import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
 
@@ -59,7 +59,12 @@ export interface SelfInternals {
   /** The keys of the log parts that are already stored, but whose entries are still in the state. */
   readonly storedParts: ReadonlyArray<string> | undefined
   /** The part of `EntryAccess` that `Process.rejectTurn` and `Process.nodeMemory` need. */
-  readonly entries: { readonly memory: NodeMemory; reject(detail: string, operation?: string): Effect.Effect<never> }
+  readonly entries: {
+    readonly memory: NodeMemory
+    reject(detail: string, operation?: string, reason?: "MailboxFull"): Effect.Effect<never>
+  }
+  inLayerContext<A, E>(code: Effect.Effect<A, E>): Effect.Effect<A, E>
+  warn(text: string, kind: string, cause: Cause.Cause<unknown>): void
   memo(): Memo<unknown>
   countPendingSends(): number
   commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>

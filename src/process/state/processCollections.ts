@@ -273,11 +273,11 @@ export class ProcessCollections implements EntryAccess {
     })
   }
 
-  reject(detail: string, operation: string = "use a collection"): Effect.Effect<never> {
+  reject(detail: string, operation: string = "use a collection", reason?: "MailboxFull"): Effect.Effect<never> {
     const { name, sworm } = this.#process
     // The error is also logged, since a cast or a timer has no caller that would get it.
     this.#process.warn(`"${name}" of "${sworm}" can't ${operation}: ${detail}`, `${operation} ${sworm}`)
-    return this.#fail(new CallError({ name, reason: "Encoding", detail: detail + UNCHANGED_NOTE }))
+    return this.#fail(new CallError({ name, reason: reason ?? "Encoding", detail: detail + UNCHANGED_NOTE }))
   }
 
   #unavailable(detail: string): Effect.Effect<never, CallError> {

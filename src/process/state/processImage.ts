@@ -11,7 +11,7 @@
  * stored yet. A rollback therefore knows what it removes: it fails the writers that have lost a change. Of the changes
  * made outside a turn, it repeats changes of timers and calls of `stop`, and logs the loss of a change of the state.
  */
-import { Context, Effect, Exit, Fiber, Ref } from "effect"
+import { type Cause, Context, Effect, Exit, Fiber, Ref } from "effect"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Memo } from "../../model/hosted/selfInternals.ts"
 import type { PendingWrite } from "../../protocol/rules/collections.ts"
@@ -49,7 +49,7 @@ export interface ImageOwner {
   nowMs(): number
   wallMs(): number
   /** Logs a warning, rate-limited by kind. */
-  warn(text: string, kind: string): void
+  warn(text: string, kind: string, cause?: Cause.Cause<unknown>): void
 }
 
 /**

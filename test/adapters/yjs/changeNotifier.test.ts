@@ -2,22 +2,22 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Ref } from "effect"
 import { TestClock } from "effect/testing"
 import { ChangeNotifier } from "../../../adapters/yjs/changeNotifier.ts"
-import { logged } from "../../support/logged.ts"
 import { stub } from "../../support/stubs.ts"
 
 it.effect("The pause after a failed `onChange` doubles up to a minute, and a success resets the pause", () =>
   Effect.gen(function* () {
-    const notifier = new ChangeNotifier(100)
+    const notifier = new ChangeNotifier("Doc", 100)
     let timerMs: number | undefined
     const setTimer = (_key: string, ms?: number) => Effect.sync(() => timerMs = ms)
     const self = {
       name: "doc",
       state: yield* Ref.make(1),
       timers: { after: setTimer, cancel: setTimer },
-      commit: (turn: unknown) => turn
+      commit: (turn: unknown) => turn,
+      warn: () => {}
     }
     const pauseAfter = Effect.fnUntraced(function* (call: Effect.Effect<void, string>) {
-      yield* logged(notifier.onTimer(stub(self), Effect.succeed(() => call))).effect
+      yield* notifier.onTimer(stub(self), Effect.succeed(() => call))
       yield* TestClock.adjust(1)
       return timerMs
     })
