@@ -22,6 +22,7 @@ const tasks = {
   test: ["scripts/test.ts"],
   sim: ["scripts/sim.ts"],
   "sim:mutants": ["scripts/mutants.ts"],
+  mutate: ["scripts/mutate/main.ts"],
   soak: ["scripts/soak.ts"],
   check: ["scripts/check.ts"],
   fmt: ["scripts/fmt.ts"],
