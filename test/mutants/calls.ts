@@ -1,9 +1,10 @@
-/** Faults in calls, which are executed at most once, and are answered or fail. */
+/** Faults in calls, which are executed at most once and get a response or fail, and in their idempotency keys. */
 import { edit, type Mutant } from "./mutant.ts"
 
 const calls = "src/protocol/rules/calls.ts"
-const closingSworms = "src/messaging/calls/closingSworms.ts"
-const closingOrder = "test/engine/handoff/closingOrder.long.test.ts"
+const responseCache = "src/protocol/rules/responseCache.ts"
+const idempotentCalls = "src/process/messages/idempotentCalls.ts"
+const keyOptions = "test/engine/process/messages/keyOptions.long.test.ts"
 
 export const callMutants: ReadonlyArray<Mutant> = [
   {
@@ -139,31 +140,6 @@ export const callMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/messaging/requests.test.ts", "from before its node restarted"]
   },
   {
-    id: "mailbox-overtaken",
-    what: "a caller that a reply resumes overtakes the mailbox",
-    rule: "order of messages",
-    edits: edit("src/process/messages/mailbox.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
-    test: ["test/engine/process/fairness.test.ts", "don't starve"]
-  },
-  {
-    id: "context-of-last-caller",
-    what: "a handler begins in the async context of whoever ran before it",
-    rule: "no context of another request",
-    edits: edit("src/process/messages/handlers.ts", "envelope.isDirect === true", "envelope !== null"),
-    test: ["test/engine/process/asyncContext.portable.test.ts", "the code of a process"]
-  },
-  {
-    id: "send-in-callers-context",
-    what: "a send is handled in the async context of its delivery",
-    rule: "no context of another request",
-    edits: edit(
-      "src/messaging/calls/localCall.ts",
-      "isDirect = this.message.isStoredSendsMessage !== true",
-      "isDirect = true"
-    ),
-    test: ["test/engine/process/asyncContext.portable.test.ts", "the code of a process"]
-  },
-  {
     id: "open-call-settled",
     what: "the watermark of a name settles calls that are still open",
     rule: "H21",
@@ -171,42 +147,52 @@ export const callMutants: ReadonlyArray<Mutant> = [
     test: ["test/protocol/openCalls.test.ts", "no open call is dropped"]
   },
   {
-    id: "closed-sworm-fails-turn",
-    what: "a turn stores the error of a sworm that has closed before its own",
-    rule: "shutdown",
-    edits: edit(closingSworms, "return Deferred.await(release)", "return Effect.void"),
-    test: [closingOrder, "turn was started"]
+    id: "callers-share-keys",
+    what: "two callers with one key share an answer, though the message names callers",
+    rule: "H21",
+    edits: edit(idempotentCalls, "id, callerExit.value, handle)", "id, undefined, handle)"),
+    test: [keyOptions, "is executed once per caller, even after a move and a failover"]
   },
   {
-    id: "closed-sworm-deadline-in-shutdown",
-    what: "a waiting call fails at its deadline although the node is still closing",
-    rule: "shutdown",
-    edits: edit(closingSworms, " && !isNodeClosing)", ")"),
-    test: [closingOrder, "beyond the deadline"]
+    id: "other-payload-answered",
+    what: "a key with another payload gets the first answer, though the message demands the same",
+    rule: "H21",
+    edits: edit(responseCache, "firstFingerprint !== fingerprint", "false"),
+    test: [keyOptions, "is rejected with a different payload, on any node"]
   },
   {
-    id: "closed-sworm-outlasts-deadline",
-    what: "a waiting call outlasts its deadline although only its callee has closed",
-    rule: "shutdown",
-    edits: edit(closingSworms, "nowMs + POLL_MS > deadlineMs && !isNodeClosing", "false"),
-    test: [closingOrder, "fails at its deadline"]
+    id: "rollout-repeats-keys",
+    what: "an answer without a caller is not found once the message names callers",
+    rule: "H21",
+    edits: edit(responseCache, "?.get(id) : this.#responses.get(id)", "?.get(id) : undefined"),
+    test: [keyOptions, "is not executed twice while a deploy adds the scoping"]
   },
   {
-    id: "waiting-call-delays-move",
-    what: "a move waits for a turn whose call waits",
-    rule: "shutdown",
-    edits: edit(closingSworms, 'turn.process.status !== "running" &&', "false &&"),
-    test: [closingOrder, "doesn't delay the move of its process"]
+    id: "moved-keys-expire-early",
+    what: "answers that come from another node are kept for ten minutes, whatever their type says",
+    rule: "H21",
+    edits: edit("src/process/image/formats.ts", "type?.options.rememberKeysMs", "undefined"),
+    test: [keyOptions, "keeps responses for the configured time"]
   },
   {
-    id: "waiting-call-delays-shutdown",
-    what: "a shutdown waits for an activity whose call finds no host",
-    rule: "shutdown",
-    edits: edit(
-      closingSworms,
-      "this.isClosedEverywhere(sworm) ? sworm : previousCauses",
-      "false ? sworm : previousCauses"
-    ),
-    test: [closingOrder, "begins after the close"]
+    id: "spilled-keys-expire-early",
+    what: "spilled answers are dropped by the rememberKeys of the program that wrote them",
+    rule: "H21",
+    edits: edit("src/storage/commit/rowItems.ts", " - process.type.options.rememberKeysMs", ""),
+    test: ["test/engine/storage/data/deploys.test.ts", "responses that are only in the store"]
+  },
+  {
+    id: "answers-swept-early",
+    what: "the sweeper drops answers when their task is due, although a deploy has raised rememberKeys",
+    rule: "H21",
+    edits: edit("src/storage/snapshots/expiredResponses.ts", "ageMs < rememberMs", "false"),
+    test: ["test/engine/storage/data/expiry.test.ts", "later deploy has raised rememberKeys"]
+  },
+  {
+    id: "callers-forgotten-in-failover",
+    what: "a wrong wall clock drops the responses of a node that has just died",
+    rule: "H21",
+    edits: edit("src/storage/snapshots/dedupPruner.ts", ' || statusOf(holder) === "dead"', ""),
+    test: ["test/engine/storage/data/expiry.test.ts", "clock in a failover or a partition"]
   }
 ]

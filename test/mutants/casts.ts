@@ -134,5 +134,26 @@ export const castMutants: ReadonlyArray<Mutant> = [
       "this.#hasCompleteHistory ? 0 : 0 * Math.min(first, number)"
     ),
     test: [tests, "[H22] to a process that was lost with its node don't wait for earlier ones"]
+  },
+  {
+    id: "cast-dropped-silently",
+    what: "a cast whose process is not found in time is neither logged nor counted",
+    rule: "H22",
+    edits: edit("src/messaging/calls/castSender.ts", "drops.add(sworm, name, message.tag, why)", ""),
+    test: ["test/engine/storage/names/groups.test.ts", "is logged and counted if the name can't be woken in time"]
+  },
+  {
+    id: "late-cast-wakes-nothing",
+    what: "a cast that arrives just after its name has left memory is dropped",
+    rule: "H22",
+    edits: edit(
+      "src/node/makeCore.ts",
+      "mayBeAsleep: (sworm) => directory.isStored(sworm)",
+      "mayBeAsleep: () => false"
+    ),
+    test: [
+      "test/engine/storage/names/groups.test.ts",
+      "wakes a process that has fallen asleep while the cast was on its way"
+    ]
   }
 ]

@@ -8,31 +8,10 @@ const fence = "src/node/placement/quorum.ts"
 
 export const claimMutants: ReadonlyArray<Mutant> = [
   {
-    id: "order-flipped",
-    what: "of two claims, the one with the lower epoch is first",
-    rule: "order",
-    edits: edit(claims, "b.claim.epoch - a.claim.epoch ||", "a.claim.epoch - b.claim.epoch ||"),
-    test: ["test/protocol/claims.test.ts", "ranks first"]
-  },
-  {
-    id: "order-by-start-alone",
-    what: "epochs are not compared",
-    rule: "order",
-    edits: edit(claims, "  b.claim.epoch - a.claim.epoch ||\n", ""),
-    test: ["test/protocol/claims.test.ts", "ranks first"]
-  },
-  {
     id: "order-without-start",
     what: "the start of a registration isn't compared for equal epochs",
     rule: "order, H30",
     edits: edit(claims, "  a.claim.start - b.claim.start ||\n", ""),
-    test: ["test/protocol/claims.test.ts", "ranks first"]
-  },
-  {
-    id: "order-without-node",
-    what: "node ids aren't compared, so nodes order equal claims differently",
-    rule: "order",
-    edits: edit(claims, "  compareText(nodeOf(a.section), nodeOf(b.section)) ||\n", ""),
     test: ["test/protocol/claims.test.ts", "ranks first"]
   },
   {

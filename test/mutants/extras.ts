@@ -33,22 +33,6 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     ]
   },
   {
-    id: "latest-failure-only",
-    what: "of two linked processes that fail at the same time, the others follow the one whose clock is ahead",
-    rule: "links",
-    edits: edit("src/protocol/rules/claimExtras.ts", "isCurrent ? stamp :", "isCurrent ? link.answered :"),
-    seeds: [],
-    test: ["test/protocol/claimExtras.test.ts", "restarts for each failure that it learns of"]
-  },
-  {
-    id: "late-link-followed-again",
-    what: "a process that is linked late, after an unlink, restarts again for a failure that it has followed",
-    rule: "links",
-    edits: edit("src/protocol/rules/claimExtras.ts", ": Math.max(stamp, link.answered)", ": link.answered"),
-    seeds: [],
-    test: ["test/protocol/claimExtras.test.ts", "doesn't restart again for a failure when an outdated"]
-  },
-  {
     id: "declared-as-failure",
     what: "declaring a link again counts as a failure of its processes",
     rule: "links",

@@ -6,7 +6,7 @@ import process from "node:process"
 import { toolRuntime } from "../../scripts/run.ts"
 import { FULL_SERIES } from "../simulation/programs/simulate.ts"
 import { apply, type Copy, copyOf, restore } from "./copy.ts"
-import { type Mutant, shapeOf } from "./mutant.ts"
+import type { Mutant } from "./mutant.ts"
 import type { Probed } from "./probe.ts"
 import { findStale, staleErrorIn } from "./stale.ts"
 
@@ -148,7 +148,7 @@ export class Judge {
         ? { _tag: "Missed", detail: "no simulation shows it, and no test is named" }
         : await this.#test(copy.folder, test)
       if (tested._tag !== "Missed") return tested
-      // `npm test` runs only the seeds that a mutant names, so another one doesn't count
+      // CI runs only the seeds that a mutant names, so another one doesn't count
       const found = await this.#simulate(copy.folder, mutant, this.#options.search)
       return found?._tag === "Simulation"
         ? { _tag: "Missed", detail: `${tested.detail}; add seed ${found.seed} to the mutant, which shows it` }
@@ -183,12 +183,10 @@ export class Judge {
     seeds: ReadonlyArray<number> | number
   ): Promise<Verdict | undefined> {
     if (typeof seeds === "object" && seeds.length === 0) return undefined
-    const { nodes, steps } = shapeOf(mutant)
     const workload = (["programs", "lives", "rooms"] as const).find((name) => mutant[name] === true)
-    const simulation = workload && `--${workload}`
-    const shaped = simulation === undefined ? ["--nodes", `${nodes}`, "--steps", `${steps}`] : [simulation]
+    const flags = workload === undefined ? [] : [`--${workload}`]
     const which = typeof seeds === "number" ? ["--from", "1", "--count", `${seeds}`] : ["--seeds", seeds.join()]
-    const text = await runIn(folder, PROBE, [...which, ...shaped])
+    const text = await runIn(folder, PROBE, [...which, ...flags])
     const probed = probedIn(text)
     if (probed === undefined) {
       return {
@@ -200,17 +198,13 @@ export class Judge {
     if (staleError !== undefined) return { _tag: "Broken", detail: `the simulation throws: ${staleError}` }
     if (probed.seed === undefined) return undefined
     const { seed, violation = "" } = probed
-    const isSound = await this.#once(`seed ${seed} ${shaped.join(" ")}`, async () => {
-      const same = probedIn(await runIn(this.#pristine.folder, PROBE, ["--seeds", `${seed}`, ...shaped]))
+    const repeat = ["seed", seed, ...flags].join(" ")
+    const isSound = await this.#once(repeat, async () => {
+      const same = probedIn(await runIn(this.#pristine.folder, PROBE, ["--seeds", `${seed}`, ...flags]))
       return same !== undefined && same.seed === undefined
     })
     if (!isSound) return { _tag: "Missed", detail: `seed ${seed} fails without it, too` }
-    return {
-      _tag: "Simulation",
-      seed,
-      violation,
-      repeat: `seed ${seed}${mutant.shape === undefined && simulation === undefined ? "" : ` ${shaped.join(" ")}`}`
-    }
+    return { _tag: "Simulation", seed, violation, repeat }
   }
 
   async #test(folder: string, [file, title]: NonNullable<Mutant["test"]>): Promise<Verdict> {

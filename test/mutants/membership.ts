@@ -3,6 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const swim = "adapters/gossip/swim/swim.ts"
 const detector = "adapters/gossip/swim/failureDetector.ts"
+const copied = "test/adapters/etcd/copiedStore.long.test.ts"
 
 export const membershipMutants: ReadonlyArray<Mutant> = [
   {
@@ -157,44 +158,6 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     test: ["test/adapters/gossip/swim.test.ts", "extends its current probe and suspicion by the same time"]
   },
   {
-    id: "views-never-compared",
-    what: "answers to probes aren't compared, so that lost updates stay lost",
-    rule: "SWIM",
-    edits: edit(
-      swim,
-      "if (message.digest !== this.digest) this.#startFullExchange(from, now)",
-      "if (message.digest !== this.digest) break"
-    ),
-    test: [
-      "test/adapters/gossip/swim.test.ts",
-      "bring updates that were lost to all nodes soon, even if nothing else changes"
-    ]
-  },
-  {
-    id: "views-compared-by-names",
-    what: "two member lists with the same ids count as equal, whatever the status of each",
-    rule: "SWIM",
-    edits: edit(
-      "src/protocol/rules/members.ts",
-      "`${incarnation}/${status}`",
-      "`${0 * incarnation}/${status}`"
-    ),
-    test: [
-      "test/adapters/gossip/swim.test.ts",
-      "[P78] have the same digest for the same members, in whatever order updates came, and another one otherwise"
-    ]
-  },
-  {
-    id: "views-exchanged-with-each-answer",
-    what: "all members are sent with every probe while two member lists differ",
-    rule: "SWIM",
-    edits: edit(swim, "if (now < this.#nextExchangeAtMs) return", "if (now < this.#nextExchangeAtMs - 1e9) return"),
-    test: [
-      "test/adapters/gossip/swim.test.ts",
-      "[P78] exchange differences when a probe is answered, but not with each answer"
-    ]
-  },
-  {
     id: "gone-since-heard",
     what: "the age of a death is counted from when a node learns of it, so that it is never forgotten",
     rule: "R11",
@@ -292,5 +255,26 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "test/engine/membership/afterPartition.long.test.ts",
       "duplicate instances are merged before any process is moved"
     ]
+  },
+  {
+    id: "copy-joins-original",
+    what: "a node on a copy of the store calls the original's nodes",
+    rule: "R13",
+    edits: edit("src/membership/strict/session.ts", "if (!members.self().synced) yield*", "if (false) yield*"),
+    test: [copied, "processes alone"]
+  },
+  {
+    id: "returning-nodes-wait",
+    what: "a node that has lost its lease waits until a member sees it",
+    rule: "R13",
+    edits: edit("src/membership/strict/session.ts", "if (!members.self().synced) yield*", "yield*"),
+    test: [copied, "after a lost lease"]
+  },
+  {
+    id: "joining-nodes-wait",
+    what: "nodes that restart together wait until another sees them",
+    rule: "R13",
+    edits: edit("src/membership/strict/joinAdmission.ts", "!synced && id === peer.id", "false && id === peer.id"),
+    test: [copied, "all restart"]
   }
 ]

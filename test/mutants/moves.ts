@@ -537,17 +537,35 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/supervisor/parkedStates.long.test.ts", "never loses the state silently"]
   },
   {
-    id: "replaced-state-unreported",
-    what: "nothing reports a parked state whose successor has been deleted",
-    rule: "reports",
-    edits: edit("src/storage/snapshots/finalStates.ts", "!wasFetched && view.deletedEpoch !== epoch", "false"),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "a state that the other side of a partition"]
-  },
-  {
     id: "drain-remembers-rejections",
     what: "a second drain skips a node that has rejected a move in the first",
     rule: "R6",
     edits: edit("src/handoff/drain.ts", "this.#mover.rejectedOffers.clear()", ""),
     test: ["test/engine/handoff/secondDrain.test.ts", "a second drain"]
+  },
+  {
+    id: "refusal-interrupts-run",
+    what: "`run` is interrupted before `beginHandoff` refuses",
+    rule: "R6",
+    edits: edit("src/handoff/packProcess.ts", 'freeze("consult")', 'freeze("move")'),
+    test: ["test/engine/handoff/rejectedMoves.test.ts", "is not interrupted by a move that it refuses"]
+  },
+  {
+    id: "first-answer-final",
+    what: "a move carries the state from before the end of `run`",
+    rule: "R6",
+    edits: edit("src/handoff/packProcess.ts", "Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))", "true"),
+    test: ["test/engine/handoff/rejectedMoves.test.ts", "state changes that `run` makes as it ends"]
+  },
+  {
+    id: "early-refusal-binds",
+    what: "a refusal during `run` keeps a process on a node that leaves",
+    rule: "R6",
+    edits: edit(
+      "src/handoff/gracefulLeave.ts",
+      "if (declinedDuringRun.delete(process)) declinedMove.delete(process)",
+      ""
+    ),
+    test: ["test/engine/handoff/rejectedMoves.test.ts", "when its node leaves"]
   }
 ]

@@ -1,5 +1,5 @@
 // Simulates seeds until one fails, in the copy that this file is part of; prints what it found as one line of JSON.
-//   --seeds 3,17 or --from 1 --count 100     --nodes N  --steps N, or --lives, or --rooms, or --programs
+//   --seeds 3,17 or --from 1 --count 100     --lives, --rooms or --programs selects another workload
 import { parseArgs } from "node:util"
 import { planOf as livesPlanOf } from "../simulation/lives/plan.ts"
 import { play } from "../simulation/lives/play.ts"
@@ -7,6 +7,7 @@ import { simulateProgram } from "../simulation/programs/simulate.ts"
 import { planOf as roomPlanOf } from "../simulation/rooms/plan.ts"
 import { simulate as simulateRoom } from "../simulation/rooms/simulate.ts"
 import { planOf, simulate } from "../simulation/simulate.ts"
+import { SHAPE } from "./mutant.ts"
 import { staleErrorIn } from "./stale.ts"
 
 /** The result: a failing seed with the broken promise, or that none fails. */
@@ -23,13 +24,10 @@ const { values } = parseArgs({
     count: { type: "string", default: "0" },
     lives: { type: "boolean", default: false },
     rooms: { type: "boolean", default: false },
-    programs: { type: "boolean", default: false },
-    nodes: { type: "string", default: "5" },
-    steps: { type: "string", default: "60" }
+    programs: { type: "boolean", default: false }
   }
 })
 
-const shape = { nodes: Number(values.nodes), steps: Number(values.steps) }
 const seeds = values.seeds?.split(",").map(Number) ??
   Array.from({ length: Number(values.count) }, (_, index) => Number(values.from) + index)
 
@@ -47,7 +45,7 @@ process.on("uncaughtException", (error) => {
 const violationsOf = async (seed: number): Promise<ReadonlyArray<string>> => {
   if (values.rooms) return (await simulateRoom(roomPlanOf(seed))).violations
   if (!values.programs) {
-    return (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, shape)))).violations
+    return (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, SHAPE)))).violations
   }
   const { kinds, report } = await simulateProgram(seed, { brief: true })
   // The kinds of a program's violations omit the texts of errors.

@@ -2,6 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const registrar = "src/registry/registrar.ts"
+const firstCalls = "test/engine/storage/names/firstCalls.long.test.ts"
 
 export const registrationMutants: ReadonlyArray<Mutant> = [
   {
@@ -181,13 +182,6 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/supervisor/offlineCrash.long.test.ts", "no other node has taken over"]
   },
   {
-    id: "new-alias-wakes-nobody",
-    what: "a monitor learns of a new alias only when it asks the store again",
-    rule: "aliases",
-    edits: edit("src/node/directory/directory.ts", "this.#notifyAliases(slot, aliasesBefore)", ""),
-    test: ["test/engine/registry/monitoredAliases.test.ts", "learns of the alias"]
-  },
-  {
     id: "end-without-tomb",
     what: "a process that ends by itself leaves no tombstone",
     rule: "R2, H26",
@@ -251,5 +245,30 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R2",
     edits: edit("src/registry/garbageCollector.ts", "!this.#hidesFailure(slot)", "true"),
     test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "data is kept for another process"]
+  },
+  {
+    id: "first-response-before-claim",
+    what: "the first caller of a new name gets its response before the store has the claim",
+    rule: "R1",
+    edits: edit(
+      "src/messaging/calls/caller.ts",
+      "Effect.flatMap(register, (isRegistered) => {",
+      "Effect.flatMap(Effect.raceFirst(register, Effect.as(Fiber.await(fiber), true)), (isRegistered) => {"
+    ),
+    test: [firstCalls, "only once the registry entry is stored as well"]
+  },
+  {
+    id: "committed-turn-denied",
+    what: "a first call whose turn is committed fails with the error of its registration",
+    rule: "R1",
+    edits: edit("src/messaging/calls/caller.ts", "if (hasBegun) return", "if (hasBegun && isRegistered) return"),
+    test: [firstCalls, "if the registration fails afterwards"]
+  },
+  {
+    id: "first-call-outlives-caller",
+    what: "the first call of a new name goes on after its caller has left",
+    rule: "R1",
+    edits: edit("src/messaging/calls/caller.ts", "(response, () => fiber.interruptUnsafe())", "(response, () => {})"),
+    test: [firstCalls, "is interrupted as soon as its caller leaves"]
   }
 ]

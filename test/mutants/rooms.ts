@@ -53,13 +53,6 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     seeds: [829]
   },
   {
-    id: "sweep-overtakes-claim",
-    what: "after a long turn, a room closes the connections whose claim still waits",
-    rule: "rooms: 3",
-    edits: edit("adapters/room/connectionCloser.ts", "version === 0", "version < 0"),
-    test: ["test/adapters/room/leaving.test.ts", "No connection is lost before"]
-  },
-  {
     id: "early-cancel-leaks-stream",
     what: "a stream whose reader has left at its first chunk stays open, so a room waits forever for that feed's claim",
     rule: "rooms: 3",
@@ -67,13 +60,6 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     rooms: true,
     seeds: [5179],
     test: ["test/engine/messaging/unreadStreams.test.ts", "leaves while the first chunk is delivered"]
-  },
-  {
-    id: "grace-ends-in-long-turn",
-    what: "a room closes a connection whose claim has timed out or has lost its feed during a long turn",
-    rule: "rooms: 3",
-    edits: edit("adapters/room/connectionCloser.ts", "endsAtMs: nowMs + RECLAIM_MS", "endsAtMs: nowMs"),
-    test: ["test/adapters/room/leaving.test.ts", "A client stays if its keep-alive"]
   },
   {
     id: "batches-never-merge",

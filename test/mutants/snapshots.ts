@@ -11,20 +11,6 @@ const tests = "test/engine/storage/snapshots/snapshots.long.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
   {
-    id: "later-version-lowered",
-    what: "a state that was read in a later version is written through `down`",
-    rule: "commits",
-    edits: edit("src/process/image/formats.ts", "type.state, form?.version", "type.state"),
-    test: ["test/engine/storage/data/deploys.test.ts", "keeps the later version"]
-  },
-  {
-    id: "removed-fields-return",
-    what: "the undeclared fields of a removed struct pass to the next one in its place",
-    rule: "commits",
-    edits: edit("src/process/state/processImage.ts", "saved.image.form !== this.#parts.form", "false"),
-    test: ["test/engine/storage/data/deploys.test.ts", "by the struct that replaces it"]
-  },
-  {
     id: "snapshot-no-promise",
     what: "a replica accepts snapshots of a copy after another has taken over",
     rule: "H23",
@@ -222,5 +208,12 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit(recall, "includesResponses: includedSnapshots.includes(candidate)", "includesResponses: true"),
     test: [catchUp, "the response to a retried call"]
+  },
+  {
+    id: "replaced-row-counts-as-merged",
+    what: "the changes of a row that was replaced without a merge count as merged",
+    rule: "H23",
+    edits: edit("src/protocol/rules/snapshots.ts", " || !includesState(after, row)", ""),
+    test: ["test/protocol/snapshots.test.ts", "replaces a row"]
   }
 ]

@@ -1,24 +1,46 @@
 // The mutants of `npm run sim:mutants` still apply to the sources, and the tests that catch them exist.
 import { assert, it } from "@effect/vitest"
-import { readdirSync, readFileSync } from "node:fs"
-import { dirname, join } from "node:path"
-import { fileURLToPath } from "node:url"
+import { existsSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+import { root } from "../../scripts/run.ts"
 import { ciPlan } from "../../scripts/test/plans.ts"
 import { mutants } from "../mutants/all.ts"
+import { whyNot } from "../mutants/copy.ts"
+import type { Mutant } from "../mutants/mutant.ts"
 import { testFiles } from "../suites.ts"
 
-it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits, programs, seeds, test }) => {
-  for (const { file, find, replace } of edits) {
-    const text = textOf(file)
-    assert.strictEqual(text.split(find).length - 1, 1, `${file}: ${find}`)
-    // a private name that the class does not have would break the module, and show nothing
-    for (const name of replace.match(/#\w+/g) ?? []) assert.include(text, name, `${file}: ${replace}`)
+const textOf = (file: string): string => readFileSync(join(root, file), "utf8")
+
+const rulesOf = ({ rule }: Mutant): ReadonlyArray<string> => rule.match(/\b[RH]\d+\b/g) ?? []
+
+const isSimulated = ({ programs = false, seeds = [] }: Mutant): boolean => programs || seeds.length > 0
+
+const whyStale = (mutant: Mutant): string | undefined => {
+  const obstacle = whyNot(root, mutant.edits)
+  if (obstacle !== undefined) return obstacle
+  for (const { file, replace } of mutant.edits) {
+    // A private name that the class doesn't have would break the module, and show nothing.
+    const missing = replace.match(/#\w+/g)?.find((name) => !textOf(file).includes(name))
+    if (missing !== undefined) return `${file} has no ${missing}`
   }
-  if (programs === true) return
-  if (test === undefined) return assert.isNotEmpty(seeds ?? [], "a test or a seed that catches it")
-  const [file, title] = test
-  assert.include(withCases(file), title, "a title of the file, or a part of one")
-  assert.notMatch(title, /%[sdifj]|\$\{/, "a placeholder is not in the title of any test that runs")
+  if (mutant.test === undefined) return isSimulated(mutant) ? undefined : "it names no test or seed that catches it"
+  const [file, title] = mutant.test
+  if (!existsSync(join(root, file))) return `there is no ${file}`
+  if (/%[sdifj]|\$\{/.test(title)) return `"${title}" has a placeholder, which no title of a running test has`
+  return textOf(file).includes(title) ? undefined : `${file} has no title with "${title}"`
+}
+
+it("the mutants quote code and titles of tests that exist", () => {
+  const stale = mutants.flatMap((mutant) => {
+    const reason = whyStale(mutant)
+    return reason === undefined ? [] : [`${mutant.id}: ${reason}`]
+  })
+  if (stale.length > 0) assert.fail(`Update these mutants in test/mutants:\n${stale.join("\n")}`)
+})
+
+it("each mutant has a numbered rule, a seed or a program", () => {
+  const others = mutants.filter((mutant) => rulesOf(mutant).length === 0 && !isSimulated(mutant))
+  assert.deepStrictEqual(others.map(({ id }) => id), [])
 })
 
 it("CI runs the seeds that catch mutants", () => {
@@ -31,21 +53,7 @@ it("CI runs the seeds that catch mutants", () => {
 it("each mutant has an id of its own, and names only rules and histories that the protocol has", () => {
   assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
   const page = textOf("docs/internals/protocol.md")
-  const named = new Set(mutants.flatMap(({ rule }) => rule.match(/\b[RH]\d+\b/g) ?? []))
+  const named = new Set(mutants.flatMap(rulesOf))
   assert.isAbove(named.size, 30)
   assert.deepStrictEqual([...named].filter((one) => !page.includes(`### ${one} `) && !page.includes(`| ${one} |`)), [])
 })
-
-const pathOf = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url))
-const textOf = (file: string): string => readFileSync(pathOf(file), "utf8")
-
-const CONFORMANCE = "src/testing/conformance"
-
-/** The text of a test, with that of the cases which it shares with another backend's test. */
-const withCases = (file: string): string => {
-  const cases = [...textOf(file).matchAll(/from "(\.\/\w+Cases\.ts)"/g)].map(([, path]) => join(dirname(file), path!))
-  if (file.startsWith("test/conformance/")) {
-    cases.push(...readdirSync(pathOf(CONFORMANCE)).map((name) => join(CONFORMANCE, name)))
-  }
-  return [file, ...cases].map(textOf).join("\n")
-}
