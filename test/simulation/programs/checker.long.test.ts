@@ -14,7 +14,7 @@ import {
   type Program,
   type Script
 } from "./program.ts"
-import { shrink, testOf } from "./shrink.ts"
+import { lineOf, shrink } from "./shrink.ts"
 import { simulateProgram } from "./simulate.ts"
 
 const textOf = (page: string): string =>
@@ -216,9 +216,10 @@ describe("a failing program", () => {
     expect(shrunk.options).toEqual({})
   })
 
-  it("is printed with its whole program", () => {
-    const [, literal] = /Program = ([^]*)\n {2}expect/.exec(testOf("a title", generate(1)))!
-    expect(JSON.parse(literal!.replace(/(\w+):/g, '"$1":'))).toEqual(generate(1))
+  it("is printed as one line with its title and its whole program", () => {
+    const line = lineOf('a "title"', generate(1))
+    expect(line).toMatch(/^.*,$/)
+    expect(JSON.parse(line.slice(0, -1))).toEqual(['a "title"', generate(1)])
   })
 })
 

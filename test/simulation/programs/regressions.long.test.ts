@@ -1,4 +1,4 @@
-/** Shrunk programs that once broke a rule of the model. `npm run sim -- --programs` prints such tests. */
+/** Edited programs that once broke a rule of the model. Those that stay as they were printed are in `shrunkPrograms.ts`. */
 import { expect, it } from "@effect/vitest"
 import { violationsOf } from "./judge.ts"
 import { play } from "./play.ts"

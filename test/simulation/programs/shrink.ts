@@ -1,5 +1,4 @@
-/** Reduces a failing program to a short one that fails in the same way, and prints that as a test. */
-import { inspect } from "node:util"
+/** Reduces a failing program to a short one that fails in the same way, and prints that as a line of data. */
 import { CALLS, CONTROL_FLOW, isOneOf, type Operation, operationsOf, type Program, type Script } from "./program.ts"
 
 const MAX_RUNS = 600
@@ -79,13 +78,5 @@ export const shrink = async (program: Program, fails: (candidate: Program) => Pr
   return program
 }
 
-/** The source of a test for `regressions.long.test.ts`. */
-export const testOf = (title: string, program: Program): string => {
-  const literal = inspect(program, { depth: null, breakLength: 110, compact: 6 }).replaceAll("'", '"').replaceAll(
-    "\n",
-    "\n  "
-  )
-  return `it(${
-    JSON.stringify(title)
-  }, async () => {\n  const program: Program = ${literal}\n  expect(await violationsOf(program)).toEqual([])\n})`
-}
+/** Returns the line that adds a program to `shrunkPrograms.ts`. */
+export const lineOf = (title: string, program: Program): string => `  ${JSON.stringify([title, program])},`

@@ -5,7 +5,7 @@ import { generate } from "./generate.ts"
 import { traceOf } from "./history.ts"
 import { describeViolation, judge, type Judged, type Judgement } from "./judge.ts"
 import { FAULTS, type Program } from "./program.ts"
-import { shrink, testOf } from "./shrink.ts"
+import { lineOf, shrink } from "./shrink.ts"
 
 export interface ProgramFlags {
   /** Counts only the violations of this rule, or those of this known failure. */
@@ -66,8 +66,8 @@ const reportShrunk = async (
   const shrunk = await shrink(program, async (candidate) => (await judge(candidate)).violations.some(isSame))
   const { history, violations } = await judge(shrunk)
   return [
-    "The shortest program found that fails, as a test for test/simulation/programs/regressions.long.test.ts:",
-    testOf(`keeps the rule ${violation.rule}`, shrunk),
+    "The shortest program found that fails, as a line to add to test/simulation/programs/shrunkPrograms.ts:",
+    lineOf(`keeps the rule ${violation.rule}`, shrunk),
     `  => ${describeViolation(violations.find(isSame)!)}`,
     ...trace
       ? traceOf(history)
