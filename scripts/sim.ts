@@ -1,23 +1,4 @@
-// `npm run sim -- --seeds N --from S`: simulates seeds one after the other, on all cores. It prints what each checker
-// has judged and excused; the last line is `N passed, N failed`. A failure prints its seed, the shortest script that
-// still fails, and how to see it again.
-//   --seeds N   how many (default 100)     --from S   the first (default 1)
-//   --nodes N   nodes of each (default 5)  --steps N  requests of clients in each (default 60)
-//   --jobs N    processes (default 2)      --trace    prints the whole history; for one seed
-//   --only A,B  of the script, only the steps of these numbers; for one seed
-//   --losses    only seeds in which a node with `"eachCall"` processes crashes or leaves
-//   --bank      simulates a bank with stores instead
-//   --lives     simulates names that begin and end all the time instead; it chooses its own nodes, and has 130 steps
-//   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
-//   --evictions simulates deaths and firewalls on a strict backend instead; it chooses its own nodes and steps
-//   --rooms     simulates a room with its web servers and clients instead; it chooses its own nodes and steps
-//   --slow      simulates a slow cluster without a database instead; it chooses its own nodes and steps
-//   --setup S   of the slow cluster: gossip (the default), majority, etcd or postgres
-//   --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
-//   --without A,B  of the bank or the lives, switches these features off (`features` in their plan.ts)
-//   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
-//   --kind K    counts only violations of this kind, the word before their colon
-//   --hashes    writes the traces of the first 20 seeds for the tests, which compare them on every runtime
+// `npm run sim` runs the simulations. `USAGE` lists its flags, and docs/internals/testing.md describes the method.
 import { spawn } from "node:child_process"
 import { writeFileSync } from "node:fs"
 import process from "node:process"
@@ -61,32 +42,70 @@ import { currentRuntimeName, largeHeapFlags } from "./runtimes.ts"
 
 process.env["SWORM_STRICT"] ??= "1"
 
-const { values } = parseArgs({
-  options: {
-    seeds: { type: "string", default: "100" },
-    from: { type: "string", default: "1" },
-    nodes: { type: "string", default: "5" },
-    steps: { type: "string" },
-    jobs: { type: "string", default: "2" },
-    only: { type: "string" },
-    losses: { type: "boolean", default: false },
-    bank: { type: "boolean", default: false },
-    lives: { type: "boolean", default: false },
-    load: { type: "boolean", default: false },
-    evictions: { type: "boolean", default: false },
-    rooms: { type: "boolean", default: false },
-    slow: { type: "boolean", default: false },
-    setup: { type: "string" },
-    programs: { type: "boolean", default: false },
-    without: { type: "string" },
-    brief: { type: "boolean", default: false },
-    kind: { type: "string" },
-    hashes: { type: "boolean", default: false },
-    // set by `runApart`: the last line is a `Part` as JSON
-    job: { type: "boolean", default: false },
-    trace: { type: "boolean", default: false }
+const USAGE = `Usage: npm run sim -- [flags]
+
+Simulates seeds one after the other, and prints what each checker has judged and excused. The last line is
+"N passed, N failed". A failure prints its seed, the shortest script that still fails, and how to see it again.
+
+  --seeds N   how many (default 100)     --from S   the first (default 1)
+  --nodes N   nodes of each (default 5)  --steps N  requests of clients in each (default 60)
+  --jobs N    processes (default 2)      --trace    prints the whole history; for one seed
+  --only A,B  of the script, only the steps of these numbers; for one seed
+  --losses    only seeds in which a node with "eachCall" processes crashes or leaves
+  --bank      simulates a bank with stores instead
+  --lives     simulates names that begin and end all the time instead; it chooses its own nodes, and has 130 steps
+  --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
+  --evictions simulates deaths and firewalls on a strict backend instead; it chooses its own nodes and steps
+  --rooms     simulates a room with its web servers and clients instead; it chooses its own nodes and steps
+  --slow      simulates a slow cluster without a database instead; it chooses its own nodes and steps
+  --setup S   of the slow cluster: gossip (the default), majority, etcd or postgres
+  --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
+  --without A,B  of the bank or the lives, switches these features off ("features" in their plan.ts)
+  --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
+  --kind K    counts only violations of this kind, the word before their colon
+  --hashes    writes the traces of the first 20 seeds for the tests, which compare them on every runtime
+  --help      prints this text`
+
+const OPTIONS = {
+  seeds: { type: "string", default: "100" },
+  from: { type: "string", default: "1" },
+  nodes: { type: "string", default: "5" },
+  steps: { type: "string" },
+  jobs: { type: "string", default: "2" },
+  only: { type: "string" },
+  losses: { type: "boolean", default: false },
+  bank: { type: "boolean", default: false },
+  lives: { type: "boolean", default: false },
+  load: { type: "boolean", default: false },
+  evictions: { type: "boolean", default: false },
+  rooms: { type: "boolean", default: false },
+  slow: { type: "boolean", default: false },
+  setup: { type: "string" },
+  programs: { type: "boolean", default: false },
+  without: { type: "string" },
+  brief: { type: "boolean", default: false },
+  kind: { type: "string" },
+  hashes: { type: "boolean", default: false },
+  // set by `runApart`: the last line is a `Part` as JSON
+  job: { type: "boolean", default: false },
+  trace: { type: "boolean", default: false },
+  help: { type: "boolean", short: "h", default: false }
+} as const
+
+const parseFlags = () => {
+  try {
+    return parseArgs({ options: OPTIONS }).values
+  } catch (error) {
+    console.error(`${(error as Error).message}\nnpm run sim -- --help lists the flags.`)
+    return process.exit(2)
   }
-})
+}
+
+const values = parseFlags()
+if (values.help) {
+  console.log(USAGE)
+  process.exit(0)
+}
 
 const count = (text: string, what: string): number => {
   const number = Number(text)

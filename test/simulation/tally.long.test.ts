@@ -1,7 +1,7 @@
 // Nightly only.
 /** The counts of what the checkers judge and excuse. */
 import { assert, describe, it } from "@effect/vitest"
-import { execFile } from "node:child_process"
+import { execFile, spawnSync } from "node:child_process"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
 import { toolRuntime } from "../../scripts/run.ts"
@@ -67,8 +67,18 @@ describe("the counts of a history", () => {
 
 // the script starts its jobs with Node's arguments
 describe("`npm run sim`", () => {
+  const script = fileURLToPath(new URL("../../scripts/sim.ts", import.meta.url))
+
+  it("lists its flags on request, and rejects an unknown flag without a stack trace", () => {
+    const run = (flag: string) =>
+      spawnSync(toolRuntime().command, toolRuntime().argsFor(script, [flag]), { encoding: "utf8" })
+    const [help, unknown] = [run("--help"), run("--sedes")]
+    assert.deepStrictEqual([help.status, unknown.status], [0, 2])
+    assert.include(help.stdout, "--seeds N")
+    assert.match(unknown.stderr, /--sedes.*\n.*--help lists the flags\.\n$/)
+  }, TIMEOUT_MS)
+
   it("prints the sums of all its jobs before the last line", async () => {
-    const script = fileURLToPath(new URL("../../scripts/sim.ts", import.meta.url))
     const args = [script, "--seeds", "2", "--nodes", "2", "--jobs", "2"]
     const { stdout } = await promisify(execFile)(toolRuntime().command, args)
     const results = [await simulate(planOf(1, { nodes: 2 })), await simulate(planOf(2, { nodes: 2 }))]
