@@ -72,7 +72,7 @@ describe("the page about the code", () => {
 
 describe("the pages about the protocol", () => {
   it("name files that exist", () => {
-    const found = pathsIn(protocol + requests).map((file) =>
+    const found = pathsIn(protocol + requests + read("docs/internals/storage.md")).map((file) =>
       /^(adapters|test|scripts)\//.test(file) ? file : `src/${file}`
     )
     expect(found.length).toBeGreaterThan(50)
