@@ -1,5 +1,15 @@
-// Writes the site's generated pages, builds docs/.vitepress/dist and looks for broken links. `--serve` then serves the result.
-// `--dev` serves the sources instead, and follows changes. `SITE_BASE` sets the site's path on its server.
+/**
+ * This script writes the site's generated pages, builds docs/.vitepress/dist and looks for broken links. `--serve` then
+ * serves the result. `--dev` serves the sources instead, and follows changes.
+ *
+ * Type hovers are the most expensive part of the build, so only the home page and the pages of `mainPath` in
+ * `scripts/manual.ts` have them. The build doesn't report type errors. `npm run check` does, for the examples of all
+ * pages.
+ *
+ * To serve the site under a sub-path, set `SITE_BASE`, as in `SITE_BASE=/sworm/ npm run docs`. VitePress adds that path
+ * to Markdown links. Code that writes its own addresses must add `siteBase` from `scripts/siteBase.ts`.
+ * `npm test -- repository/site` builds the site under a sub-path, and tests it in Chromium.
+ */
 import { join } from "node:path"
 import process from "node:process"
 import { badSiteLinks } from "./links.ts"

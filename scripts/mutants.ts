@@ -1,10 +1,29 @@
-// `npm run sim:mutants`: puts small faults into the protocol, one at a time, in temporary copies of the project, and
-// shows that each is caught: by a simulated history, else by a test. The last line is `N passed, N failed`; passed is
-// caught. docs/internals/testing.md says how.
-//   --list         what there is            --only A,B  these only
-//   --check        only looks for stale identifiers, and runs nothing
-//   --jobs N       at a time (default 2)
-//   --search N     number of seeds that are tried for a mutant that is not caught (default 100)
+/**
+ * `npm run sim:mutants` puts the bugs of test/mutants into temporary copies of the project, one at a time, and shows
+ * that each is caught. The last line is `N passed, N failed`, where "passed" means caught.
+ *
+ *   --list         what there is            --only A,B  these only
+ *   --check        only looks for stale identifiers, and runs nothing
+ *   --jobs N       at a time (default 2)
+ *   --search N     number of seeds that are tried for a mutant that is not caught (default 100)
+ *
+ * The runner takes these steps for each mutant:
+ *
+ * 1. It replaces a string that occurs exactly once in one file. If the string is missing, the mutant is broken, and you
+ *    have to update the mutant.
+ * 2. If the mutant lists seeds, it runs them. With `lives: true` or `rooms: true`, they are seeds of that simulation. A
+ *    seed catches the mutant if a guarantee breaks with the mutant and holds without it.
+ * 3. If no seed catches the mutant, it runs the test that the mutant names. That test must fail with the mutant and
+ *    pass without it.
+ * 4. For a missed mutant, it tries a hundred more seeds (`--search`). If one of them exposes the bug, add that seed to
+ *    the mutant.
+ *
+ * A mutant is also _broken_, and fails the run, if it uses an identifier that the code doesn't have. Its test would
+ * fail because the code throws, and not because the test detects the bug. `--check` finds such mutants. It ignores
+ * ordinary type errors, since a mutant may break a type on purpose (`test/mutants/stale.ts`). Don't hide an identifier
+ * from it with a cast: the runner doesn't count a `ReferenceError` or a similar error as a catch, but the engine
+ * catches many such errors before the runner sees them.
+ */
 import process from "node:process"
 import { parseArgs } from "node:util"
 import { mutants as all } from "../test/mutants/all.ts"

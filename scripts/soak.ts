@@ -1,5 +1,5 @@
 // Runs the tests that take too long for every run: `npm run soak` runs all of them (about eight hours), `npm run soak -- sim
-// quiet` some. Each prints a summary. docs/internals/testing.md says what each checks.
+// quiet` some. Each prints a summary. soak/parts.ts says what each checks.
 import { join } from "node:path"
 import process from "node:process"
 import { root, run, toolRuntime } from "./run.ts"

@@ -1,4 +1,9 @@
-/** Runs one stage of a plan, and shows its output. */
+/**
+ * This module runs one stage of a plan, and shows its output.
+ *
+ * With `--suite ci` and `--suite all`, the simulations run beside the tests at the lowest priority. Each simulation
+ * prints its output when it ends, and its time in the totals includes the wait for a processor.
+ */
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"

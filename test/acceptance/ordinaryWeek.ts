@@ -1,9 +1,14 @@
 /**
  * Judges a cluster as its operator would, through the events of an ordinary week: deploys, scaling, kills, crash loops
- * and an unreachable database. The nodes have the manual's settings, and the quiet hours between the events are left out.
+ * and an unreachable database. The nodes have the manual's settings, and the quiet hours between the events are left
+ * out.
  *
  * Four promises are checked. Every name answers within `ANSWER_WITHIN_MS` of an event, a graceful leave loses no state,
  * a good node becomes ready within `READY_WITHIN_MS`, and a crash loop pauses no `run` or timer for `MAX_PAUSE_MS`.
+ *
+ * The week has two crash loops: one of a container that gets a new id each time, and one of a node that keeps its id.
+ * During the second, no `run` or timer may pause for 30 seconds, and no process may go into quarantine.
+ * `npm test -- --suite long ordinaryWeek` runs the week on each backend, with and without `keepMajority`.
  */
 import { Clock, Effect, Layer, Ref, Schedule, Schema } from "effect"
 import { Rpc } from "effect/rpc"

@@ -1,5 +1,11 @@
 // Nightly only.
-// A node loses etcd in the middle of a move. There are three etcd servers with TLS, no database, and a node on each runtime.
+/**
+ * A node loses etcd in the middle of a move. There are three etcd servers with TLS, no database, and a node on each
+ * runtime.
+ *
+ * The nodes run `"eachCall"` lists. The test cuts the source of a move from etcd while the target is in `init`, and
+ * passes the history to the linearizability checker.
+ */
 import { afterAll, assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { fileURLToPath } from "node:url"

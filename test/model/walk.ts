@@ -4,6 +4,7 @@
  *   node test/model/walk.ts walk --seconds 60 --seed 1 --in moves --without renew,lift
  *   node test/model/walk.ts bfs --depth 7 --in calm
  *
+ * Without `--in`, the walks cover all worlds. `--without` switches rules off, and `bfs` tries every history up to a length.
  * Prints one line of JSON; after a violation also the shortest history found that leads to it.
  */
 import { parseArgs } from "node:util"

@@ -1,21 +1,11 @@
-// Each part of `npm run soak` is documented, and its output is summarized.
-import { readFileSync } from "node:fs"
-import { join } from "node:path"
+// The output of each part of `npm run soak` is summarized.
 import { describe, expect, it } from "vitest"
-import { root } from "../../scripts/run.ts"
-import { parts } from "../../scripts/soak/parts.ts"
 import { resultOf } from "../../scripts/soak/results.ts"
 
-const page = readFileSync(join(root, "docs/internals/testing.md"), "utf8")
 const printed = (...reports: ReadonlyArray<object>): string => reports.map((one) => `${JSON.stringify(one)}\n`).join("")
 const failover = (max: number): string => printed({ runs: 20, goal_ms: 500, ms: { lastAnswered: { max } } })
 
 describe("the soak runner", () => {
-  it("has the parts that the manual lists", () => {
-    const listed = [...page.split("## Soak tests")[1]!.matchAll(/^\| `(.+?)` \|/gm)].map(([, part]) => part)
-    expect(listed).toEqual(Object.keys(parts))
-  })
-
   it.each([
     ["seed 1\n10000 passed, 0 failed\n", "10,000 passed, 0 failed"],
     [failover(358), "20 runs, all within 500 ms"],

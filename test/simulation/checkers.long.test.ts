@@ -1,5 +1,31 @@
 // Nightly only.
-/** Checkers that no current history fails can still fail. */
+/**
+ * These tests show that the checkers of the default workload can fail, and they cover both sides of each excuse.
+ *
+ * `registrations` excuses a request after which two nodes were lost or evicted together, or a node was lost while it
+ * was alone. It doesn't excuse the loss of two nodes with a recovery in between. `outages.ts` defines when nodes are
+ * lost _together_.
+ *
+ * `kept` excuses the loss of a change in these cases:
+ *
+ * - The registration that made the change was unregistered. It is not enough that an earlier registration was deleted,
+ *   or that the same registration still runs after the `unregister`.
+ * - The process doesn't run at the end, which `registrations` judges instead.
+ * - The process has no `"eachCall"` snapshots, and it crashed after the change, or its node crashed or left.
+ * - The holder and every node that it saw were lost together, or the holder was lost while it was alone. A rolling
+ *   restart is no excuse, and neither is the loss of a holder that had a replica, even during a network partition.
+ * - The holder and two more nodes were lost together. The loss of two nodes is no excuse, and neither is the loss of
+ *   three with a recovery in between.
+ * - The holder was evicted, and has returned. The eviction of another node is no excuse.
+ *
+ * `epochs` excuses a lower epoch in these cases:
+ *
+ * - The process was deleted on one side and runs on the other, and the node or the holder was evicted in between. An
+ *   earlier eviction is no excuse, and neither is one for a process that was not deleted.
+ * - The process was deleted on one side and runs on the other, and the node first meets the holder more than `tombAge`
+ *   later.
+ * - An evicted node sees the lower epoch within 2 s of its return, and the epoch doesn't stay lower.
+ */
 import { assert, describe, it } from "@effect/vitest"
 import { SwormError } from "@sworm/sworm"
 import { Ref } from "effect"

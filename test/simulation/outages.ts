@@ -1,6 +1,9 @@
 /**
- * Records which nodes were lost "at once": with no moment between them at which the cluster had recovered, so that each
- * state was on its replicas again.
+ * This module records which nodes were lost together. Nodes count as lost _together_ if the cluster has not recovered
+ * between the losses. The cluster counts as recovered 6 s after the last crash, disconnection, freeze or period of
+ * unreliable delivery, and 2 s after the last node has started or left.
+ *
+ * After a recovery, each state is on its replicas again.
  */
 import { Membership } from "@sworm/sworm"
 import { Simulation } from "@sworm/sworm/testing"

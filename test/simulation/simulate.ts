@@ -1,4 +1,15 @@
-/** Simulates one seed: a phase with faults and requests, then a quiet one, after which all promises must hold. */
+/**
+ * The default workload starts five nodes with three sworms: one is placed by hash, one is sticky and has passive
+ * processes, and one has a quorum. Clients make `--steps` requests during 12 s of faults. Every guarantee must then
+ * hold within 30 s, and keep holding.
+ *
+ * The seed also selects variations: silent connections, links, leases, streams, competing clients without faults, runs
+ * of several minutes, and outages longer than `forgetAfter`. `--losses` runs only the seeds that lose a node with
+ * `"eachCall"` processes. `npm test -- --suite all` runs 260 fixed seeds.
+ *
+ * Processes and clients report what really happened to an _oracle_ (`oracle.ts`), and each file in `checkers` compares
+ * that record with one guarantee. `checkers.long.test.ts` lists the cases that the checkers excuse.
+ */
 import { mix32 } from "../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Simulation } from "@sworm/sworm/testing"

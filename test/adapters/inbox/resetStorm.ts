@@ -1,4 +1,9 @@
-/** A fault storm in which new receivers are reset, or their states are damaged, while their first messages are delivered. */
+/**
+ * This fault storm resets new receivers, or damages their states, while their first messages are delivered during the
+ * faults of `storm.ts`. No message may count both before and after a reset.
+ *
+ *   SWORM_STORM_SEEDS=1-200 npm test -- test/adapters/inbox/resetStorm
+ */
 import { assert } from "@effect/vitest"
 import { Effect, Random, Schedule } from "effect"
 import { decodeRow } from "../../../src/protocol/wire/rows.ts"

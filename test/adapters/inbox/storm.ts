@@ -1,7 +1,11 @@
 /**
- * A fault storm for inboxes and projections. Messages, changes of their times, cancellations and deletions meet kills,
- * pauses, partitions, store faults and a bad deploy, which may also change the projection. Afterwards, each message must
- * have counted once with the right payload, be cancelled, or be the right dead letter, and the table must match the states.
+ * This fault storm tests inboxes and projections. Each seed sends, retries, reschedules and cancels messages, and
+ * changes and deletes processes, during six random faults (kills, pauses, network partitions and store faults) and a
+ * bad deploy. In half of the seeds, the deploy and its rollback also change the projection's version. Each message must
+ * count once with the right payload, be cancelled, or be the right dead letter. The projection's table must match the
+ * states, even after the writes of killed nodes arrive late.
+ *
+ *   SWORM_STORM_SEEDS=1-200 npm test -- test/adapters/inbox/storm
  */
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Random, Schedule, Schema, Stream } from "effect"

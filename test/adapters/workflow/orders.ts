@@ -1,4 +1,20 @@
-/** Orders that use all kinds of steps, and the judge of their histories: for the simulation, and for real processes. */
+/**
+ * The test workflow is an order with activities, compensations, a child with a durable clock, a queue and a signal. An
+ * order is shipped, rejected or interrupted. The tests check these properties:
+ *
+ * - Each order finishes without a further call, and is listed as finished.
+ * - Every step that has begun is compensated, unless the order is shipped.
+ * - No step has two results, and no step begins after its successor.
+ *
+ * The only excused case is a step that begins within 100 ms after its node has resumed from a freeze. A node can't
+ * detect that it was frozen after the store had responded.
+ *
+ * `faults.long.test.ts` kills the node at each write, makes the store unavailable, and runs six orders per seed under
+ * all faults except wrong clocks. `killed.real.test.ts` tests kills, a network partition and a locked store on real
+ * nodes.
+ *
+ *   SWORM_WORKFLOW_SEEDS=1000-1499 npm test -- test/adapters/workflow/faults -t storm
+ */
 import { Cause, Effect, type Exit, Layer, Option, Schema } from "effect"
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"
 

@@ -1,7 +1,20 @@
 /**
- * A run of the bank on three operating-system processes. Clients make deposits and transfers, set timers and close accounts
- * under faults. Then nobody calls: timers have to fire and sends have to be settled by themselves. Then all accounts are
- * audited, and again after all nodes were killed.
+ * Three nodes on Deno, Bun and Node run accounts with durable names and `"eachCall"`, without `resolveConflict`. For
+ * ten minutes, up to 25 orders arrive each second: deposits with idempotency keys, timers, transfers, retries, and
+ * orders to open and close accounts. The transfers are generated as in the simulated bank (`test/simulation/bank`).
+ *
+ * The seed determines the faults, which overlap. Nodes are killed, frozen for up to 12 s, disconnected for up to 24 s,
+ * restarted in turn, and killed all together. The database is locked, down or frozen for a minute, or killed.
+ * Afterwards, no client calls for at least 80 s, and until the stores have no pending sends, so timers must fire and
+ * sends must settle by themselves. The accounts are then audited, and audited again after all nodes were killed.
+ *
+ * Each account also keeps its amounts in a collection, which must add up to the balance at every seventh deposit and in
+ * each audit. Every second start of a node uses `groupCommit`.
+ *
+ * The judge (`judge.ts`) compares the clients' log with the audits, and defines the violations and the counts of the
+ * summary. It also fails a run in which too little has happened.
+ *
+ * The journals are in `.reports/bank`. `soak.ts` runs one setup with any seed.
  */
 import { Effect } from "effect"
 import { diceOf } from "../../linearizability/support.ts"

@@ -1,4 +1,11 @@
-/** Judges and counts the transfers of a run, by the checkers of the simulation. */
+/**
+ * For transfers, the judge runs the checkers of the simulated bank, with the same two excuses. Their ledger is built
+ * from _facts_, which each node appends to the run's journal when it sends, handles or stores a transfer. Two checks
+ * are weaker than in the simulation:
+ *
+ * - A write without a response counts as stored from the moment that it began.
+ * - `settled` reads the snapshot store and the name store, but not the claims in the PostgreSQL backend.
+ */
 import type { Ledger } from "../../simulation/bank/ledger.ts"
 import { TILLS } from "../../simulation/bank/payments.ts"
 import { outcomesOf, transferCheckers } from "../../simulation/bank/transferCheckers.ts"

@@ -1,6 +1,22 @@
 /**
- * Runs six nodes on PostgreSQL under a steady load, with deploys and kills in turn. Afterwards, nobody calls until all
- * carts, their inboxes and all executions have been deleted, and then the ledgers and their projection are recounted.
+ * Six nodes use `Setup` on one PostgreSQL server. Deno, Bun and Node each have one node that is replaced, and one
+ * _steady_ node that is never restarted. Every ten minutes, there is either a rolling deploy of the three replaceable
+ * nodes, or a kill of one of them. Without a current Node, Deno runs the test and one more replaceable node, and there
+ * are two steady nodes.
+ *
+ * Clients offer about 500 operations a minute, and retry with idempotency keys. The operations use calls, sends,
+ * timers, inboxes, workflows, rooms and Yjs documents, and two projections write to SQL tables. The names keep
+ * changing, but the live data stays the same size.
+ *
+ * Each minute, the test measures the steady nodes after a garbage collection, and all tables. The steady nodes differ
+ * from the others in two ways, because two kinds of bounded growth look like a leak:
+ *
+ * - They run without JIT compilers, which keep adding machine code.
+ * - Five of their histories and caches are smaller (`smallBuffers.ts`). At their usual sizes, these buffers would take
+ *   an hour or more to fill.
+ *
+ * Afterwards, nobody calls until all carts, their inboxes and all executions have been deleted, and then the ledgers
+ * and their projection are recounted. `judge.ts` says what must hold, and `soak.ts` says how to run the test.
  */
 import { Effect } from "effect"
 import { diceOf } from "../../linearizability/support.ts"

@@ -1,6 +1,14 @@
 /**
- * Judges a finished endurance run. The first third of a run is its warm-up. A measurement has _levelled off_ if the last
- * third exceeds the second third by no more than a margin. Each of those thirds has one deploy and one kill.
+ * Judges a finished endurance run. The first third of a run is its warm-up. A measurement has _levelled off_ if the
+ * last third exceeds the second third by no more than a margin. Each of those thirds has one deploy and one kill.
+ *
+ * Each operation must take effect exactly once, and a cancelled message never. At the end, only the permanent processes
+ * may exist, and the projections must match their states. Heaps, connections and tables must level off.
+ *
+ * Three tables can't level off in an hour, because a deleted process leaves rows for seven days
+ * (docs/process-reference.md#what-remains-after-deletion), including a projection's tombstone. The judge counts these
+ * rows and the sweeper's future tasks separately, and limits their number and size for each process. The run doesn't
+ * see their removal.
  */
 import type { RuntimeName } from "../../../scripts/runtimes.ts"
 import { OFFERED, PERMANENT } from "./plan.ts"

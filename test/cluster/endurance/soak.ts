@@ -1,5 +1,18 @@
-// Runs the endurance test and judges it, or judges the record of an earlier run. The last line is one JSON object.
-//   node test/cluster/endurance/soak.ts [--minutes 60 | --judge FILE]
+/**
+ * This script runs the endurance test and judges it, or judges the record of an earlier run. The last line is one JSON
+ * object.
+ *
+ *   node test/cluster/endurance/soak.ts [--minutes 60]
+ *   node test/cluster/endurance/soak.ts --judge .reports/endurance/60-minutes.json
+ *
+ * Use an otherwise idle machine. If other programs stall the nodes, their heaps can grow by more than the margin.
+ *
+ * The journal and the record of a run are in `.reports/endurance`. A run of less than 54 minutes has the same six
+ * faults, but its growth is not judged. On `SIGUSR2`, a node writes a heap snapshot into that folder. A snapshot also
+ * frees about 1 MB on Node, so compare only samples from before it, or from after it.
+ *
+ * A run lasts until each kind of fault has happened, even if that takes longer than `--minutes`.
+ */
 import { Cause, Effect, Exit } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"

@@ -1,4 +1,10 @@
-/** Writes a project from the code blocks of docs/frameworks.md, as a reader of that page would. */
+/**
+ * Writes a project from the code blocks of docs/frameworks.md, as a reader of that page would.
+ *
+ * `npm test -- package/frameworks` runs the code of the page on frameworks (docs/frameworks.md) in Chromium, with a
+ * package that is built from your last commit. The test installs the frameworks in a temporary folder, with the
+ * versions in this file.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { textOf } from "../../../scripts/manual.ts"

@@ -1,4 +1,16 @@
-/** What a bank promises. Each checker compares the ledger of one account with its audits. */
+/**
+ * Each checker of the bank compares the ledger of one account with its audits. The checkers require the following:
+ *
+ * - After the faults, each account responds. A closed account stays closed.
+ * - No acknowledged deposit is lost, and no deposit is made twice.
+ * - A timer exists only if the turn that set it has committed. Each of its turns then commits once, without a call. A
+ *   quarantined account gets 5 more minutes for that.
+ * - A client sees only changes that are stored and that stay, and a view never goes back.
+ *
+ * No fault excuses a violation. An account may be missing only if a client has tried to close it, or if none of its
+ * operations was acknowledged. If a node has left during a network partition and doesn't return, the first audit waits
+ * for the end of the minute in which reads may be stale.
+ */
 import type { Judge } from "../tally.ts"
 import { type Books, subjectOf, subjects, timeOf, turnsOf, withSubject } from "./entries.ts"
 import type { AccountRecord, Audit, Ledger, Showing } from "./ledger.ts"

@@ -1,4 +1,39 @@
-/** The script of a bank's seed: what its clients do, which faults happen, and how its nodes are set up. */
+/**
+ * The script of a bank's seed: what its clients do, which faults happen, and how its nodes are set up.
+ *
+ * `--without` turns features off, and keeps the rest of each script. The features add the following, and
+ * `safes/plan.ts` lists those of the safes:
+ *
+ * - `timers`: all timers.
+ * - `repeated`: repeated timers.
+ * - `distant`: timers that are due so late that their account leaves memory.
+ * - `slow`: handlers that wait after they have changed the state.
+ * - `impatience`: clients that stop waiting for slow handlers, and retry.
+ * - `deaths`: handlers that die after they have changed the state.
+ * - `giveups`: handlers that die so often that they exceed the restart limit.
+ * - `closes`: `stop` and `unregister`.
+ * - `views`: followed views.
+ * - `reads`: messages that only read.
+ * - `transfers`: all stored sends.
+ * - `tills`: the sends with args, which start their receiver.
+ * - `rivals`: a network partition in which all nodes open the same account concurrently.
+ * - `sleep`: an `idleTimeout`.
+ * - `merges`: a `resolveConflict` that keeps the entries of both instances.
+ * - `strict`, `gossip`: that backend; without it, all seeds use the other backend.
+ * - `option`: `sleepingNames`.
+ * - `switch`: a change of the backend between the audits.
+ * - `crash`: the loss of one node.
+ * - `blackout`: the loss of all nodes, including the loss between the audits.
+ * - `leave`: a node that leaves.
+ * - `roll`: a rolling restart.
+ * - `hold`: a frozen node.
+ * - `cut`: a link that fails in one direction.
+ * - `part`: a network partition.
+ * - `weather`: delayed, lost and duplicated frames.
+ * - `store`: stores that are slow, fail, are unavailable or lose their responses, for one node or all.
+ * - `transactions`, `groupCommit`, `statements`: the fields of `Setup` with these names.
+ * - `streams`: streams that change accounts.
+ */
 import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"

@@ -1,6 +1,27 @@
 /**
- * Simulates a bank's seed: faults and requests; then a quiet time without calls, in which timers have to fire and
- * sends have to be settled; then audits, before and after the loss of all nodes, and after all deposits were repeated.
+ * The bank tests stored data. Six accounts have durable names and `"eachCall"` snapshots in simulated stores, on gossip
+ * or on a strict backend (as with PostgreSQL and etcd). A run has three phases:
+ *
+ * 1. During 14 s of faults, clients make and retry deposits with idempotency keys, order transfers, set timers, follow
+ *    views, read streams that change accounts, and close accounts.
+ * 2. No client calls for at least 30 s, so timers must fire and sends must settle without a call to wake their
+ *    processes.
+ * 3. The accounts are audited from every node, again after all nodes were killed, and again after all deposits were
+ *    retried.
+ *
+ * `checkers.ts` and `transferCheckers.ts` say what must hold, and `safes/safes.ts` describes the other processes of a
+ * run. To narrow down a failure, turn off the features that `plan.ts` lists.
+ *
+ *   # lists failures by kind
+ *   npm run sim -- --bank --seeds 150 --nodes 3 --brief
+ *   # shortens the script for one kind of violation
+ *   npm run sim -- --bank --from 47 --seeds 1 --kind lost
+ *   # switches features off, and keeps the rest of each script
+ *   npm run sim -- --bank --seeds 150 --without timers,deaths
+ *
+ * In a trace, `<deposit7/12@4100>` is deposit 7, written by the twelfth handler run at 4,100 ms. A transfer is
+ * identified by the number of the run that debited it, so `<credited12/…>` and `<returned12/…>` belong to
+ * `<sent100003/12@4100>`.
  */
 import { Effect } from "effect"
 import { Simulation } from "@sworm/sworm/testing"

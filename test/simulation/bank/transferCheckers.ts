@@ -1,4 +1,17 @@
-/** The checkers of a bank's transfers. Each checker compares the last books of all accounts and tills with each other. */
+/**
+ * Accounts without a `resolveConflict` make _transfers_ with `self.send`. Transfers go to other accounts, to closed and
+ * missing accounts, and to two _tills_, which are processes that a transfer starts and may stop. Some receivers fail,
+ * die, or forward the money. These checkers require that each transfer is stored before it is delivered, and is then
+ * either handled once and in order, or returned once for a true reason. The books must add up to zero, and 180 s after
+ * the faults or a quarantine, the stores must have no pending send, sender on record or mark `hasSends`.
+ *
+ * In two cases, a transfer may be neither handled nor refunded, and is left out of the sum:
+ *
+ * - The transfer was returned as `OutcomeUnknown` from an account that a client has tried to close.
+ * - A client has tried to close the sender, and a node has reported `SendsDropped`.
+ *
+ * Each checker compares the last books of all accounts and tills with each other.
+ */
 import type { Judge } from "../tally.ts"
 import { type Books, runOf, subjectOf, subjects, timeOf, withSubject } from "./entries.ts"
 import type { Ledger, Transfer } from "./ledger.ts"

@@ -1,4 +1,7 @@
-/** H22: a process handles the casts of each node in the order in which they were sent, and none twice. */
+/**
+ * H22: as long as a process keeps its state, it handles the casts of each node in the order in which they were sent,
+ * and none twice.
+ */
 import type { Oracle } from "../oracle.ts"
 import type { Checker } from "./checker.ts"
 

@@ -1,4 +1,4 @@
-/** A leaving node ends within its time limit, and leaves nothing behind. */
+/** A leaving node ends within its timeout, and leaves no process, timer or task behind. */
 import type { Node } from "../nodes.ts"
 import type { Oracle } from "../oracle.ts"
 import type { Checker } from "./checker.ts"

@@ -1,4 +1,7 @@
-/** Every request of a client ends within its time limit, with a documented result. */
+/**
+ * Each request of a client ends with a typed result, and within its timeout, which counts from the end of a starting
+ * node's wait for silent peers.
+ */
 import { CALL_MS } from "../client.ts"
 import type { Asked } from "../oracle.ts"
 import type { Checker } from "./checker.ts"

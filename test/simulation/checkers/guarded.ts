@@ -1,4 +1,7 @@
-/** With a quorum, no copy handles a message after a later one has. */
+/**
+ * With a quorum, no instance begins to handle a message once a later instance has begun one. Epochs order the
+ * instances, unless a whole quorum was lost in between.
+ */
 import { quorumOf } from "../nodes.ts"
 import type { Oracle, Tick } from "../oracle.ts"
 import type { Checker } from "./checker.ts"

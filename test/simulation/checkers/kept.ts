@@ -1,6 +1,7 @@
 /**
- * Acknowledged changes survive if states are merged, unless the name has ended, or their holder crashed or left. With
- * `"eachCall"` they survive that, too, unless the holder and all its replicas are lost at once, or the holder is evicted.
+ * If `resolveConflict` merges states, every acknowledged change is in the final state, unless its holder crashed or
+ * left, or the process was deleted. With `"eachCall"`, the change also survives the loss of up to two nodes together,
+ * under any network faults, unless the holder and all its replicas are lost together, or the holder is evicted.
  */
 import { REPLICAS } from "../nodes.ts"
 import { type Acknowledged, type Departure, isUnknown, type Oracle, type State } from "../oracle.ts"

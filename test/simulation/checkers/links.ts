@@ -1,4 +1,7 @@
-/** When a process crashes or loses its node, dependent linked processes restart once, and no others. */
+/**
+ * When a process crashes or loses its node, the linked processes that depend on it restart, at most once per failure,
+ * and no others do.
+ */
 import { type Asked, type Copy, isUnknown, type Oracle } from "../oracle.ts"
 import type { Checker } from "./checker.ts"
 

@@ -1,4 +1,7 @@
-/** Acknowledged registrations run somewhere once the cluster is quiet, and unregistered names never run again. */
+/**
+ * Once the cluster has settled, acknowledged registrations run, and acknowledged deletions are final, unless all nodes
+ * that knew of them were lost.
+ */
 import { Effect, Option } from "effect"
 import { expected, others } from "../expected.ts"
 import { type Node, quorumOf, sworm } from "../nodes.ts"

@@ -1,4 +1,4 @@
-/** All nodes see the same members, holders and groups once the cluster is quiet. */
+/** Once the cluster has settled, all nodes see the same members, holders, epochs and groups. */
 import { Membership } from "@sworm/sworm"
 import { Effect } from "effect"
 import { type Node, sworm } from "../nodes.ts"

@@ -1,4 +1,7 @@
-/** Of two copies that meet after a split, the one survives that is first in the documented order. */
+/**
+ * When two instances meet after a network partition, the one with the higher epoch stays. If the epochs are equal and
+ * one instance was registered well before the other, the earlier one stays.
+ */
 import type { Oracle, Settled } from "../oracle.ts"
 import type { Checker } from "./checker.ts"
 

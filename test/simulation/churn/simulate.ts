@@ -1,6 +1,8 @@
 /**
- * Clients create and delete their names without a pause, while the nodes of a strict backend are replaced. Each answer
- * must fit a sequential model, and each client must keep making progress.
+ * Eight clients create and delete their names without a pause, while the nodes of a strict backend are killed or shut
+ * down, and replaced. Each response must fit the sequential model of the upgrade tests, and each client must keep
+ * making progress. `npm test -- simulation/churn` runs 100 seeds. The model is stricter than the manual, which allows
+ * `NameTaken` while an expired or stopped process is still being deleted. Other seeds can fail for that reason.
  */
 import { Process, Sworm } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"

@@ -1,4 +1,12 @@
-/** The promises of early eviction. */
+/**
+ * The checkers of early eviction require that no two nodes run a process at the same time, that no living node is
+ * evicted, and that each acknowledged write is stored once. A stall of up to 4 s must restart nothing, and a failover
+ * must follow within 1 s of the evidence of a death. Two cases are excused:
+ *
+ * - Instances may overlap if a node is suspended beyond its lease or after its last frame.
+ * - With `evictOnSuspicion`, a living node may be evicted if a firewall rejects connections to it while the node stalls
+ *   or its store has a fault. Instances may then overlap, too.
+ */
 import type { Verdict } from "../tally.ts"
 import { type Cluster, type Holding, LEASE_MS, type Run } from "./cluster.ts"
 import { SLOW_EXIT_MS } from "./faults.ts"

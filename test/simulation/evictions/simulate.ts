@@ -1,4 +1,13 @@
-/** Plays a plan: its faults during steady writes, then the audit and the checkers. */
+/**
+ * This workload runs up to three nodes on a strict backend, with and without `evictOnSuspicion`. Some nodes share a
+ * kernel. Each run has eight faults during steady writes, drawn from kills and exits with restarts, lost or late final
+ * frames, prevented exits, one-way link failures, connection resets, rejecting firewalls, stalls, and store failures.
+ * The first fault is the only one for five seconds, so that the checkers can judge its cost.
+ *
+ * The proofs that a node has died are simulated, so this workload doesn't test the proofs of the WebSocket transport.
+ *
+ *   npm run sim -- --evictions --seeds 2000 --brief
+ */
 import { Effect } from "effect"
 import type { Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"

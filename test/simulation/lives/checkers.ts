@@ -1,4 +1,25 @@
-/** All checkers of lives, with the code of those that judge one answer at a time. */
+/**
+ * This module lists all checkers of lives, and has the code of those that judge one response at a time.
+ *
+ * The checkers see only what clients and handlers have seen. `order` searches for a sequence of all requests that is
+ * consistent with their times and with a sequential model (`model.ts`). `demands.ts` defines what each response
+ * guarantees.
+ *
+ * The other checkers require that a life inherits nothing from another life, that collections and indexes match the
+ * states, that acknowledged sends arrive once, and that an adopted name reaches only its current socket. An inherited
+ * lease shows as `lost`.
+ *
+ * The checkers allow the following:
+ *
+ * - A request with an unknown outcome may take effect at any later time. However, `stop` deletes only the state that it
+ *   has seen, and `unregister` can't end a life that was requested after `unregister` had returned.
+ * - During faults, a read may return any earlier state. A renewal during faults is not required to hold on gossip, or
+ *   if the renewal took two seconds.
+ * - A request may be interrupted while its own node leaves.
+ * - A lease that nobody renews doesn't have to expire.
+ * - `NameTaken` is not judged for a process with sends, because its deletion waits for the sends.
+ * - `reset` may drop a send, and so may `unregister` on gossip after a fault.
+ */
 import { about, type Call, callsOf, type Finding, type History, isOk, isRefused } from "./history.ts"
 import { checkChores } from "./chores.ts"
 import { checkOrder } from "./order.ts"

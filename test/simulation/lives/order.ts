@@ -1,4 +1,18 @@
-/** Checks that the history of one name has an order that fits the model, and names the gravest promise that it breaks. */
+/**
+ * This checker searches the history of one name for an order that fits the model. If there is none, it reports the
+ * gravest of these kinds of violation:
+ *
+ * - `lost`: a life or an acknowledged value is gone.
+ * - `undone`: an acknowledged deletion or reset was undone.
+ * - `forked`: no valid order of the changes exists, for another reason.
+ * - `denied`: a name that exists got `NotRegistered`.
+ * - `dirty`: a read shows a state that never existed.
+ * - `expired`: a lease has ended although it was renewed in time.
+ * - `stale`: before the first fault or in the audit, a read, a renewal or a `NameTaken` is out of date.
+ * - `phantom`: `whereisOrRegister` or `ensureAll` has returned a process after its deletion.
+ * - `cut phantom`: the same has happened after a fault.
+ * - `undecided`: the search was abandoned, which also fails the seed.
+ */
 import { type Demand, demandsOf, type Possible, possiblesOf, type Promised, promises } from "./demands.ts"
 import type { Finding, History } from "./history.ts"
 import { search, type SearchOptions, type Verdict } from "./search.ts"

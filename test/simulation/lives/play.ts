@@ -1,4 +1,23 @@
-/** Plays a plan: its script, the calm, the audit, and then the checkers. */
+/**
+ * This workload continually registers and deletes two durable processes. A life (docs/internals/storage.md#lives) ends
+ * through `unregister`, `stop` in a handler or in `run`, an expired lease, or the crash of a temporary process. Each
+ * process holds a list, and can have aliases, groups, metadata, timers, sends and a collection.
+ *
+ * In some runs, a device also adopts a name for each of its sockets. To include adoptions with `replace`, pass
+ * `--from 30000`. A run uses a strict backend with the timings of `Setup` on PostgreSQL, gossip, or a single node.
+ *
+ * In addition to random faults, targeted outages hit the node of a process that is about to be deleted. After the
+ * faults, an audit renews and calls each name from every node, kills all nodes, and registers the names again.
+ *
+ * `checkers.ts` says what must hold. `npm test -- --suite all` runs 120 fixed seeds.
+ *
+ *   npm run sim -- --lives --seeds 500 --brief
+ *   npm run sim -- --lives --from 47 --seeds 1 --kind lost --without reset,adopt
+ *
+ * In a history, the line `5100..5103 a: append x 2 -> life 1 [1,2]` describes request 2 from node a, with the times of
+ * its start and its response. `life 1` means that request 1 registered the responding process. To keep a failure as a
+ * test, copy its setup and its shortest script to `play.test.ts`.
+ */
 import process from "node:process"
 import type { Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"

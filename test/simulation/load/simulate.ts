@@ -1,4 +1,20 @@
-/** Simulates a seed with load: a light load throughout, one trouble, a time to recover, and an audit. */
+/**
+ * In this workload, `init` and handlers consume processor time, and handlers may do so before or after a wait. Stores
+ * have latency. Clients arrive at their own rate, and retry a failed call three times. Each run uses either gossip with
+ * a store or a strict backend, and has one kind of trouble:
+ *
+ * - The load is two or three times the capacity of the cluster, of one process, or of the store in requests or bytes.
+ * - A node is killed while starts are expensive, or during an overload.
+ * - One node or all nodes stall.
+ * - The stores are slow.
+ * - A call, a timer or a send kills its node.
+ *
+ * A run has a light load throughout, and ends with a time to recover and an audit. Any 24 consecutive seeds cover every
+ * kind on both backends. The checkers verify the guarantees under load (docs/operate.md#overload-and-backpressure). For
+ * example, an overloaded cluster must serve 80% of its capacity, and calls must be fast again 5 s after the trouble.
+ *
+ *   npm run sim -- --load --seeds 1000
+ */
 import { Effect, Schedule } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
 import { estimateBytes } from "../../../src/protocol/wire/estimateBytes.ts"

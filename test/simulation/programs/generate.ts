@@ -1,6 +1,23 @@
 /**
- * Makes a program from a seed. Each seed enables a random subset of the operations and options, so that rare combinations are
- * frequent within some seeds (Groce et al., "Swarm Testing", 2012). Faults are operations, too, so they strike inside handlers.
+ * Makes a program from a seed. Each seed enables a random subset of the operations and options, so that rare
+ * combinations are frequent within some seeds (Groce et al., "Swarm Testing", 2012).
+ *
+ * A program combines five dimensions: the _action_, such as a send or a deletion; its _place_, such as a handler, a
+ * timer or a hook; its _duration_, which may be just below or above a timeout; the _options_; and the _setup_, which is
+ * durable or not, on either kind of backend. Faults range from moves and deploys to kills, network partitions, lost
+ * writes and full memory.
+ *
+ * A program has two faults at most. A fault is an operation, so it can strike in the middle of a handler. Most pairs of
+ * faults overlap (`faultPlans.ts`): for example, a node leaves during an outage, or all nodes die in the `stop` hook of
+ * a move. In a deploy, the new nodes start first.
+ *
+ * Most seeds have a _theme_ (`themes.ts`), which makes related operations and faults frequent, such as sends and
+ * deletions. Some situations need more coincidences than even these scripts reach, such as a shutdown during a wake.
+ * For 8% of the seeds, one of the outlines in `scenarios.ts` therefore takes the place of the random scripts.
+ *
+ * Old `Ref`s and full memory occur only in the _rare themes_, which 6% of the remaining seeds have. If the only node of
+ * a program becomes full, that node also hosts a _crowd_ (`crowd.ts`): more sleeping processes with timers than a full
+ * node may wake. The node must keep that limit, and fire all of these timers once it has room again.
  */
 import type { Process } from "@sworm/sworm"
 import { Dice } from "./dice.ts"

@@ -1,6 +1,10 @@
 /**
- * Runs a program in virtual time. Once its clients and faults have ended, the cluster must settle. Then the final calls collect the
- * evidence for the model, after a kill of all nodes if the setup promises to survive that. At last all names are unregistered.
+ * This module runs a program in virtual time, and collects the evidence for the model.
+ *
+ * Once the program is quiet, the run waits for liveness: leases expire, idle processes sleep, each process reaches its
+ * home, and all nodes, monitors, watches and followers agree. If the setup stores each turn, it then kills and restarts
+ * all nodes. Every name must respond. At last all names are unregistered, and no name, process or group may be left.
+ * The checker doesn't look into the store for leftover entries.
  */
 import { Cause, Effect, Exit, Stream } from "effect"
 import { Cluster } from "./cluster.ts"

@@ -1,4 +1,14 @@
-/** Compares a history with the four guarantees of rooms, and with the rules for logins. Each violation begins with its kind. */
+/**
+ * Compares a history with the four guarantees of rooms, and with the rules for logins. Each violation begins with its
+ * kind.
+ *
+ * A failing check of a login may end a room or a view only before its first value, because the pages have a
+ * `connectTimeout` of an hour.
+ *
+ * A connection may be `"Lost"` only if its page had no stream for all of `grace`, or if a fault of the page, the
+ * network, a clock, the store or a check of logins was recent when that period began. A change of the login counts as a
+ * fault of the page. Moves, crashes, kills and deploys excuse nothing by themselves.
+ */
 import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
 import { type Change, type History, type PageRecord, type Period, visitOf } from "./history.ts"
 import type { Setup } from "./plan.ts"

@@ -1,4 +1,26 @@
-/** Plays a plan: its script, the calm, the departure of all pages, and then the checkers. */
+/**
+ * This workload checks the four guarantees of rooms, and the rules for logins (docs/logins.md). One room runs on two or
+ * three nodes: on gossip for odd seeds, and on a strict backend for even seeds. Each node serves the routes of
+ * `Web.layer`. Up to four _pages_ at a time run the client of `Remote.connect`, each on a machine of its own. Only
+ * their WebSockets and their `fetch` are simulated, and each socket or request goes to a random node.
+ *
+ * In one seed of three, every page behaves as a script does, and sends a token over a WebSocket. In the other seeds,
+ * three of the four pages behave as in a browser: they use a WebSocket that keeps the cookie of its handshake, or the
+ * shared HTTP stream with a cookie or a token. Only those seeds have views, `Remote.reconnect` and failing checks. The
+ * stores of `Remote.client` and the automatic fallback to HTTP are not part of this simulation, so
+ * `test/adapters/web/page` tests them.
+ *
+ * A script combines faults of the cluster and of sockets with failing turns, kicks, forged presence, reloads, and
+ * logins that are renewed, revoked or can't be checked (`plan.ts`).
+ *
+ * Each change of the room emits its own number, and makes that number the state. The last stored state therefore
+ * identifies all committed changes. After the faults, each open page must get all events and all presence. Finally the
+ * pages leave, or die together with all nodes, and every connection must close.
+ *
+ * CI runs 50 seeds, and `npm test -- --suite all` runs 400.
+ *
+ *   npm run sim -- --rooms --seeds 2000 --brief
+ */
 import { Effect, Exit } from "effect"
 import process from "node:process"
 import { Handoff } from "@sworm/sworm"

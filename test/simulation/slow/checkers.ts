@@ -1,4 +1,23 @@
-/** The guarantees of a slow cluster. Each checker compares the history of one list with one guarantee. */
+/**
+ * Each checker of the slow cluster compares the history of one list with one guarantee. The checkers see only
+ * responses, the code of the lists, and what Sworm reports:
+ *
+ * - `lost`: each acknowledged value is in the final list.
+ * - `doubled`: no list has a value twice.
+ * - `stale`: each response continues all responses that had arrived before its call began.
+ * - `twice`: no instance serves after its successor, no executions of `run` overlap, and Sworm merges no second
+ *   instance of a list without snapshots.
+ * - `restarted`: a list that has acknowledged a value never starts from its args again.
+ * - `epochs`: on a strict backend, no lower epoch serves after a higher one.
+ * - `down`: after the faults, each list responds.
+ *
+ * A seed also fails as `stuck` if a node doesn't finish its join or its shutdown. The checkers excuse four cases:
+ *
+ * - A list without snapshots loses its values when its node is killed, or is cut from its store for more than 3 s.
+ * - A list was registered while its previous registrar had been silent for 3 s.
+ * - An execution of `run` overlaps the next one, because its node was stalled when its lease ended.
+ * - Gossip has declared a living node dead after all, so the rest of the history is a network partition.
+ */
 import { Tally } from "../tally.ts"
 import type { Execution, History, ListHistory, Period, Response } from "./history.ts"
 

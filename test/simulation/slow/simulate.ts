@@ -1,4 +1,24 @@
-/** Plays a plan: its changes and faults during steady calls, then the audit and the checkers. */
+/**
+ * This workload looks for places where a node takes silence for a response. Its nodes have the timings of `Setup`, no
+ * database and no `resolveConflict`, so nothing repairs a loss before a checker sees it. The setup `majority` is gossip
+ * with `keepMajority`.
+ *
+ * Clients append to lists and read them. About 25 lists have `"eachCall"` snapshots. Some seeds add almost a thousand
+ * lists without snapshots, so that a new node has a backlog to merge. `init` and handlers take processor time, and a
+ * new node may be throttled.
+ *
+ * Nodes join, leave and restart, and one node at a time is killed. Nodes also stall for up to 3 s, which is too short
+ * for a death. Further faults are _aimed_, which means that they wait for a step of a move or of a join (`plan.ts`). An
+ * aimed fault stalls or kills a node, resets or cuts its connections, or cuts it from the store of a strict backend for
+ * up to 16 s. On gossip, the cuts of a suspected node end before that node is declared dead.
+ *
+ * `checkers.ts` says what must hold. A failing seed prints its faults together with Sworm's log, and `knownFailures.ts`
+ * says when you can accept a failure.
+ *
+ * `npm test` runs two seeds, and `npm test -- --suite all` runs 100 seeds of each setup.
+ *
+ *   npm run sim -- --slow --setup gossip --seeds 300 --brief   # or majority, etcd, postgres
+ */
 import { Simulation } from "@sworm/sworm/testing"
 import { kindOf } from "../report.ts"
 import type { Result } from "../simulate.ts"

@@ -1,4 +1,17 @@
-/** Runs the tree of a seed on a simulated cluster, and compares it with the model. */
+/**
+ * This workload generates trees of steps, races, children and compensations, and interrupts half of them. Each tree
+ * runs on a simulated cluster. There are three kinds of runs:
+ *
+ * - Without faults, or with races during an outage, each result and the count of each activity and job must match the
+ *   model. A tree whose result depends on a tie is generated again.
+ * - With kills and deploys, every execution must finish, and none with a defect.
+ * - In trees that consist of ties and then fail, exactly the completed activities must be compensated.
+ *
+ * Each seed runs twice: once with the usual replays, and once with all suspended executions parked in memory, whatever
+ * their size.
+ *
+ *   SWORM_WORKFLOW_SEEDS=1-2000 npm test -- test/adapters/workflow/generated
+ */
 import { Cause, Effect, Option, Stream } from "effect"
 import { WorkflowEngine } from "effect/workflow"
 import { Simulation } from "@sworm/sworm/testing"

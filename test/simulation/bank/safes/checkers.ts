@@ -1,4 +1,13 @@
-/** What a safe promises: each acknowledged change, and its end, follows from the one before, and survives any fault. */
+/**
+ * Each acknowledged put must follow from the previous put, and must stay until its safe is deleted or reset. Committed
+ * changes of metadata, groups, aliases and leases must stay too. An acknowledged deletion or reset is final, and 75 s
+ * after the last deletion, the store must have no state, responses or log lines of the safe.
+ *
+ * A change or a renewal counts as committed once the same instance has acknowledged a later put. In a store without
+ * transactions, part of a safe's data may remain if it was written just before a kill or during an outage. If the store
+ * was unavailable, the deletion of a non-durable process may take effect late, or be lost with all nodes
+ * (docs/state.md#delete-a-process-or-erase-a-user-gdpr).
+ */
 import type { Judge } from "../../tally.ts"
 import { type Field, isVolatile, LEASE_MS, LEASED } from "./plan.ts"
 import type { Audit, Put, SafeRecord, Stop } from "./records.ts"

@@ -1,4 +1,22 @@
-/** The part of a bank's script that uses safes: random orders, and scenes that make a copy outdated or a write late. */
+/**
+ * The part of a bank's script that uses safes: random orders, and scenes that make a copy outdated or a write late.
+ *
+ * Safes have their own features for `--without`, which add the following:
+ *
+ * - `safes`: all of the following; without it, the accounts get all requests and their own faults.
+ * - `leases`, `aliases`, `metadata`, `groups`: renewals and changes, most of them followed by a put.
+ * - `ends`: `unregister`, `terminate` and `stop`, often with a new registration.
+ * - `reset`: `dropState`.
+ * - `run`: `stop` in `run`.
+ * - `logs`: a log that `run` may clear.
+ * - `keys`: hundreds of keys, or long ones.
+ * - `torn`: a kill just after a part of the log or the keys was written.
+ * - `volatile`: names that are not durable.
+ * - `outdated`: a network partition that cuts off the safes' node, mostly in place of other faults.
+ * - `forget`: a partition that outlasts `forgetAfter` and `tombAge`.
+ * - `late`: requests that reach their store after 3 to 36 s.
+ * - `chores`, `daemons`: the rest of the API, without checkers of its own.
+ */
 import type { Simulation } from "@sworm/sworm/testing"
 import { type Chore, choreNames } from "./chores.ts"
 

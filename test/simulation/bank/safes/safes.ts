@@ -1,4 +1,10 @@
-/** The safes of one history: it passes the script's orders to clients, audits the safes, and ends them. */
+/**
+ * In most runs of the bank, half of the requests go to _safes_. Safes are `"eachCall"` processes that accept _puts_
+ * with idempotency keys, can be deleted and registered again, and use every feature of a name. They are deleted after
+ * the audits. `plan.ts` lists their features.
+ *
+ * This module passes the script's orders to the clients, audits the safes, and deletes them.
+ */
 import { Cause, Effect, Exit, Schedule } from "effect"
 import type { Simulation } from "@sworm/sworm/testing"
 import { AUDIT_MS } from "../client.ts"
