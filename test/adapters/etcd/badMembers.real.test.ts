@@ -4,9 +4,8 @@ import { Effect } from "effect"
 import { make } from "../../../adapters/etcd/client.ts"
 import { certificates, withOpenssl } from "../../support/certificates.ts"
 import { needing } from "../../support/needs.ts"
-import { planServers, startAll } from "./damagedServers.ts"
 import { issue } from "./issue.ts"
-import { startServers, withEtcd } from "./servers.ts"
+import { planServers, startAll, startServers, withEtcd } from "./servers.ts"
 import { namesOf, Tab, TabsCluster } from "./tabs.ts"
 
 const names = namesOf("tab", 6)

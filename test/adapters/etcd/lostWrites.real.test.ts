@@ -8,8 +8,7 @@ import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import { newFile } from "../setup/support.ts"
-import { planServers, startAll } from "./damagedServers.ts"
-import { withEtcd } from "./servers.ts"
+import { planServers, startAll, withEtcd } from "./servers.ts"
 import { LEASE_MS, namesOf, Note, TabsCluster } from "./tabs.ts"
 
 const LOSS = /etcd has lost writes.* its revision has gone back/
