@@ -52,7 +52,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
         "ownClaim.epoch <= view.deletedEpoch"
       )
     ],
-    seeds: [28],
+    seeds: [15],
     test: ["test/protocol/claims.test.ts", "[H3]"]
   },
   {
@@ -87,7 +87,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "view.claims.find((held) => isServing(held) && !isGone(held.section))",
       "view.claims.find(() => false)"
     ),
-    seeds: [1],
+    seeds: [15],
     test: ["test/protocol/claims.test.ts", "[H6]"]
   },
   {
@@ -281,7 +281,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "the winning side of a split starts a dead node's processes before that has certainly stopped",
     rule: "H20",
     edits: edit(fence, "this.#trackUnstoppedMembers().length === 0", "this.#trackUnstoppedMembers().length >= 0"),
-    seeds: [28],
+    seeds: [15],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",
       "a briefly suspended node continues although it was declared dead, since no failover has begun"

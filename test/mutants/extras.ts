@@ -14,7 +14,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
       "linkedFailures.mustRestart(process, link) && process.isMovable",
       "false"
     ),
-    seeds: [1],
+    seeds: [3],
     test: ["test/engine/supervisor/links.test.ts", "declared again"]
   },
   {
@@ -26,7 +26,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
       "isSameLink(otherLink, link) ? otherLink.failed :",
       "isSameLink(otherLink, link) ? otherLink.answered :"
     ),
-    seeds: [3],
+    seeds: [1],
     test: [
       "test/engine/supervisor/links.test.ts",
       "[H6] keep their state if their node was wrongly declared dead, though others have restarted"

@@ -47,7 +47,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (source !== undefined && source.successor !== self && source.continuity <= prepared.continuity) {",
       "if (source !== undefined && source.successor !== self && source.epoch < 0) {"
     ),
-    seeds: [3],
+    seeds: [143],
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
   },
   {

@@ -94,7 +94,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "pendingAttempt ?? this.#attempt(pending, undefined)",
       "pendingAttempt ?? this.#attempt({ ...pending, reg: `${++this.#lastSeq}${pending.reg}` }, undefined)"
     ),
-    seeds: [63],
+    seeds: [33],
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H12]"]
   },
   {

@@ -23,7 +23,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "a delta that starts above the known version is stored, with a gap",
     rule: "R12, H11",
     edits: edit(replica, '    if (delta.from > localVersion) return "gap"\n', ""),
-    seeds: [8],
+    seeds: [3],
     test: ["test/protocol/replica.test.ts", "[P62]"]
   },
   {
@@ -95,7 +95,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
         }
         if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {`
     ),
-    seeds: [3],
+    seeds: [19],
     test: ["test/protocol/replica.test.ts", "[H11]"]
   },
   {
