@@ -40,15 +40,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "withdrawn-offer-taken",
-    what: "a prepared copy ignores that its source has resumed above the offer",
+    what: "a prepared copy ignores that its source has resumed above the offer, or has chosen another target",
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
       "if (source !== undefined && source.successor !== self && source.continuity <= prepared.continuity) {",
       "if (source !== undefined && source.successor !== self && source.epoch < 0) {"
     ),
-    seeds: [143],
-    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
+    test: ["test/protocol/withdrawnInstances.test.ts", "an instance that was prepared for a cancelled move"]
   },
   {
     id: "source-presumed-erased",
