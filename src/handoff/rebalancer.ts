@@ -251,8 +251,8 @@ export const makeRebalancer = (
       claims.some(({ claim, section }) => section !== node.section && claim.mode === "live" && !members.isGone(section))
   }
 
-  const stayMsOf = ({ name, sworm }: LocalProcess): number =>
-    remainingStayMs(core.names.extras(sworm, name)?.suspicion, core.parts.wallMs())
+  const stayMsOf = ({ name, remainingUnaskedMs, sworm }: LocalProcess): number =>
+    Math.max(remainingUnaskedMs, remainingStayMs(core.names.extras(sworm, name)?.suspicion, core.parts.wallMs()))
 
   /**
    * Returns the processes that may move now, and the milliseconds until the next process may move, or `Infinity` if no
