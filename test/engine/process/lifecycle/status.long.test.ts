@@ -7,7 +7,7 @@ import { TestClock } from "effect/testing"
 import type { Hosted, HostedType } from "../../../../src/model/hosted/hostedSworm.ts"
 import { Timings } from "../../../../src/process/load/callLatency.ts"
 import { compileType } from "../../../../src/process/definition/compileType.ts"
-import { NO_CHAIN } from "../../../../src/process/messages/envelope.ts"
+import { type Failed, NO_CHAIN } from "../../../../src/process/messages/envelope.ts"
 import { LocalProcess, type ProcessOwner } from "../../../../src/process/localProcess.ts"
 import { receiveBatch } from "../../../../src/process/messages/mailbox.ts"
 import { mayBecome, type ProcessStatus } from "../../../../src/process/lifecycle/status.ts"
@@ -104,7 +104,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       },
       markUsed: nothing
     }
-    const restart = isLikely(0.5) ? "permanent" : "transient"
+    const restart = (["permanent", "transient", "temporary"] as const)[Math.floor(3 * random())]!
     const process = new Watched(owner, hosted, type, "one", { type: type.name, args: {}, restart }, epoch)
     const isMoved = isLikely(0.6)
     const started = isMoved && isLikely(0.7)
@@ -136,6 +136,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       () => process.lifecycle.restartForLink(),
       () => process.lifecycle.freezeIfDown(),
       () => process.lifecycle.reset(),
+      () => (process.noteUnaskedStart(), process.status === "running" && process.crash(Exit.die("in run") as Failed)),
       // a caller may end the process while it gets its answer
       () => receiveBatch(process, () => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),
       ...Life.protocol.map(({ _tag }) => send(_tag))
