@@ -4,11 +4,13 @@ import {
   admitWriter,
   beginRebuild,
   firstOwnVersion,
+  hasStoredIdentity,
   type IdentityRecord,
   isDeployUnfinished,
   NO_IDENTITY_RECORD,
   observeHosts,
   type ProjectionHost,
+  type ProjectionIdentity,
   recordAcceptedRow,
   requestRebuild,
   UNKNOWN_IDENTITY
@@ -33,6 +35,27 @@ it.each<[string, IdentityRecord, ReadonlyArray<Partial<ProjectionHost>>, isOutda
 ])("the identity of a table if %s", (_, record, changes, isOutdated, mustWait) => {
   const hosts = hostsOf(...changes)
   expect([observeHosts(record, hosts, 0).isOutdated, isDeployUnfinished(hosts)]).toEqual([isOutdated, mustWait])
+})
+
+it.each<[string, Partial<ProjectionIdentity>, canary: Partial<ProjectionHost>, hasIt: boolean]>([
+  ["has the old schema", {}, { schema: "x" }, true],
+  ["has the new schema", { schema: "x" }, { schema: "x" }, false],
+  ["has the old version", {}, { version: "2" }, true],
+  ["has the new version", { version: "2" }, { version: "2" }, false],
+  ["has the old table", {}, { table: "x" }, true],
+  ["has the new table", { table: "x" }, { table: "x" }, false],
+  ["has a version that no host has", { version: "3" }, { schema: "x" }, false],
+  ["has only one of two old parts", { version: "2" }, { schema: "x", version: "2" }, false],
+  ["knows no table, and the hosts have the same one", { table: null }, { schema: "x" }, true],
+  ["knows no table, and the hosts have different ones", { table: null }, { table: "x" }, false],
+  ["runs beside a host of 0.5.0", {}, UNKNOWN_IDENTITY, true]
+])("whether a caller has the stored identity if it %s", (_, caller, canary, hasIt) => {
+  expect(hasStoredIdentity({ ...writer, ...caller }, built, hostsOf({}, canary))).toBe(hasIt)
+})
+
+it("no caller has the stored identity if the hosts differ in a part that the record lacks", () => {
+  const hosts = hostsOf({}, { schema: "x" })
+  expect(hosts.map((caller) => hasStoredIdentity(caller, NO_IDENTITY_RECORD, hosts))).toEqual([false, false])
 })
 
 it("a writer of another table or database outdates the identity, and owns only the rows that it writes", () => {

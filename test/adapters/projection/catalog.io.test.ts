@@ -13,7 +13,7 @@ it.effect("SQLite's columns are found in any case, and classified by their affin
     const sql = yield* open
     yield* sql`CREATE TABLE t (A varchar(9), b CHARINT, c JSON, d, e REAL)`
     const { find } = yield* readColumns(sql, "main.t")
-    expect([..."aBcdef"].map((name) => find(name)?.kind)).toEqual(["text", "other", "any", "any", "other", undefined])
+    expect([..."aBcdef"].map((name) => find(name)?.kind)).toEqual(["text", "other", "json", "any", "other", undefined])
   }))
 
 it.effect("A table's place depends on its database and name, but not on the spelling", () =>

@@ -1,13 +1,14 @@
 /** Tests how a projection rebuilds itself after a deploy has changed it, and that other deploys rebuild nothing. */
 import { Effect, Layer, Schema } from "effect"
-import { describe, expect, it } from "vitest"
-import { Index, Process, Sworm } from "@sworm/sworm"
+import { describe, expect, it, vi } from "vitest"
+import { Index, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Projection from "@sworm/sworm/projection"
 import { hashOfSchema } from "../../../adapters/projection/identity.ts"
+import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
 import { variants } from "../../support/variants.ts"
-import { billing, MemoryTable, projectedProgram } from "./billing.ts"
-import { NAMES, withRows } from "./identityFixtures.ts"
+import { billing, MemoryTable, plainProgram, projectedProgram } from "./billing.ts"
+import { NAMES, outcomeOf, withRows } from "./identityFixtures.ts"
 
 const times = (factor: number, version?: number) =>
   projectedProgram((total) => ({ total: factor * total }), { version })
@@ -20,10 +21,11 @@ const whyNotCaughtUp = Effect.map(
 describe.each(variants(["gossip", "postgres"] as const))("a projection on %s", { timeout: TIMEOUT_MS }, (backend) => {
   it("rebuilds itself for a new version when all hosts have it, and again after the rollback", () =>
     withRows(backend, function* (cluster, table) {
-      const program = times(10, 2).writingTo(table)
+      const { Report, writingTo } = times(10, 2)
+      const program = writingTo(table)
       yield* cluster.advance("10 seconds")
       yield* cluster.restart("a", { program })
-      expect(yield* cluster.on("b", whyNotCaughtUp)).toContain("Finish the deploy")
+      expect(yield* cluster.on("a", outcomeOf(Report))).toContain("Finish the deploy")
       yield* cluster.restart("b", { program })
       yield* cluster.on("a", billing.caughtUp)
       expect(table.totals).toEqual(totalsOf(10))
@@ -47,9 +49,10 @@ describe.each(variants(["gossip", "postgres"] as const))("a projection on %s", {
 
   it("doesn't wait for an old host that was killed in the deploy", () =>
     withRows(backend, function* (cluster, table) {
-      yield* cluster.restart("a", { program: times(10, 2).writingTo(table) })
+      const { caughtUp, writingTo } = times(10, 2)
+      yield* cluster.restart("a", { program: writingTo(table) })
       yield* cluster.kill("b")
-      yield* cluster.on("a", billing.caughtUp)
+      yield* cluster.on("a", caughtUp)
       expect(table.totals).toEqual(totalsOf(10))
     }))
 
@@ -93,11 +96,75 @@ describe("a projection", { timeout: TIMEOUT_MS }, () => {
       expect(wrong.totals).toEqual(totalsOf(10))
     }))
 
+  it("continues a rebuild without a long pause, although its writer has failed right after starting it", () =>
+    withRows("postgres", function* (cluster, table) {
+      // A process that moves would store its state, and such a change is written.
+      yield* cluster.advance("10 seconds")
+      let hasFailed = false
+      // The store accepts the identity that starts the rebuild, but the writer never gets the response.
+      const LosingResponse = Layer.effectDiscard(SnapshotStore.SnapshotStore.useSync((store) => {
+        const transactions = transactionsOf(store)!
+        const { commit } = transactions
+        vi.spyOn(transactions, "commit").mockImplementation((change) =>
+          Effect.tap(commit(change), () => {
+            if (hasFailed || !new TextDecoder().decode(change.data).includes('"hasChanged":true')) return Effect.void
+            hasFailed = true
+            return Effect.die("the connection has broken")
+          })
+        )
+      }))
+      for (const node of "ab") yield* cluster.stop(node)
+      yield* cluster.add("a", { program: Layer.provide(times(10, 2).writingTo(table), LosingResponse) })
+      yield* cluster.eventually(Effect.sync(() => hasFailed))
+      yield* cluster.advance("15 seconds")
+      expect(table.totals).toEqual(totalsOf(10))
+    }))
+
   it("rejects a version that is neither a number nor a short string", () => {
     for (const version of [{}, "x".repeat(101)]) {
       expect(() => times(1, version as never)).toThrow(/version of the projection/)
     }
   })
+})
+
+describe("during a deploy, `caughtUp`", { timeout: TIMEOUT_MS }, () => {
+  const withNewSchema = (table: MemoryTable) => {
+    const { Account, Billing, layer } = plainProgram()
+    const Row = Schema.Struct({ total: Schema.Int, visits: Schema.Int })
+    const Report = Projection.of(Account, "report", Row, (state) => state)
+    return { Report, program: Layer.provideMerge(Projection.layer(Billing, Report, table), layer) }
+  }
+  const withNewVersion = (table: MemoryTable) => {
+    const { Report, writingTo } = times(1, 2)
+    return { Report, program: writingTo(table) }
+  }
+
+  it.each(variants([["schema", withNewSchema], ["version", withNewVersion]] as const))(
+    "waits for the rebuild only for a caller with the new %s",
+    (_, change) =>
+      withRows("postgres", function* (cluster, table) {
+        const { program, Report } = change(table)
+        yield* cluster.restart("b", { program })
+        yield* cluster.add("web", { program: billing.Billing.layerClient })
+        // The table is slow, so a call that returns too early misses the change.
+        table.before = () => Effect.sleep(500)
+        let total = 1
+        for (const [oldNode, newNode] of [["a", "b"], ["web", "web"]] as const) {
+          const waits = [[oldNode, outcomeOf(billing.Report)], [
+            newNode,
+            outcomeOf(Report, { waitForDeploy: false })
+          ]] as const
+          for (const [node, wait] of waits) {
+            yield* cluster.on(node, billing.add("n0"))
+            expect([yield* cluster.on(node, wait), table.totals["n0"]]).toEqual(["caught up", ++total])
+          }
+          expect(yield* cluster.on(newNode, outcomeOf(Report))).toMatch(
+            /Finish the deploy, or pass waitForDeploy: false/
+          )
+        }
+        expect(cluster.warnings.filter((line) => line.includes("waitForDeploy"))).toEqual([])
+      })
+  )
 })
 
 describe("the identity of a row's schema", () => {

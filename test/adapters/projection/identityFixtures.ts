@@ -1,5 +1,6 @@
 /** The fixtures that the quick and long tests of a projection's identity share. */
 import { Effect } from "effect"
+import * as Projection from "@sworm/sworm/projection"
 import { TestCluster } from "@sworm/sworm/testing"
 import { billing, MemoryTable, namesOf } from "./billing.ts"
 
@@ -18,3 +19,13 @@ export const withRows = (
     yield* test(cluster, table)
   })
 }
+
+/** Waits for at most five seconds, and returns "caught up" or the message of the error. */
+export const outcomeOf = (report: Projection.Projection<unknown>, options: Projection.CaughtUpOptions = {}) =>
+  Effect.match(
+    Projection.caughtUp(billing.Billing, report as typeof billing.Report, { timeout: "5 seconds", ...options }),
+    {
+      onSuccess: () => "caught up",
+      onFailure: ({ message }) => message
+    }
+  )

@@ -4,6 +4,7 @@ import { Effect, Schema, Stream } from "effect"
 import type { SqlClient } from "effect/sql"
 import * as Projection from "@sworm/sworm/projection"
 import { CurrentDeletions } from "../../../adapters/projection/identity.ts"
+import { logged } from "../../support/logged.ts"
 import { namesOf, plainProgram } from "./billing.ts"
 import { createTable, query, table, tableTotals } from "./report.ts"
 
@@ -90,6 +91,26 @@ export const sqlTableCases = (
     yield* agents.write([change("7", 2, {})])
     yield* agents.write([change<never>("007", 3)])
     same(yield* Stream.runCollect(agents.names), ["7"])
+  })
+
+  test("warns once for each mixed field whose string gets quotes in a column that is not for JSON", function* () {
+    yield* query(`CREATE TABLE answers (name TEXT PRIMARY KEY, version BIGINT,
+      first TEXT, second TEXT, plain TEXT, list TEXT, declared JSON, packed JSONB)`)
+    const Mixed = Schema.Union([Schema.String, Schema.Array(Schema.String)])
+    const answers = tableOf(
+      Schema.Struct({ first: Mixed, second: Mixed, plain: Schema.String, list: Mixed, declared: Mixed, packed: Mixed }),
+      { table: "answers" }
+    )
+    const row = { first: "Berlin", second: ["a"], plain: "Berlin", list: ["a"], declared: "Berlin", packed: "Berlin" }
+    const { effect, lines } = logged(Effect.all([
+      answers.write([change("a", 1, row), change("b", 1, row)]),
+      answers.write([change("c", 1, { ...row, second: "Paris" })])
+    ]))
+    yield* effect
+    same(lines.map((line) => /^The field "(\w+)" of the projection "any"/.exec(line)?.[1]), ["first", "second"])
+    assert.match(lines[0]!, /"answers".*with quotes.*Declare the column as JSON/)
+    assert.notInclude(lines.join(), "Berlin")
+    same((yield* query(`SELECT name FROM answers WHERE first = '"Berlin"' AND plain = 'Berlin'`)).length, 3)
   })
 
   test("stores each kind of field, updates a row without a version, and keeps other columns", function* () {
