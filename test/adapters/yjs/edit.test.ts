@@ -117,6 +117,26 @@ it("An edit fails if its document was replaced meanwhile, or would get too large
   assert.strictEqual(await site.storedText(), "")
 })
 
+it("At a memory peak, an old page gets an error that it retries, and a new page and an edit get `isOutOfMemory`", async () => {
+  const site = await Site.start()
+  const [oldPage, newPage, paste] = [await site.openWithOldId("ada"), await site.open("ben"), textOf(600_000)]
+  Object.assign(site.heap, { limitBytes: 10_000_000, usedBytes: 7_500_000 })
+  for (const { text } of [oldPage, newPage]) text.insert(0, paste)
+  await site.until("the errors show", () => [oldPage, newPage].every(({ status }) => status().error !== undefined))
+  assert.include(oldPage.status().error, { _tag: "CallError", reason: "MailboxFull" })
+  const editError = await site.cluster.get(
+    "n1",
+    (docs) => Effect.flip(Yjs.edit(docs.client(site.program.Doc, NAME), (doc) => doc.getText().insert(0, paste)))
+  )
+  for (const error of [newPage.status().error, editError]) {
+    assert.instanceOf(error, Yjs.DocumentTooLarge)
+    assert.isTrue(error.isOutOfMemory)
+  }
+  site.heap.usedBytes = 0
+  await site.synchronized(oldPage)
+  assert.isTrue((await site.read()).getText().toString() === paste)
+})
+
 it("Edits in a row add one Yjs client to the document, and concurrent edits never share one", () =>
   onServers({}, function* ({ append, client }) {
     const clientsAndLength = Effect.map(Yjs.read(client()), (doc) => [doc.store.clients.size, doc.getText().length])

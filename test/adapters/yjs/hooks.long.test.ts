@@ -75,7 +75,8 @@ it("While `initial` fails, throws, hangs or is too large, a page waits with an e
   assert.notMatch(ada.status().error!.message, /secret/)
   await site.synchronized(ada)
   assert.strictEqual(ada.text.toString(), "Title")
-  assert.lengthOf(site.warnings, 4)
+  // The node delays a warning that closely follows another one.
+  await site.until("all failures are logged", () => site.warnings.length === 4)
   assert.match(site.warnings.join(), /initial has failed.*is missing.*is wrong.*a minute.*exceed 1000 bytes/s)
 })
 

@@ -54,7 +54,7 @@ const makeHost = ({ capacityBytes = Infinity, isFull = false, updates = [], ...s
   const type = {
     ...Doc,
     "~document": { owner: Effect.succeed(""), collections },
-    caller: () => Effect.succeed({ id: WRITER, data: {} }),
+    caller: () => Effect.succeed({ id: WRITER, data: { retriesOutOfMemory: true } }),
     connections: () => Effect.succeed([1, 2, 3, 4].map((id) => ({ id, data: { isBinding: id <= 2 } }))),
     emit: (_: unknown, event: Uint8Array, audience: unknown) => Effect.sync(() => events.push([event, audience]))
   }
