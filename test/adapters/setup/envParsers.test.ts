@@ -1,7 +1,7 @@
 // Values as people and other tools write them.
 import { expect, it, vi } from "@effect/vitest"
-import { defaultAddress } from "../../../adapters/observe/server.ts"
-import { ConfigProvider, Duration, Effect } from "effect"
+import { defaultAddress, serve } from "../../../adapters/observe/server.ts"
+import { ConfigProvider, Duration, Effect, Redacted } from "effect"
 import { parseAddress } from "../../../adapters/postgres/address.ts"
 import { config } from "../../../adapters/setup/config.ts"
 import { locationOf } from "../../../adapters/sql/location.ts"
@@ -102,7 +102,9 @@ it.for(
   [
     ["a:1", "", "a:1"],
     ["", "b:2", "b:2"],
-    ["a:1", "b:2", "b:2"]
+    ["a:1", "b:2", "b:2"],
+    ["true", "b:2", "b:2"],
+    ["online", "", "online"]
   ] as const
 )("SWORM_OBSERVE=%j and SWORM_SHOWN_AT=%j serve the dashboard at %s", async (row, { onTestFinished }) => {
   const [SWORM_OBSERVE, SWORM_SHOWN_AT, listen] = row
@@ -129,4 +131,88 @@ it.each(["\r", " ", ","])(
     expect(await read({ SWORM_PEERS }, lines)).toMatchObject({ peers: [] })
     expect(lines.join()).toContain("SWORM_PEERS has no address")
   }
+)
+
+const BOOLEANS = ["true", "False", "on", "OFF", "yes", "no", "1", "0", " true\r"]
+
+it.each(["SWORM_OBSERVE", "SWORM_SHOWN_AT", "SWORM_LISTEN", "SWORM_ADVERTISE"])(
+  "the config rejects a boolean in %s, and names the expected form",
+  async (name) => {
+    for (const text of BOOLEANS) {
+      const error = await read({ [name]: text }).catch(String)
+      expect(error).toContain(name)
+      expect(error).toContain('an address like "127.0.0.1:4180"')
+    }
+  }
+)
+
+it.for(["SWORM_OBSERVE", "SWORM_SHOWN_AT"])(
+  "the server of `Observe.layer` rejects a boolean in %s",
+  async (name, { onTestFinished }) => {
+    onTestFinished(() => void vi.unstubAllEnvs())
+    // The server rejects an empty token after it has accepted the address, and so never listens.
+    const whyRejected = (listen?: string) =>
+      Effect.runPromise(Effect.scoped(Effect.flip(serve(undefined as never, { listen, token: "" })))).then(String)
+    for (const text of BOOLEANS) {
+      vi.stubEnv(name, text)
+      expect(await whyRejected()).toMatch(new RegExp(`variable ${name}.*an address like "127.0.0.1:4180"`))
+      expect(await whyRejected("127.0.0.1:0")).toContain("token")
+    }
+  }
+)
+
+const TLS = { SWORM_TLS_CERT: "cert.pem", SWORM_TLS_KEY: "key.pem", SWORM_TLS_CA: "ca.pem", SWORM_TLS_NAME: "shop" }
+
+/** Reads the variables, checks that the only warning is about the quotes of `name`, and returns the options. */
+const readQuoted = async (name: string, text: string, others: Record<string, string> = {}) => {
+  const lines: Array<string> = []
+  const options = await read({ ...others, [name]: text }, lines)
+  expect(lines).toEqual([expect.stringContaining(`Warn The value of ${name} has quotes`)])
+  expect(lines[0]).not.toContain("hunter2")
+  return options
+}
+
+it.each<[string, string, object]>([
+  ["SWORM_LABELS", '"zone=hunter2,disk=ssd"', { labels: { '"zone': "hunter2", disk: 'ssd"' } }],
+  ["SWORM_LABELS", "zone='hunter2',disk=ssd", { labels: { zone: "'hunter2'", disk: "ssd" } }],
+  ["SWORM_PEERS", '"hunter2:1,b:2"', { peers: ['"hunter2:1', 'b:2"'] }],
+  ["SWORM_ETCD", 'http://a:1, "http://hunter2:2"', { etcd: ["http://a:1", '"http://hunter2:2"'] }],
+  ["SWORM_LISTEN", '"hunter2:1"', { listen: '"hunter2:1"' }],
+  ["SWORM_ADVERTISE", '"hunter2:1"', { advertise: '"hunter2:1"' }],
+  ["SWORM_OBSERVE", '"hunter2:1"', { observe: { listen: '"hunter2:1"' } }],
+  ["SWORM_SHOWN_AT", '"hunter2:1"', { observe: { listen: '"hunter2:1"' } }],
+  ["SWORM_ID", "'hunter2'", { id: "'hunter2'" }],
+  ["SWORM_CLUSTER", '"hunter2"\r', { cluster: '"hunter2"' }],
+  ["SWORM_SCHEMA", '"hunter2"', { schema: '"hunter2"' }]
+])("the config keeps the quotes of %s=%j, and warns of them", async (name, text, options) => {
+  expect(await readQuoted(name, text)).toMatchObject(options)
+})
+
+it.each(Object.keys(TLS))("the config warns of quotes in %s", async (name) => {
+  await readQuoted(name, '"hunter2"', TLS)
+})
+
+it("the config keeps the quotes of a secret, and warns of them without printing the secret", async () => {
+  const { database } = await readQuoted("DATABASE_URL", `"${url}"`)
+  const { secret } = await readQuoted("SWORM_SECRET", "'hunter2'\n")
+  const { observe } = await readQuoted("SWORM_TOKEN", '"hunter2"', { SWORM_OBSERVE: "a:1" })
+  const secrets = [database, secret, (observe as { readonly token: unknown }).token] as Array<Redacted.Redacted>
+  expect(secrets.map(Redacted.value)).toEqual([`"${url}"`, "'hunter2'\n", '"hunter2"'])
+})
+
+it.each([
+  ["SWORM_LABELS", "owner=o'brien,team=d'arc"],
+  ["SWORM_ID", `"a'`],
+  ["SWORM_SECRET", 'a="b" c'],
+  ["SWORM_SECRET", '"'],
+  ["DATABASE_URL", `${url}?options='-c a=b'`]
+])("the config doesn't warn of the quotes in %s=%j", async (name, text) => {
+  const lines: Array<string> = []
+  await read({ [name]: text }, lines)
+  expect(lines).toEqual([])
+})
+
+it.each([["SWORM_EXPECT", '"3"'], ["SWORM_CORDONED", "'true'"], ["SWORM_LEASE_TTL", '"30s"']])(
+  "the config rejects %s=%j, as it is no valid value with its quotes",
+  async (name, text) => expect(await read({ [name]: text }).catch(String)).toContain(name)
 )
