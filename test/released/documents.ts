@@ -28,12 +28,12 @@ const layerDoc = (options: object) =>
   Docs.toLayer(Doc, Yjs.implement(Doc, { access, maxDocumentBytes: MAX_DOCUMENT_BYTES, ...options }))
 const Routes = Web.layer(Docs, DocApi, { path: "/docs", allow: () => Effect.succeed(true), timeout: "100 seconds" })
 
-export const layerServer = (database: string, documentOptions: object = {}) =>
+export const layerServer = (database: string, documentOptions: object = {}, nodeOptions: object = {}) =>
   HttpRouter.serve(Routes, { disableLogger: true, disableListenLog: true }).pipe(
     Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0", leaveTimeout: "1 second" })),
     Layer.provideMerge(Layer.provide(Docs.layer, layerDoc(documentOptions))),
     Layer.provide([AuthLayer, Room.layer]),
-    Layer.provideMerge(Setup.layer({ database, listen: "127.0.0.1:0" }))
+    Layer.provideMerge(Setup.layer({ database, listen: "127.0.0.1:0", ...nodeOptions }))
   )
 
 export const url = HttpServer.addressFormattedWith((origin) => Effect.succeed(`${origin}/docs`))

@@ -1,11 +1,13 @@
 // The Yjs documents of released versions work with this one: their stored updates, their bindings and their servers.
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
+import process from "node:process"
 import { Awareness } from "y-protocols/awareness"
 import * as Y from "yjs"
 import * as Yjs from "@sworm/sworm/yjs"
 import { timeout_ms, waitUntil } from "../../cluster/wait.ts"
 import { textOf } from "../../adapters/yjs/programs.ts"
+import { logged } from "../../support/logged.ts"
 import { becomes, makeDatabase } from "../banks.ts"
 import * as today from "../documents.ts"
 import { describeHandovers, type Handover } from "../handovers.ts"
@@ -187,4 +189,46 @@ describe.for(releases)("Yjs bindings and servers of %s", (release) => {
       timeout_ms
     )
   }
+})
+
+const MAX_MEMORY_BYTES = 8e9
+
+/** Each page pastes a large text while its server has no memory left, and must get its error, and save after the peak. */
+const pasteAtPeak = (server: Program, pages: ReadonlyArray<readonly [client: Program, errorTag: string]>) => {
+  const paste = textOf(600_000)
+  const pasteAll = Effect.gen(function* () {
+    const editors = yield* Effect.forEach(pages, ([client], index) => openPage(client, `notes ${index}`))
+    const peak = yield* Effect.acquireRelease(
+      Effect.sync(() => vi.spyOn(process.memoryUsage, "rss").mockReturnValue(MAX_MEMORY_BYTES - 1)),
+      (spy) => Effect.sync(() => spy.mockRestore())
+    )
+    yield* waitUntil("the server has measured its memory", () => peak.mock.calls.length > 0)
+    for (const { text } of editors) text.insert(0, paste)
+    for (const [index, { failsWith }] of editors.entries()) yield* failsWith(pages[index]![1])
+    peak.mockRestore()
+    for (const [index, { append }] of editors.entries()) {
+      yield* append("!")
+      assert.isTrue((yield* server.storedText(`notes ${index}`)) === `${paste}!`)
+    }
+  })
+  const layer = server.layerServer(":memory:", {}, { maxMemoryBytes: MAX_MEMORY_BYTES })
+  const { effect, lines } = logged(Effect.provide(Effect.scoped(pasteAll), layer))
+  return Effect.map(effect, () => assert.notMatch(lines.join("\n"), /crash|unknown|field/i))
+}
+
+describe("[U1] a paste during a memory peak is saved afterwards", { timeout: timeout_ms }, () => {
+  const programs = Effect.forEach(
+    releases,
+    (release) => Effect.promise(() => importWithRelease<Program>(release, "documents.ts"))
+  )
+
+  it.live("by the pages of all versions, on a server of this version", () =>
+    Effect.flatMap(
+      programs,
+      (released) =>
+        pasteAtPeak(today, [...released.map((client) => [client, "CallError"] as const), [today, "DocumentTooLarge"]])
+    ))
+
+  it.live(`by a page of this version, on a server of ${latest}`, () =>
+    Effect.flatMap(programs, (released) => pasteAtPeak(released.at(-1)!, [[today, "DocumentTooLarge"]])))
 })

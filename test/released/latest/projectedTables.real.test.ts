@@ -1,13 +1,15 @@
 // A projection that one version has written to a SQL table continues on another version, without a new backfill.
-import { assert } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { SqlClient } from "effect/sql"
 import * as Postgres from "@sworm/sworm/postgres"
 import { layerSqliteClient } from "../../adapters/sql/clients.ts"
+import { logged } from "../../support/logged.ts"
+import * as answers from "../answers.ts"
 import type { Database } from "../banks.ts"
 import { describeHandovers, type Handover } from "../handovers.ts"
 import * as today from "../usage.ts"
-import { releasesSince } from "../version.ts"
+import { importWithRelease, releasesSince } from "../version.ts"
 
 type Program = typeof today
 
@@ -76,3 +78,43 @@ describeHandovers(
   { file: "usage.ts", releases: releasesSince("3fa003e5"), today },
   (handover) => Effect.provide(continuesTable(handover), layerTableDatabase(handover.database))
 )
+
+describe("[U1] a mixed field in SQLite answers the queries", () => {
+  const VALUES = { few: 7, many: 100, city: "Berlin", colours: ["red"] }
+  /** Checks that the conditions find the expected rows, in the tables of a release and of this version. */
+  const expectRows = Effect.fnUntraced(
+    function* (release: "3fa003e5" | "57b42866", column: string, rowsByCondition: Readonly<Record<string, string>>) {
+      const sql = yield* SqlClient.SqlClient
+      const released = yield* Effect.promise(() => importWithRelease<typeof answers>(release, "answers.ts"))
+      const { effect, lines } = logged(Effect.all([released.write("released", VALUES), answers.write("today", VALUES)]))
+      for (const table of ["released", "today"]) {
+        yield* sql.unsafe(`CREATE TABLE ${table} (name TEXT PRIMARY KEY, version BIGINT, v ${column})`)
+      }
+      yield* effect
+      for (const table of ["released", "today"]) {
+        for (const [condition, name] of Object.entries(rowsByCondition)) {
+          const rows = yield* sql.unsafe(`SELECT name FROM ${table} WHERE ${condition}`)
+          assert.deepStrictEqual(rows.map((row) => Object.values(row)[0]), [name], `${condition} in ${table}`)
+        }
+      }
+      // The strings of 0.5.0 had no quotes, so its programs need the warning.
+      assert.lengthOf(lines.filter((line) => line.includes('The field "v"')), column === "JSON" ? 0 : 1)
+    },
+    (effect) => Effect.provide(effect, layerSqliteClient(":memory:"))
+  )
+
+  it.live("of 0.5.0 for numbers, in a column without a type", () =>
+    expectRows("3fa003e5", "", { "v < 50": "few", "v BETWEEN 50 AND 500": "many", "v = 7": "few" }))
+
+  it.live.each(["", "TEXT", "JSON"])(
+    "of 0.6.0 for JSON, in a column of the type %j",
+    (column) =>
+      expectRows("57b42866", column, {
+        [`v = '"Berlin"'`]: "city",
+        "v ->> '$' = 'Berlin'": "city",
+        "v ->> '$' = 100": "many",
+        "json(v) = '7'": "few",
+        "v ->> 0 = 'red'": "colours"
+      })
+  )
+})

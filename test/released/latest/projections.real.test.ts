@@ -1,10 +1,11 @@
 // Projections and the index queries of clients, in a simulated cluster with nodes of the latest release.
 // The stored identities of projections are also tested with earlier releases, which run alone.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { readFileSync } from "node:fs"
 import * as today from "@sworm/sworm"
 import type * as Backend from "@sworm/sworm/backend"
+import * as Projection from "@sworm/sworm/projection"
 import * as Rows from "../../../src/model/rows/transactions.ts"
 import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "../../adapters/projection/billing.ts"
 import type * as Billing from "../../adapters/projection/billing.ts"
@@ -90,6 +91,31 @@ describe.each(["strict", "gossip"] as const)(
         if (rebuiltTotal === undefined) same(table.rows, before)
         else same(Object.values(table.totals), new Array(10).fill(rebuiltTotal))
       }
+    })
+
+    it("a canary holds up only the `caughtUp` of its own version, and not with `waitForDeploy: false`", async () => {
+      const [table, next] = [new MemoryTable(), projectedProgram(timesTen, { version: 2 })]
+      const { deploy, matches, run, until, world } = await open(
+        backend,
+        oldProgram.billing.writingTo(table),
+        ["a"],
+        OLD
+      )
+      await run(add("n0"))
+      await matches(table)
+      await deploy(next.writingTo(table), ["canary"])
+      // A program of 0.6.0 relies on getting the new rows once this call returns.
+      const rebuilt = world.run("canary", Effect.map(next.caughtUp, () => table.totals))!
+      // A program of 0.5.0 relies on these two calls, of which the second one precedes the rest of its deploy.
+      await run(Effect.andThen(add("n1"), billing.caughtUp))
+      assert.hasAllKeys(table.totals, ["n0", "n1"])
+      const atStart = Projection.caughtUp(next.Billing, next.Report, { waitForDeploy: false })
+      await run(Effect.andThen(add("n2"), atStart), "canary")
+      assert.hasAllKeys(table.totals, ["n0", "n1", "n2"])
+      assert.isUndefined(rebuilt.exit)
+      await deploy(next.writingTo(table), ["a"])
+      await until(() => rebuilt.exit !== undefined)
+      same(rebuilt.exit, Exit.succeed({ n0: 10, n1: 10, n2: 10 }))
     })
 
     it("a client of either version queries an index through the hosts of the other version", async () => {
