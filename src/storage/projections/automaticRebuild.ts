@@ -15,7 +15,7 @@ export const rebuildIfReady = Effect.fnUntraced(function* (
   table: TableAccess,
   { isConfirmed }: IdentityRecord
 ): Effect.fn.Return<boolean, unknown> {
-  const { stored } = writing
+  const { notifyBuilder, stored } = writing
   const isDeploying = (): boolean => isDeployUnfinished(projectionHosts(stored.core, stored.prefix))
   if (isDeploying()) return false
   const finding = isConfirmed ? "own" : yield* checkIfForeign(writing)
@@ -24,5 +24,6 @@ export const rebuildIfReady = Effect.fnUntraced(function* (
   yield* stored.restartBuild((right) => right)
   const writer = yield* table.identity
   yield* updateIdentity(stored, (record) => observed(stored, beginRebuild(record, writer)))
+  yield* notifyBuilder
   return true
 })

@@ -4,6 +4,7 @@
  */
 import { type Cause, Effect, Stream } from "effect"
 import { describeUnknownRows, mayDeleteUnknown, UNKNOWN_ROWS_ADVICE } from "../../protocol/rules/projections.ts"
+import { hostsWith } from "./status.ts"
 import { PROJECTION_PAGE_SIZE, type ProjectionRecord } from "./storedProjection.ts"
 import {
   MAX_CONCURRENT_STATES,
@@ -89,6 +90,8 @@ export const compareIfDue = (
     const before = yield* stored.record()
     const { compared, hasComparisonFailed, mayDelete, requests } = before
     const [{ generation, phase }, atMs] = [yield* stored.build(), stored.core.parts.wallMs()]
+    // The builder pauses for long after a build. Whoever has discarded that build may have ended before it could say so.
+    if (phase === "void" && hostsWith(stored) === "all") yield* writing.notifyBuilder
     if (phase !== "whole" || (compared?.generation === generation && remainingValidityMs(before, atMs) > 0)) {
       if (hasComparisonFailed) yield* stored.update(() => ({ hasComparisonFailed: false }))
       return false

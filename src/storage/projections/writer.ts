@@ -3,7 +3,6 @@ import { Effect } from "effect"
 import { rebuildIfReady } from "./automaticRebuild.ts"
 import { MarkerDrain } from "./markerDrain.ts"
 import { pollWhileActive, type ProjectionTriggers } from "./pollTrigger.ts"
-import { hostsWith } from "./status.ts"
 import { TableAccess } from "./tableAccess.ts"
 import { compareIfDue, remainingValidityMs, reportFailedComparison } from "./tableComparison.ts"
 import type { WriterContext } from "./writerContext.ts"
@@ -37,10 +36,7 @@ export const runWriter = (
           ? rebuildIfReady(writing, table, record)
           : compareIfDue(writing, table.hasAcceptedBuild)
       ) onProgress()
-      const { phase } = yield* stored.build()
-      // The builder pauses for long after a build. Whoever has discarded that build may have ended before it could say so.
-      if (phase === "void" && hostsWith(stored) === "all") yield* writing.notifyBuilder
-      if (!isPrivate() || phase !== "whole") return 0
+      if (!isPrivate() || (yield* stored.build()).phase !== "whole") return 0
       return remainingValidityMs(yield* stored.record(), stored.core.parts.wallMs())
     }).pipe(
       Effect.catchCause((cause) =>

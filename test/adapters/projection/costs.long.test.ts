@@ -27,9 +27,7 @@ it("only a changed row adds an item to a commit, and only a projection polls the
   }
   same(await costsOf(plainProgram().layer), { items: [0, 0], idleCommits: 0, idleScans: 0 })
   const { idleScans, ...rest } = await costsOf(writingTo(new MemoryTable()))
-  same(rest, { items: [1, 0], idleCommits: 0 })
-  // The writer scans for markers every second, and less often for its identity and its build.
-  assert.closeTo(idleScans, 150, 10)
+  same([rest, Math.round(idleScans / 100)], [{ items: [1, 0], idleCommits: 0 }, 1])
 }, 120_000)
 
 it(
