@@ -251,6 +251,7 @@ export const makeRebalancer = (
       claims.some(({ claim, section }) => section !== node.section && claim.mode === "live" && !members.isGone(section))
   }
 
+  /** A suspected process stays where its evidence is, and a resumed `temporary` process where its crash deletes nothing. */
   const stayMsOf = ({ name, remainingUnaskedMs, sworm }: LocalProcess): number =>
     Math.max(remainingUnaskedMs, remainingStayMs(core.names.extras(sworm, name)?.suspicion, core.parts.wallMs()))
 
