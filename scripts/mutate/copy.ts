@@ -1,7 +1,7 @@
 /** A temporary copy of the project, in which test files run with mutants applied. */
 import { type ChildProcess, spawn } from "node:child_process"
 import { copyFileSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { availableParallelism, loadavg, tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import process from "node:process"
 import { createInterface } from "node:readline"
@@ -17,7 +17,7 @@ export interface Run {
   readonly mutants?: ReadonlyArray<Mutant>
   /** Whether to record which code each file executes. */
   readonly records?: boolean
-  /** Returns the time after which a file counts as failed. */
+  /** Returns the time after which a file counts as failed on an idle machine. */
   readonly limitMsOf: (test: string) => number
   readonly onPassed?: (test: string) => void
 }
@@ -30,6 +30,9 @@ export interface Outcome {
 
 /** The time that vitest may take before its first file and after each file. */
 const IDLE_LIMIT_MS = 120_000
+
+/** Stretches a time limit on a busy machine, where a slow test must not count as a catch. */
+const stretched = (limitMs: number): number => limitMs * Math.max(1, 2 * loadavg()[0]! / availableParallelism())
 
 export class Copy {
   readonly #folder = realpathSync(mkdtempSync(join(tmpdir(), "sworm-mutate-")))
@@ -120,7 +123,7 @@ export class Copy {
       if (hasCrashed) return kill()
       current = test
       clearTimeout(timer)
-      timer = setTimeout(kill, event === "started" ? limitMsOf(test) : IDLE_LIMIT_MS)
+      timer = setTimeout(kill, stretched(event === "started" ? limitMsOf(test) : IDLE_LIMIT_MS))
       if (event === "failed") kill()
       if (event !== "passed") return
       passed.push(test)

@@ -25,6 +25,8 @@ export type Runner = Pick<Copy, "run">
 export type Group = ReadonlyMap<Mutant, ReadonlyArray<string>>
 
 export class Judge {
+  /** How often a test file has passed in this run. */
+  passedFiles = 0
   readonly #options: JudgeOptions
   readonly #tests: ReadonlyMap<string, MappedTest>
   readonly #verdicts = new Map<Mutant, Verdict>()
@@ -77,9 +79,9 @@ export class Judge {
     mutants: ReadonlyArray<Mutant>,
     tests: ReadonlyArray<string>
   ): Promise<string | undefined> {
-    // The limit allows for the import of all modules, and for a busy machine.
-    const limitMsOf = (test: string): number => 20_000 + 10 * this.#tests.get(test)!.durationMs
-    const { failed, passed } = await runner.run({ tests, mutants, limitMsOf })
+    // The limit allows for the import of all modules.
+    const limitMsOf = (test: string): number => 15_000 + 5 * this.#tests.get(test)!.durationMs
+    const { failed, passed } = await runner.run({ tests, mutants, limitMsOf, onPassed: () => this.passedFiles++ })
     const keys = (failed === undefined ? tests : passed).map((test) => this.#tests.get(test)!.key)
     for (const mutant of mutants) {
       this.#update(mutant, { passed: [...new Set([...this.#verdictOf(mutant).passed, ...keys])] })

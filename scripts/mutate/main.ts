@@ -68,7 +68,8 @@ const judgeAll = async (
     return diffOf(mutant, count === 0 ? "no quick test executes it" : `passed ${passed} of ${count} test files`)
   }
 
-  const progress = new Progress(mutants.length, "mutants")
+  const detail = (): string => `, ${judge.passedFiles} test files run`
+  const progress = new Progress(mutants.length, "mutants", detail)
   await inCopies(copies, mutants, async (copy, mutant) => {
     await judge.judge(copy, new Map([[mutant, pathsOf(withinBudget(ranked(mutant), seconds * 1000))]]))
     progress.advance()
@@ -78,8 +79,8 @@ const judgeAll = async (
   const survivors = mutants.filter(survives)
   if (!thorough) return survivors.length
 
-  console.log(`${survivors.length} mutants have survived their related tests, and now meet the other quick tests.`)
-  const second = new Progress(survivors.length, "survivors")
+  console.log(`${survivors.length} mutants have survived their related tests, and now run against the others.`)
+  const second = new Progress(survivors.length, "survivors", detail)
   await inCopies(copies, groupsOf(survivors), async (copy, group) => {
     await judge.judge(copy, new Map(group.map((mutant) => [mutant, pathsOf(ranked(mutant))])))
     second.advance(group.length)

@@ -39,7 +39,7 @@ export const diffOf = ({ end, line, path, replacement, source, start }: Mutant, 
   return [
     `${path}:${line}${note === "" ? "" : ` (${note})`}`,
     ...sideOf("-", before + source.slice(start, end) + after, indent),
-    ...sideOf("+", before + replacement + after, indent)
+    ...sideOf("+", before + replacement.replace(/\n\s*/g, " ") + after, indent)
   ].join("\n")
 }
 
