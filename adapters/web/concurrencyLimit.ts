@@ -5,6 +5,10 @@
  * Each _round_ measures a few runs at the current limit. The limit rises while runs wait for a turn and take their usual
  * time, and halves when they take longer. A change is a _trial_, which the next round undoes if a rise has slowed the runs,
  * or if a cut has not sped them up. A source that is slower at any concurrency therefore keeps its limit.
+ *
+ * A rise that fills a pool's queue for a whole timeout makes the source seem to hang, since each run gets its connection
+ * too late. So the limit of slow runs begins with a smaller rise, and the earlier limit applies again while a round waits
+ * for its last results.
  */
 
 const INITIAL_LIMIT = 8
@@ -18,6 +22,8 @@ const [MIN_ROUND_SIZE, MAX_ROUND_SIZE] = [8, 32]
 const MAX_PAUSE_ROUNDS = 32
 /** The share of a round in the usual duration. That duration rises slowly, so that a gradual slowdown is noticed too. */
 const [FALLING_WEIGHT, RISING_WEIGHT] = [1 / 4, 1 / 32]
+
+const halfOf = (limit: number): number => Math.max(MIN_LIMIT, Math.floor(limit / 2))
 
 /** The runs that measure one limit. */
 export class MeasuringRound {
@@ -46,19 +52,30 @@ export class MeasuringRound {
   }
 }
 
+/** The limit and the round before the change that the current round tries. */
+interface LimitTrial {
+  readonly limit: number
+  readonly round: MeasuringRound
+}
+
 export class ConcurrencyLimit {
+  readonly #timeoutMs: number
   #value = INITIAL_LIMIT
   #round = new MeasuringRound(INITIAL_LIMIT)
   /** The median duration of runs that don't slow each other down. */
   #usualMs: number | undefined
-  /** The limit and the round before the change that the current round tries. */
-  #trial: { readonly limit: number; readonly round: MeasuringRound } | undefined
+  #trial: LimitTrial | undefined
   #growth = INITIAL_GROWTH
   #pauseRounds = 0
   #remainingPauseRounds = 0
 
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs
+  }
+
   get value(): number {
-    return this.#value
+    const isAwaitingResults = this.#round.runCount === this.#round.size
+    return isAwaitingResults ? Math.min(this.#value, this.#trial?.limit ?? Infinity) : this.#value
   }
 
   /** Records the start of a run, which `inFlight` includes. Returns the round that measures this run, if one does. */
@@ -88,29 +105,34 @@ export class ConcurrencyLimit {
 
   #nextLimit(round: MeasuringRound, medianMs: number): number {
     const [limit, trial] = [this.#value, this.#trial]
-    const half = Math.max(MIN_LIMIT, Math.floor(Math.min(limit, round.maxInFlight) / 2))
+    const half = halfOf(Math.min(limit, round.maxInFlight))
+    const isRise = trial !== undefined && trial.limit < limit
     this.#trial = undefined
-    // Timeouts hide whether a cut has helped, so the search starts over from below.
     if (medianMs === Infinity) {
+      if (isRise) return this.#undoRise(trial)
+      // Timeouts hide whether a cut has helped, so the search starts over from below.
       this.#growth = INITIAL_GROWTH
       this.#pauseRounds = this.#remainingPauseRounds = 0
       return Math.min(INITIAL_LIMIT, half)
     }
-    if (trial !== undefined && trial.limit > limit && !trial.round.isSlowerThan(medianMs)) {
-      this.#usualMs = medianMs
-      return trial.limit
+    if (trial !== undefined && trial.limit > limit) {
+      const hasCutHelped = trial.round.isSlowerThan(medianMs)
+      this.#usualMs = hasCutHelped ? Math.min(this.#usualMs!, medianMs) : medianMs
+      if (!hasCutHelped) return trial.limit
     }
     const usualMs = this.#usualMs ??= medianMs
-    const isRise = trial !== undefined && trial.limit < limit
     if (round.isSlowerThan(usualMs)) {
-      if (isRise) return this.#undoRise(trial.limit)
+      if (isRise) return this.#undoRise(trial)
       if (half < Math.min(limit, round.maxInFlight)) return this.#try(half, round)
       this.#usualMs = medianMs
       return limit
     }
     this.#usualMs += (medianMs - usualMs) * (medianMs < usualMs ? FALLING_WEIGHT : RISING_WEIGHT)
     if (isRise) this.#pauseRounds = 0
-    return round.hasHadQueue && this.#remainingPauseRounds-- <= 0 ? this.#try(this.#growth * limit, round) : limit
+    if (!round.hasHadQueue || this.#remainingPauseRounds-- > 0) return limit
+    // If the pool is already full, the duration grows by the same factor as the limit.
+    const isRisky = !isRise && this.#growth * medianMs > this.#timeoutMs / 2
+    return this.#try((isRisky ? 2 : this.#growth) * limit, round)
   }
 
   #try(limit: number, round: MeasuringRound): number {
@@ -118,9 +140,11 @@ export class ConcurrencyLimit {
     return limit
   }
 
-  #undoRise(earlierLimit: number): number {
+  /** The pool may have been full even before the rise, so the next round tries half of the earlier limit. */
+  #undoRise(trial: LimitTrial): number {
     this.#growth = 2
     this.#remainingPauseRounds = this.#pauseRounds = Math.min(MAX_PAUSE_ROUNDS, 2 * this.#pauseRounds || 1)
-    return earlierLimit
+    this.#trial = trial
+    return halfOf(trial.limit)
   }
 }

@@ -33,7 +33,7 @@ const emptyLane = (): LaneState => ({ waiting: new Set(), inFlight: 0 })
 export class QueryTurns {
   readonly #nowMs: () => number
   readonly #timeoutMs: number
-  readonly #limit = new ConcurrencyLimit()
+  readonly #limit: ConcurrencyLimit
   readonly #lanes: Readonly<Record<QueryLane, LaneState>> = {
     "first value": emptyLane(),
     refresh: emptyLane(),
@@ -45,6 +45,7 @@ export class QueryTurns {
   constructor(nowMs: () => number, timeoutMs: number) {
     this.#nowMs = nowMs
     this.#timeoutMs = timeoutMs
+    this.#limit = new ConcurrencyLimit(timeoutMs)
   }
 
   /** Queues a run. The caller must call `end`, even if the turn never begins. */
