@@ -1,7 +1,8 @@
 /** Tests live queries between a web server and its pages, in virtual time. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Logger, Metric, Schema } from "effect"
+import { Effect, Layer, Logger, Metric, Schema, Stream } from "effect"
 import { RpcClient } from "effect/rpc"
+import { Memory, Process, Sworm, View } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 import { makeLink } from "../../../../adapters/remote/clientLink.ts"
@@ -14,6 +15,8 @@ import { type Protocol, serverOf, until, Wire } from "./wire.ts"
 const same = assert.deepStrictEqual
 const Orders = Remote.query("Orders", Schema.Array(Schema.Struct({ name: Schema.String })))
 type Rows = typeof Orders.view.schema.Type
+/** This result has fewer than 100 characters, but more than 100 bytes. */
+const TOO_MANY: Rows = [{ name: "é".repeat(50) }]
 
 /** Serves a query whose `read` a test can replace. A user may follow only the list with their own name. */
 const serve = Effect.fnUntraced(function* (protocol: Protocol, options: Partial<Web.QueryOptions> = {}) {
@@ -48,7 +51,7 @@ const serve = Effect.fnUntraced(function* (protocol: Protocol, options: Partial<
           ...state
         }))
     )
-  return { banned, follow, logs, source, valuesOf }
+  return { banned, follow, logs, source, valuesOf, wire }
 })
 
 describe.each(["websocket", "http"] as const)("a live query over %s", (protocol) => {
@@ -82,6 +85,28 @@ describe.each(["websocket", "http"] as const)("a live query over %s", (protocol)
       assert.match(logs.join(), /The query "Orders" has failed for "ada".*a secret/)
       source.read = () => Effect.succeed([])
       yield* untilAll([store, late], "live")
+    }))
+
+  itVirtual("ends its stores only for as long as its result is too large", () =>
+    Effect.gen(function* () {
+      const { follow, source } = yield* serve(protocol, { maxBytes: 100 })
+      const store = yield* follow("ada")
+      const history = historyOf(store)
+      yield* untilAll([store], "live")
+      source.read = () => Effect.succeed(TOO_MANY)
+      yield* untilAll([store], "ended Encoding")
+      const late = yield* follow("ada")
+      yield* untilAll([late], "ended Encoding")
+      // After this time, the stores have reached their longest pause.
+      yield* Effect.sleep("100 seconds")
+      const runCount = source.runs.length
+      yield* Effect.sleep("30 seconds")
+      assert.isAtMost(source.runs.length - runCount, 4)
+      same([store.getSnapshot().value, late.getSnapshot().value], [[], undefined])
+      source.read = () => Effect.succeed([{ name: "vase" }])
+      yield* Effect.timeout(untilAll([store, late], "live"), "31 seconds")
+      same(store.getSnapshot().value, [{ name: "vase" }])
+      same(history.slice(history.indexOf("live")), ["live", "ended Encoding", "live"])
     }))
 })
 
@@ -177,7 +202,7 @@ describe("a live query", () => {
       const { follow, logs, source } = yield* serve("websocket", { maxBytes: 100 })
       const store = yield* follow("ada")
       yield* untilAll([store], "live")
-      source.read = () => Effect.succeed([{ name: "é".repeat(50) }])
+      source.read = () => Effect.succeed(TOO_MANY)
       yield* untilAll([store], "ended Encoding")
       assert.match(store.getSnapshot().error!.message, /more than 100 bytes \(maxBytes\)/)
       assert.include(logs.join(), "Limit the query")
@@ -185,6 +210,29 @@ describe("a live query", () => {
       store.retry()
       yield* untilAll([store], "live")
     }))
+
+  itVirtual("fails a stream whose result is above maxBytes", () =>
+    Effect.gen(function* () {
+      const { source, wire } = yield* serve("websocket", { maxBytes: 100 })
+      const headers = { authorization: "ada" }
+      const { orders } = yield* Remote.connect({ orders: Orders }, { ...wire.options("websocket"), headers })
+      const grow = Effect.sync(() => source.read = () => Effect.succeed(TOO_MANY))
+      const follow = Stream.runForEach(orders.follow(Orders.view, "ada"), () => grow)
+      assert.include(yield* Effect.flip(Effect.timeout(follow, "10 seconds")), { reason: "Encoding" })
+    }))
+
+  itVirtual(
+    "ends a store for good if its list was too large, and its user then loses access",
+    () =>
+      Effect.gen(function* () {
+        const { banned, follow, source } = yield* serve("websocket", { maxBytes: 100 })
+        source.read = () => Effect.succeed(TOO_MANY)
+        const store = yield* follow("ada")
+        yield* untilAll([store], "ended Encoding")
+        banned.add("ada")
+        yield* untilAll([store], "ended NotAllowed")
+      })
+  )
 
   it.each([{ every: 0 }, { timeout: "soon" }, { maxOpen: 0 }, { maxBytes: NaN }, { evry: 5 }])(
     "rejects the option %j",
@@ -197,3 +245,29 @@ describe("a live query", () => {
     }
   )
 })
+
+itVirtual(
+  "a view whose value can't be encoded ends its store for good, unlike a list that is too large",
+  () =>
+    Effect.gen(function* () {
+      const Gauge = Process.make("Gauge", { state: Schema.Number, protocol: [] })
+      const Level = View.of(Gauge, "Level", Schema.Int, (level) => level)
+      const Api = Remote.expose(Gauge, [], { views: [Level] })
+      class Gauges extends Sworm.Service<Gauges>()("Gauges", { processes: [Gauge] }) {}
+      const GaugeLayer = Gauges.toLayer(Gauge, { init: () => Effect.succeed(0.5), handlers: {} })
+      const node = yield* Layer.build(Layer.provide(Gauges.layer, [GaugeLayer, Memory.layerTest]))
+      let requestCount = 0
+      const allow = () => Effect.sync(() => ++requestCount > 0)
+      const server = yield* Gauges.use((gauges) => gauges.register("tank", Gauge, {})).pipe(
+        Effect.andThen(serverOf(Web.layer(Gauges, Api, { path: "/rooms", allow }))),
+        Effect.provideContext(node)
+      )
+      const link = yield* makeLink((yield* Wire.make(server)).options("websocket"))
+      const store = (clientsOf(link, Api, makePromiseClient(link), true) as Remote.PromiseClient<typeof Api>)
+        .view(Level, "tank")
+      const history = historyOf(store)
+      yield* untilAll([store], "ended Encoding")
+      yield* Effect.sleep("35 seconds")
+      same([history.at(-1), requestCount], ["ended Encoding", 1])
+    })
+)
