@@ -11,20 +11,26 @@ import * as Web from "@sworm/sworm/web"
 import * as Workflows from "@sworm/sworm/workflow"
 import * as Yjs from "@sworm/sworm/yjs"
 import { workflowOf } from "../../workflow/support.ts"
-import { look, USERS } from "./sightings.ts"
+import { currentUser, look, USERS } from "./sightings.ts"
 
 const RECHECK_MS = 50
 
-/** Looks when it is called, when its effect begins, after a sleep, inside and after a promise, and in a forked fiber. */
+/** Records whether a forked fiber has the context of its parent, whichever that is. */
+const lookInFork = Effect.suspend(() => {
+  const parent = currentUser.getStore() ?? "nothing"
+  return Effect.flatMap(Effect.forkChild(Effect.sync(() => look("forked fiber", parent))), Fiber.join)
+})
+
+/** Looks when it is called, when its effect begins, in a forked fiber, after a sleep, and inside and after a promise. */
 const note = (place: string, who?: string): Effect.Effect<void> => {
   const lookNow = Effect.sync(() => look(place, who))
   look(place, who)
   return Effect.all([
     lookNow,
+    lookInFork,
     Effect.delay(lookNow, 1),
     Effect.promise(() => Promise.resolve().then(() => look(place, who))),
-    lookNow,
-    Effect.flatMap(Effect.forkChild(lookNow), Fiber.join)
+    lookNow
   ], { discard: true })
 }
 

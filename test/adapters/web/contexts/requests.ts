@@ -42,6 +42,8 @@ const untilLooks = Effect.fnUntraced(
 const useProcesses = Effect.gen(function* () {
   const boards = yield* Boards
   yield* asUsers((who) => boards.ensure(Board, who, {}).Add({ who }))
+  // Idle processes handle these calls immediately, so all handlers fork in the same turn of the scheduler.
+  yield* asUsers((who) => boards.client(Board, who).Add({ who }))
   yield* asUsers((who) => boards.ensure(Board, "team", {}).Add({ who }))
   yield* as("ada", boards.client(Board, "team").Schedule())
   yield* asUsers((who) =>
