@@ -130,9 +130,13 @@ export class ConcurrencyLimit {
     this.#usualMs += (medianMs - usualMs) * (medianMs < usualMs ? FALLING_WEIGHT : RISING_WEIGHT)
     if (isRise) this.#pauseRounds = 0
     if (!round.hasHadQueue || this.#remainingPauseRounds-- > 0) return limit
-    // If the pool is already full, the duration grows by the same factor as the limit.
-    const isRisky = !isRise && this.#growth * medianMs > this.#timeoutMs / 2
-    return this.#try((isRisky ? 2 : this.#growth) * limit, round)
+    return this.#try(Math.ceil(this.#growthFor(medianMs, isRise) * limit), round)
+  }
+
+  /** If the pool is already full, the duration grows by the same factor as the limit, and must stay below the timeout. */
+  #growthFor(medianMs: number, hasJustRisen: boolean): number {
+    if (this.#growth * medianMs <= this.#timeoutMs / 2) return this.#growth
+    return this.#growth !== INITIAL_GROWTH ? 1.5 : hasJustRisen ? INITIAL_GROWTH : 2
   }
 
   #try(limit: number, round: MeasuringRound): number {

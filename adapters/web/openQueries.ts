@@ -54,8 +54,8 @@ export class OpenQueries {
   readonly #runtime: QueryRuntime
   readonly #byName = new Map<string, OpenQuery>()
   readonly #turns: QueryTurns
-  /** The names whose last run has timed out, up to `maxOpen`. They outlast an `OpenQuery`, which closes after a failure. */
-  readonly #timedOutNames = new Set<string>()
+  /** The names whose last run has failed, up to `maxOpen`. They outlast an `OpenQuery`, which closes after a failure. */
+  readonly #failedNames = new Set<string>()
   /** The details of the errors that clients may read. */
   readonly details: { readonly tooMany: string; readonly tooLarge: string }
 
@@ -129,7 +129,7 @@ export class OpenQueries {
   }
 
   #laneOf({ latest, name }: OpenQuery): QueryLane {
-    return this.#timedOutNames.has(name) ? "after timeout" : latest.value === undefined ? "first value" : "refresh"
+    return this.#failedNames.has(name) ? "after failure" : latest.value === undefined ? "first value" : "refresh"
   }
 
   /** Runs the query once it has a turn, unless the last follower leaves before that. */
@@ -139,9 +139,9 @@ export class OpenQueries {
       Effect.sync(() => turns.request(this.#laneOf(open))),
       Effect.fnUntraced({ self: this }, function* (this: OpenQueries, turn) {
         const hasTurn = turn.begun.isOpen() || (yield* Effect.raceFirst(turns.wait(turn), open.unfollowed.await))
-        if (hasTurn === true) return yield* this.#run(open)
+        if (hasTurn === true) return yield* this.#run(open, turn.beganMs! - turn.requestedMs)
         if (hasTurn === false) {
-          this.#fail(open, Cause.fail(`no run has ended for ${this.#rules.timeoutMs} ms (timeout)`))
+          this.#fail(open, Cause.fail(`no run has succeeded for ${this.#rules.timeoutMs} ms (timeout)`))
         }
       }),
       (turn, exit) => Effect.sync(() => turns.end(turn, Exit.isSuccess(exit) ? exit.value?.outcome : undefined))
@@ -150,23 +150,29 @@ export class OpenQueries {
     return Effect.flatMap(run, (ended) => ended === undefined ? Effect.void : Fiber.interrupt(ended.fiber))
   }
 
-  readonly #run = Effect.fnUntraced({ self: this }, function* (this: OpenQueries, open: OpenQuery) {
-    const { codec, read, timeoutMs } = this.#rules
+  readonly #run = Effect.fnUntraced({ self: this }, function* (this: OpenQueries, open: OpenQuery, waitedMs: number) {
+    const { codec, query, read, timeoutMs } = this.#rules
+    if (waitedMs > 2 * timeoutMs) {
+      const text = `The lists of the query "${query}" are ${
+        Math.round(waitedMs / 1000)
+      } s behind, because their runs wait for turns`
+      this.#runtime.warn("turns", `${text}. Speed the query up, or give it more connections`)
+    }
     const encoded = Effect.flatMap(Effect.suspend(() => read(open.name)), codec.encode)
     const published = Effect.map(encoded, (value) => this.#publish(open, value as Schema.Json))
     const fiber = yield* Effect.forkChild(published)
     const exit = Option.getOrUndefined(yield* Effect.timeoutOption(Fiber.await(fiber), timeoutMs))
-    this.#noteTimeout(open.name, exit === undefined)
     if (exit === undefined) this.#fail(open, Cause.fail(`it has taken more than ${timeoutMs} ms (timeout)`))
     else if (Exit.isFailure(exit)) this.#fail(open, exit.cause)
     const outcome: RunOutcome = exit === undefined ? "timed out" : Exit.isFailure(exit) ? "failed" : "succeeded"
+    this.#noteFailure(open.name, outcome !== "succeeded")
     return { fiber, outcome }
   })
 
-  #noteTimeout(name: string, hasTimedOut: boolean): void {
-    const names = this.#timedOutNames
+  #noteFailure(name: string, hasFailed: boolean): void {
+    const names = this.#failedNames
     names.delete(name)
-    if (hasTimedOut && names.add(name).size > this.#rules.maxOpen) names.delete(names.values().next().value!)
+    if (hasFailed && names.add(name).size > this.#rules.maxOpen) names.delete(names.values().next().value!)
   }
 
   #publish(open: OpenQuery, value: Schema.Json): void {

@@ -3,16 +3,16 @@
  * application's pool.
  *
  * The runs wait in three lanes. A free place goes to the lane with the fewest runs in flight, and a lane without any may
- * always start one. So new names, refreshes and names that keep timing out can't starve each other.
+ * always start one. So new names, refreshes and names that keep failing can't starve each other.
  *
- * A run waits for at most one timeout during which the source responds to no run. The source may hang, and the followers
- * must learn of that. The run then starts in spite of the limit, since its own name may be fine. Only a name that has timed
- * out before fails without a run, because such runs would keep the pool full when the source returns.
+ * A run waits for at most one timeout during which no run succeeds. The source may be down, and the followers must learn
+ * of that. The run then starts in spite of the limit, since its own name may be fine. Only a name that has failed before
+ * fails without a run, because such runs would keep the pool full when the source returns.
  */
 import { Effect, Latch } from "effect"
 import { ConcurrencyLimit, type MeasuringRound } from "./concurrencyLimit.ts"
 
-export type QueryLane = "first value" | "refresh" | "after timeout"
+export type QueryLane = "first value" | "refresh" | "after failure"
 export type RunOutcome = "succeeded" | "failed" | "timed out"
 
 interface LaneState {
@@ -37,9 +37,9 @@ export class QueryTurns {
   readonly #lanes: Readonly<Record<QueryLane, LaneState>> = {
     "first value": emptyLane(),
     refresh: emptyLane(),
-    "after timeout": emptyLane()
+    "after failure": emptyLane()
   }
-  /** When the source last responded to a run, or when a run last found it idle. */
+  /** When a run last succeeded, or last found the source idle. */
   #silentSinceMs = 0
 
   constructor(nowMs: () => number, timeoutMs: number) {
@@ -57,16 +57,16 @@ export class QueryTurns {
     return turn
   }
 
-  /** Waits until a turn begins. Returns `false` if the run must fail instead, because the source hangs. */
+  /** Waits until a turn begins. Returns `false` if the run must fail instead, because the source is down. */
   wait(turn: QueryTurn): Effect.Effect<boolean> {
     return Effect.suspend(() => {
       if (turn.begun.isOpen()) return Effect.succeed(true)
-      const hasTimedOutBefore = turn.lane === "after timeout"
-      const sinceMs = hasTimedOutBefore ? Math.max(turn.requestedMs, this.#silentSinceMs) : this.#silentSinceMs
+      const hasFailedBefore = turn.lane === "after failure"
+      const sinceMs = hasFailedBefore ? Math.max(turn.requestedMs, this.#silentSinceMs) : this.#silentSinceMs
       const remainingMs = sinceMs + this.#timeoutMs - this.#nowMs()
       if (remainingMs >= 1) return Effect.andThen(Effect.timeoutOption(turn.begun.await, remainingMs), this.wait(turn))
-      if (!hasTimedOutBefore) this.#begin(turn)
-      return Effect.succeed(!hasTimedOutBefore)
+      if (!hasFailedBefore) this.#begin(turn)
+      return Effect.succeed(!hasFailedBefore)
     })
   }
 
@@ -75,7 +75,7 @@ export class QueryTurns {
     const [lane, nowMs] = [this.#lanes[turn.lane], this.#nowMs()]
     if (turn.beganMs === undefined) return void lane.waiting.delete(turn)
     lane.inFlight--
-    if (outcome === "succeeded" || outcome === "failed") this.#silentSinceMs = nowMs
+    if (outcome === "succeeded") this.#silentSinceMs = nowMs
     const durationMs = outcome === "succeeded" ? nowMs - turn.beganMs : outcome === "timed out" ? Infinity : undefined
     this.#limit.onEnd(nowMs, turn.measuredBy, durationMs)
     this.#fillPlaces()

@@ -7,7 +7,6 @@
  */
 import { Effect, Exit, Ref, Stream } from "effect"
 import type { StateView, StopReason } from "../Process.ts"
-import type { EnterContext } from "../util/effect/asyncContext.ts"
 import { openStream } from "../util/effect/openStream.ts"
 import { type Envelope, rejectedCall } from "./messages/envelope.ts"
 import { protectView } from "./messages/middleware.ts"
@@ -30,10 +29,6 @@ export class Followers {
 
   get name(): string {
     return this.#process.name
-  }
-
-  get enterLayerContext(): EnterContext {
-    return this.#process.type.enterLayerContext
   }
 
   nowMs(): number {

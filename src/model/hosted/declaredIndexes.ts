@@ -68,15 +68,14 @@ export const indexesOf = ({ declared }: HostedType): ReadonlyArray<DeclaredIndex
 
 /**
  * Returns the index key of a state, `undefined` if the state is not indexed, or a string that says why the key is
- * invalid. One commit or build serves many requests, so the function runs in the context of the type's layer.
+ * invalid.
  */
 export const indexKeyOf = (
-  { enterLayerContext }: HostedType,
   { keyOf }: DeclaredIndex,
   state: unknown
 ): ReadonlyArray<IndexField> | undefined | string => {
   try {
-    const key = enterLayerContext(() => keyOf(state as never))
+    const key = keyOf(state as never)
     return key === undefined ? undefined : whyNoKey(key) ?? key as ReadonlyArray<IndexField>
   } catch (error) {
     return `the function has thrown: ${textOf(error)}`
@@ -92,7 +91,7 @@ export const whyUnindexable = (
   for (const index of indexesOf(type)) {
     // A mistake in a projection never rejects a change. The projection's writer reports the mistake.
     if (isProjection(index)) continue
-    const key = indexKeyOf(type, index, state)
+    const key = indexKeyOf(index, state)
     if (typeof key === "string" && !isExempt(index)) return `in the index "${index.name}", ${key}`
   }
   return undefined

@@ -7,7 +7,6 @@ import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
 import type { StateView, StopReason } from "../../Process.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import type { EnterContext } from "../../util/effect/asyncContext.ts"
 import type { OnEnd } from "../../util/effect/openStream.ts"
 import { LatestValue } from "./latestValue.ts"
 import { codecOf, encodeView } from "./viewCodecs.ts"
@@ -34,8 +33,6 @@ const MAX_PUBLISH_DELAY_MS = 1000
 /** The process whose state is shown. */
 interface ShownProcess {
   readonly name: string
-  /** All followers share a value, so it must not be computed in the context of the follower who reads first. */
-  readonly enterLayerContext: EnterContext
   nowMs(): number
   /** The state that followers may see; `undefined` if there is none now. */
   shownState(): ReadState | undefined
@@ -127,9 +124,8 @@ export class PublishedViews {
 
   #createView(view: StateView): PublishedView {
     const refresh = (): void => {
-      const readState = this.#readState
-      if (readState === undefined) return
-      const encoded = this.#process.enterLayerContext(() => encodeView(view, readState()))
+      if (this.#readState === undefined) return
+      const encoded = encodeView(view, this.#readState())
       if (encoded._tag === "Success") return latest.set(encoded.value as Schema.Json)
       latest.end(Exit.fail(this.#error("Encoding", describe(encoded))))
       this.#views.delete(view)

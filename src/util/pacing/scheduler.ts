@@ -7,7 +7,6 @@
  * node pauses now and then.
  */
 import { Clock, Context, Effect, Scheduler } from "effect"
-import { captureContext } from "../effect/asyncContext.ts"
 import { sharedByCopies } from "../sharedByCopies.ts"
 
 /**
@@ -35,10 +34,8 @@ export class TaskQueue {
     this.#loop = loop
   }
 
-  /** Returns a function that cancels the task. Like an immediate, the task keeps its context of `AsyncLocalStorage`. */
-  readonly schedule = (run: () => void): () => void => {
-    const enter = captureContext()
-    const task = (): void => enter(run)
+  /** Returns a function that cancels the task. */
+  readonly schedule = (task: () => void): () => void => {
     this.#tasks.add(task)
     if (this.#busySinceMs === undefined) {
       this.#busySinceMs = this.#loop.nowMs()

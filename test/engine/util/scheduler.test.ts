@@ -1,6 +1,5 @@
 // When the scheduler for Deno pauses for I/O: on an event loop that the test turns by hand.
 import { assert, describe, it } from "@effect/vitest"
-import { AsyncLocalStorage } from "node:async_hooks"
 import { MAX_BUSY_MS, TaskQueue } from "../../../src/util/pacing/scheduler.ts"
 
 class Loop {
@@ -48,17 +47,6 @@ describe("the scheduler for Deno", () => {
     assert.deepStrictEqual(ran, ["a", "b"])
     loop.drain()
     assert.deepStrictEqual(ran, ["a", "b", "c"])
-  })
-
-  it("runs each task in the async context in which it was scheduled", () => {
-    const [loop, user] = [new Loop(), new AsyncLocalStorage<string>()]
-    const seen: Array<string | undefined> = []
-    const schedule = () => loop.tasks.schedule(() => seen.push(user.getStore()))
-    user.run("ada", schedule)
-    user.run("bo", schedule)
-    schedule()
-    user.run("cy", () => loop.drain())
-    assert.deepStrictEqual(seen, ["ada", "bo", undefined])
   })
 
   it("skips a task that was cancelled, even within the same round", () => {

@@ -82,9 +82,11 @@ export const serveLoad = Effect.fnUntraced(
       const noteResult = () => (resultTimes.get(name) ?? resultTimes.set(name, []).get(name)!).push(nowMs())
       return Effect.map(pool.use(Effect.suspend(() => source.work(name))), () => (noteResult(), 0))
     }
+    const warnings: Array<string> = []
+    const warn = (_kind: string, text: string): void => void warnings.push(text)
     const queries = new OpenQueries(
       { query: "Count", read, codec, everyMs: EVERY_MS, timeoutMs: TIMEOUT_MS, maxOpen: MAX_OPEN, maxBytes: 100 },
-      { nowMs, fork: yield* forkInScope, services: yield* Effect.context<never>(), warn: () => {} }
+      { nowMs, fork: yield* forkInScope, services: yield* Effect.context<never>(), warn }
     )
 
     /** Follows a name, and retries after an error with the pauses of a store. */
@@ -144,6 +146,6 @@ export const serveLoad = Effect.fnUntraced(
         return nowMs() - fromMs
       }
     )
-    return { follow, followAll, nowMs, observe, queries, runs, source, untilAll }
+    return { follow, followAll, nowMs, observe, queries, runs, source, untilAll, warnings }
   }
 )

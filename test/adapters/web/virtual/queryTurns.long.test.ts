@@ -171,6 +171,27 @@ describe.each(interruptions)("with runs that %s", (_, withInterruption) => {
   }
 })
 
+itVirtual("failures of other runs don't hide an outage from the names that wait", () =>
+  Effect.gen(function* () {
+    const { follow, followAll, source, untilAll } = yield* serveLoad(slowRun, 10)
+    const followers = yield* followAll(namesOf(400))
+    yield* Effect.andThen(untilAll(followers), follow("invalid"))
+    source.work = (name) => Effect.delay(Effect.fail("the driver has given up"), name === "invalid" ? 0 : 3000)
+    assert.isBelow(yield* untilAll(followers, hasFailed), RUN_MS + 2 * TIMEOUT_MS + MARGIN_MS)
+  }))
+
+itVirtual(
+  "runs of 2 s in a pool stop timing out once the limit has settled, and the server says how far behind it is",
+  () =>
+    Effect.gen(function* () {
+      const { followAll, observe, untilAll, warnings } = yield* serveLoad(() => Effect.sleep(2000), 10)
+      const followers = yield* followAll(namesOf(200))
+      yield* Effect.andThen(untilAll(followers), Effect.sleep("1 minute"))
+      assert.strictEqual((yield* observe(followers, 600_000)).errorCount, 0)
+      assert.match(warnings.at(-1)!, /"Count" are [3-6]\d s behind/)
+    })
+)
+
 describe.each([40, 400])("%i names", (count) => {
   itVirtual("each run once a second without a pool", () =>
     Effect.gen(function* () {

@@ -5,7 +5,6 @@ import { PublishedViews } from "../../../../src/process/views/publishedViews.ts"
 import type { StateView } from "../../../../src/Process.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
-const enterLayerContext = <A>(run: () => A): A => run()
 const view = stub<StateView>({ name: "count", schema: Schema.Number, show: () => 1 })
 
 it.effect("a delayed publication backs off to one second, and starts over after a success", () =>
@@ -13,7 +12,7 @@ it.effect("a delayed publication backs off to one second, and starts over after 
     const { fork, nowMs } = yield* timeParts
     const attempts: Array<number> = []
     const shownState = () => attempts.push(nowMs()) < 8 ? undefined : () => 1
-    const views = new PublishedViews({ name: "p", enterLayerContext, nowMs, shownState }, fork)
+    const views = new PublishedViews({ name: "p", nowMs, shownState }, fork)
     views.open(view, 0, () => {})
     times(2, () => views.publishSoon())
     yield* TestClock.adjust(10_000)
@@ -23,10 +22,7 @@ it.effect("a delayed publication backs off to one second, and starts over after 
   }))
 
 it("a view admits 1,024 readers, and is in use until the last reader leaves", () => {
-  const views = new PublishedViews(
-    { name: "p", enterLayerContext, nowMs: () => 0, shownState: () => undefined },
-    () => {}
-  )
+  const views = new PublishedViews({ name: "p", nowMs: () => 0, shownState: () => undefined }, () => {})
   const readers: Array<() => void> = []
   times(1025, () => views.open(view, 0, (leave) => void readers.push(leave)))
   expect(readers.length).toEqual(1024)

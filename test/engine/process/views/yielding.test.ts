@@ -81,12 +81,7 @@ describe("a follower whose fiber yields at any step", () => {
 
   itVirtual("leaks no subscription at the process if it is interrupted", () =>
     Effect.gen(function* () {
-      const process = {
-        name: "one",
-        enterLayerContext: <A>(run: () => A) => run(),
-        nowMs: () => 0,
-        shownState: () => () => 5
-      }
+      const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const wrong = yield* atEachStep(() => {
         const views = new PublishedViews(process, () => {})
         const stream = openStream((onEnd) => views.open(Turn, 20, onEnd))
