@@ -2,12 +2,14 @@
 import { type Duration, Effect, type Schema, type Scope } from "effect"
 import { codecOf } from "../../src/process/views/viewCodecs.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
+import { awaitEmptyContext } from "../../src/util/effect/asyncContext.ts"
 import { forkInScope } from "../../src/util/effect/forkInScope.ts"
 import { withoutSpan } from "../../src/util/effect/traceContext.ts"
 import { throttledWarnings } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { mistakesIn } from "../../src/util/options/optionMistakes.ts"
 import { errorForMistakes } from "../../src/util/options/setupMistakes.ts"
+import { isInRealTime } from "../../src/util/pacing/scheduler.ts"
 import { exactMs } from "../../src/util/time/clocks.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
 import type { LiveQuery } from "../remote/query.ts"
@@ -84,6 +86,7 @@ export const servedQuery = <S extends Schema.Top, R = never>(
   const callee = Effect.gen(function* () {
     const nowMs = exactMs(yield* Effect.clockWith(Effect.succeed))
     const [fork, services] = [yield* forkInScope, yield* Effect.context<Exclude<R, Scope.Scope>>()]
+    if (isInRealTime(services)) yield* awaitEmptyContext()
     const rules = {
       query,
       read: (name: string) => Effect.provideContext(Effect.scoped(read(name)), services),

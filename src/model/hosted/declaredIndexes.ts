@@ -6,6 +6,7 @@ import { type IndexEntry, type IndexField, whyNoKey } from "../../protocol/rules
 import type { ProjectionIdentity } from "../../protocol/rules/projectionIdentity.ts"
 import { PROJECTED } from "../../protocol/rules/projections.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
+import { outsideRequests } from "../../util/effect/asyncContext.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
 import type { HostedType } from "./hostedSworm.ts"
 
@@ -68,14 +69,14 @@ export const indexesOf = ({ declared }: HostedType): ReadonlyArray<DeclaredIndex
 
 /**
  * Returns the index key of a state, `undefined` if the state is not indexed, or a string that says why the key is
- * invalid.
+ * invalid. One commit or build can serve many requests, so the function runs outside all of them.
  */
 export const indexKeyOf = (
   { keyOf }: DeclaredIndex,
   state: unknown
 ): ReadonlyArray<IndexField> | undefined | string => {
   try {
-    const key = keyOf(state as never)
+    const key = outsideRequests(() => keyOf(state as never))
     return key === undefined ? undefined : whyNoKey(key) ?? key as ReadonlyArray<IndexField>
   } catch (error) {
     return `the function has thrown: ${textOf(error)}`

@@ -7,6 +7,7 @@ import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
 import type { StateView, StopReason } from "../../Process.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
+import { outsideRequests } from "../../util/effect/asyncContext.ts"
 import type { OnEnd } from "../../util/effect/openStream.ts"
 import { LatestValue } from "./latestValue.ts"
 import { codecOf, encodeView } from "./viewCodecs.ts"
@@ -124,8 +125,10 @@ export class PublishedViews {
 
   #createView(view: StateView): PublishedView {
     const refresh = (): void => {
-      if (this.#readState === undefined) return
-      const encoded = encodeView(view, this.#readState())
+      const readState = this.#readState
+      if (readState === undefined) return
+      // The reader who is due first computes the value for all readers.
+      const encoded = outsideRequests(() => encodeView(view, readState()))
       if (encoded._tag === "Success") return latest.set(encoded.value as Schema.Json)
       latest.end(Exit.fail(this.#error("Encoding", describe(encoded))))
       this.#views.delete(view)

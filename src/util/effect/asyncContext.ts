@@ -1,7 +1,7 @@
 /**
  * The context of `AsyncLocalStorage`. A fiber inherits the context in which it starts, and the engine often starts a
  * process's code on the stack of an unrelated request. So the engine first enters the context of the process's layer.
- * Work that a web server shares among requests enters an empty context, since a request may have built the routes.
+ * Views, indexes and the shared work of a web server enter an empty context, since a request may have built their layers.
  */
 import { type Context, Effect, Fiber } from "effect"
 import { withoutDenoContext } from "./denoInternals.ts"
@@ -10,7 +10,7 @@ import { withoutDenoContext } from "./denoInternals.ts"
 export type EnterContext = <A>(run: () => A) => A
 
 interface ProcessWithBuiltins {
-  readonly versions?: { readonly node?: string }
+  readonly versions?: { readonly node?: string; readonly bun?: string }
   readonly getBuiltinModule?: (id: string) => { AsyncResource: new (type: string) => { runInAsyncScope: EnterContext } }
 }
 
@@ -33,11 +33,8 @@ export const captureContext = (): EnterContext => {
 /** The properties in which Node's resources hold their stores: one frame since Node 24, and one for each store before. */
 const NODE_STORE_KEYS: ReadonlyArray<string | undefined> = ["context_frame", "kResourceStore"]
 
-/**
- * Returns a context without any store. No runtime has a public API for that. Bun evaluates imported modules in such a
- * context, so this must run during an import. Node and Deno keep the context of the `import()`, which is therefore erased.
- */
-const captureEmptyContext = (): EnterContext => {
+/** Returns the current context without its stores, which Node and Deno allow only through their internals. */
+const captureWithoutStores = (): EnterContext => {
   const AsyncResource = asyncResourceClass()
   if (AsyncResource === undefined) return captureContext()
   const resource = withoutDenoContext(() => new AsyncResource("sworm"))
@@ -47,8 +44,41 @@ const captureEmptyContext = (): EnterContext => {
   return resource.runInAsyncScope(captureContext)
 }
 
+/** A WebAssembly module whose start function is its import `a.b`. */
+const CALLING_MODULE = [0, 97, 115, 109, 1, 0, 0, 0, 1, 4, 1, 96, 0, 0, 2, 7, 1, 1, 97, 1, 98, 0, 0, 8, 1, 0]
+
+interface WithWebAssembly {
+  readonly WebAssembly?: { instantiate(bytes: Uint8Array, imports: object): Promise<unknown> }
+}
+
+/**
+ * A context without any store, for which no runtime has a public API. Bun's stores can't be erased. Bun evaluates an imported
+ * module without them, but not a required or bundled one. So on Bun, a callback of WebAssembly's compiler, which gets no
+ * context, captures the context again a few milliseconds later.
+ */
+class EmptyContext {
+  enter: EnterContext = captureWithoutStores()
+  pendingCapture: Promise<unknown> | undefined
+
+  constructor() {
+    const { WebAssembly } = globalThis as WithWebAssembly
+    if (currentProcess()?.versions?.bun === undefined || WebAssembly === undefined) return
+    const imports = { a: { b: () => void (this.enter = captureContext()) } }
+    const finish = (): void => this.pendingCapture = undefined
+    this.pendingCapture = WebAssembly.instantiate(Uint8Array.from(CALLING_MODULE), imports).then(finish, finish)
+  }
+}
+
+const emptyContext = /* @__PURE__ */ new EmptyContext()
+
 /** Runs a function in a context that belongs to no request, even if a request has started the node. */
-export const outsideRequests: EnterContext = /* @__PURE__ */ captureEmptyContext()
+export const outsideRequests: EnterContext = (run) => emptyContext.enter(run)
+
+/** Waits, in real time, until `outsideRequests` also holds if a request has just loaded Sworm. */
+export const awaitEmptyContext = (): Effect.Effect<unknown> => {
+  const { pendingCapture } = emptyContext
+  return pendingCapture === undefined ? Effect.void : Effect.promise(() => pendingCapture)
+}
 
 /** Runs an effect in a captured context of `AsyncLocalStorage`, which requires a new fiber. */
 export const inContext = <A, E>(enter: EnterContext, effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
