@@ -54,7 +54,7 @@ export class RowEraser {
   readonly #durable: Pick<DurableParts, "durable" | "storedDeletions">
   readonly #permits = Semaphore.makeUnsafe(CONCURRENCY)
   readonly #runningErasures = new Set<PendingErasure>()
-  #pendingRetryCount = 0
+  readonly #waitingErasures = new Set<PendingErasure>()
 
   constructor(core: Core, rows: RowStore, durable: Pick<DurableParts, "durable" | "storedDeletions">) {
     this.#core = core
@@ -153,29 +153,30 @@ export class RowEraser {
     yield* rows.requests.run(`forget "${name}"`, (store) => store.remove(sworm, name))
   })
 
-  /** Repeats, for a limited time, the attempts that the node's shutdown has interrupted. */
+  /** Makes a last, time-limited attempt at the erasures that the shutdown has interrupted or that wait for a retry. */
   readonly finish: Effect.Effect<void> = Effect.suspend(() => {
     const retry = (pending: PendingErasure): Effect.Effect<void> =>
       Effect.ignore(Effect.flatMap(
         this.#finalEpoch(pending),
         (epoch) => epoch === undefined ? Effect.void : this.#erase({ ...pending, epoch })
       ))
-    if (this.#runningErasures.size === 0) return Effect.void
-    const retryAll = Effect.forEach([...this.#runningErasures], retry, { concurrency: CONCURRENCY, discard: true })
+    const unfinished = new Set([...this.#runningErasures, ...this.#waitingErasures])
+    if (unfinished.size === 0) return Effect.void
+    const retryAll = Effect.forEach(unfinished, retry, { concurrency: CONCURRENCY, discard: true })
     return Effect.asVoid(Effect.timeoutOption(retryAll, SHUTDOWN_TIMEOUT_MS))
   })
 
   #scheduleRetry(pending: PendingErasure, inMs: number): void {
     const { fork, nowMs } = this.#core.parts
-    if (this.#pendingRetryCount >= MAX_PENDING_RETRIES || nowMs() >= pending.untilMs) {
+    if (this.#waitingErasures.size >= MAX_PENDING_RETRIES || nowMs() >= pending.untilMs) {
       const text =
         `"${pending.name}" of "${pending.sworm}" has ended, but its state may still be in the snapshot store. ` +
         "Remove it there: a registration after a restart of all nodes could continue from it"
       return this.#core.reports.warnAbout(pending, text, "not removed")
     }
-    this.#pendingRetryCount++
+    this.#waitingErasures.add(pending)
     const retry = Effect.sync(() => {
-      this.#pendingRetryCount--
+      this.#waitingErasures.delete(pending)
       this.#attempt(pending, Math.min(RETRY_MAX_MS, 2 * inMs))
     })
     fork(Effect.andThen(Effect.sleep(inMs), retry))
