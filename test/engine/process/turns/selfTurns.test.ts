@@ -187,6 +187,15 @@ describe("an append-only log of a process", () => {
     for (const from of [0, 4, 9, 11]) assert.deepStrictEqual(await shop.lines(from), first(11).slice(from))
   })
 
+  it("is read in full and in order if it has more parts than one request reads", async () => {
+    const shop = await new Workshop().open()
+    // Each of these lines fills a part.
+    const lines = Array.from({ length: 66 }, (_, n) => `${n}`.padEnd(8192))
+    await shop.committed((self) => Lines.append(self, lines))
+    await shop.committed((self) => Lines.append(self, ["66"]))
+    assert.deepStrictEqual((await shop.lines()).map(Number), Array.from({ length: 67 }, (_, n) => n))
+  })
+
   it("rejects a string in place of an array, since its characters would become entries", async () => {
     const shop = await new Workshop().open()
     const exit = await shop.committed((self) => Lines.append(self, "hello" as never))

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sends, States, Sworm } from "@sworm/sworm"
+import { Process, Sends, SnapshotStore, States, Sworm } from "@sworm/sworm"
 import { loggingTo } from "../../../adapters/setup/support.ts"
 import { GROUPED, openDepot, upTo } from "./shelves.ts"
 
@@ -107,6 +107,8 @@ it("States.check of a renamed sworm names the store's other sworms, and counts n
   assert.isEmpty(lines)
   same(await check(Renamed), { ...nothing, otherSworms: ["Shelves"] })
   assert.match(lines.join(), /no data of the sworm "Racks", but it has data of "Shelves"/)
+  await depot.run(SnapshotStore.SnapshotStore.use((store) => store.put("Tables", "table", Uint8Array.of(1))))
+  same(await check(Renamed), { ...nothing, otherSworms: ["Shelves", "Tables"] })
 })
 
 it("States.check skips a cancelled timer that the name record still has", async () => {

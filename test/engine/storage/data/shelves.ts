@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, type Memory, Process, Sends, SnapshotStore, Sworm, type Versions } from "@sworm/sworm"
 import { isFullPage } from "../../../../src/model/rows/pages.ts"
-import { ITEMS, transactionsOf } from "../../../../src/model/rows/transactions.ts"
+import { ITEMS, type ItemWrite, transactionsOf } from "../../../../src/model/rows/transactions.ts"
 import type { StoreArrival } from "../../../../src/testing/simulation/StoreNetwork.ts"
 import { EngineCluster, type NodeSettings } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
@@ -113,6 +113,13 @@ export const itemKeys = Effect.fnUntraced(function* (word: string) {
     if (!isFullPage(page)) return [...keys]
   }
 })
+
+/** Stores items with a single request, as if processes had committed them earlier. */
+export const putItems = (items: ReadonlyArray<ItemWrite>) =>
+  SnapshotStore.SnapshotStore.use((store) => {
+    const row = { sworm: ITEMS, name: "test items", version: 1, id: "test", over: undefined, data: new Uint8Array() }
+    return transactionsOf(store)!.commit({ ...row, items })
+  })
 
 interface Program {
   readonly Shelves: unknown

@@ -42,6 +42,7 @@ const writerOn = (store: NameStore.NameStore, holder: string) => {
     })
   return {
     clock,
+    writer,
     claim: (epoch: number) => write({ claim: claimAt(epoch, holder) }),
     end: (epoch: number) => write({ ended: [`1/${holder}`], deletedEpoch: epoch })
   }
@@ -80,4 +81,13 @@ it.effect("a deleted name's record is not mistaken for a later one with the same
     yield* Effect.all([a.end(1), store.forget(1), b.claim(5)])
     assert.strictEqual(yield* a.end(2), "written: read write")
     assert.lengthOf(yield* store.list("S", { limit: 1 }), 1)
+  }))
+
+it.effect("more name records than fit into one batch are all written", () =>
+  Effect.gen(function* () {
+    const { a: { writer }, store } = twoWriters()
+    const write = { holder: "a@1", atMs: 0, claim: claimAt(1, "a@1"), ended: [], deletedEpoch: 0 }
+    for (let at = 0; at <= 1000; at++) writer.put("S", `n${at}`, write)
+    assert.strictEqual(yield* writer.settled("S", "n1000")!, "written")
+    assert.lengthOf(yield* store.list("S", { limit: 2000 }), 1001)
   }))

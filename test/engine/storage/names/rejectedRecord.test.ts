@@ -10,7 +10,9 @@ it("a name record that the store rejects fails only its own registration, not it
   const cluster = clusterOn(stores, {
     names: {
       ...stores.names,
-      write: (records) => records.some(({ name }) => name === "bad") ? refusal : stores.names.write(records)
+      // The delay lets the later registrations share a batch.
+      write: (records) =>
+        Effect.delay(records.some(({ name }) => name === "bad") ? refusal : stores.names.write(records), 50)
     }
   })
   await cluster.form("a")

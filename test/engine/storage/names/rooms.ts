@@ -49,7 +49,7 @@ const implementation = {
     [...new Set([...mine, ...theirs])].sort()
 }
 
-const layer = Rooms.layer.pipe(
+export const layer = Rooms.layer.pipe(
   Layer.provide([Rooms.toLayer(Room, implementation), Rooms.toLayer(Sleeper, implementation)])
 )
 
