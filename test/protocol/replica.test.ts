@@ -274,6 +274,20 @@ describe("a registry replica", () => {
     }
   })
 
+  it.each(["stays dropped", "returns"])("reports the entries of a large dropped section in steps, if it %s", (fate) => {
+    const [a, b] = copies("1/a", "1/b")
+    for (let at = 0; at < 2001; at++) a!.replica.write(`key ${at}`, at)
+    pull(b!, a!)
+    b!.replica.bury("1/a")
+    assert.isNotEmpty(b!.believed)
+    if (fate === "returns") {
+      b!.replica.exhume("1/a")
+      pull(b!, a!)
+    }
+    while (b!.replica.runCleanupBatch()) continue
+    assert.strictEqual(b!.believed.size, fate === "returns" ? 2001 : 0)
+  })
+
   /** The marks of erased keys that a copy would pass on. */
   const marks = (copy: Copy): ReadonlyArray<string> =>
     copy.replica.deltasFor(new Map(), 1e9).flatMap(({ entries }) =>

@@ -8,7 +8,7 @@ import { VirtualNetwork } from "@sworm/sworm/testing"
 import { lastWarnings } from "../../../src/util/log.ts"
 import { harnessOn } from "../../adapters/etcd/nodes.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { type App, type NodeSettings, startNode, until } from "../support.ts"
+import { type App, type NodeSettings, Stage, startCluster, startNode, thingsOf, until } from "../support.ts"
 
 const Read = Rpc.make("Read", { success: Schema.String })
 const Rename = Rpc.make("Rename", { payload: { name: Schema.String } })
@@ -129,6 +129,22 @@ describe("[U9] settings that differ during a rollout", () => {
       )
   )
 })
+
+itVirtual(
+  "a sworm that nodes begin to host after they have compared their settings is compared, too",
+  () =>
+    reading(() =>
+      Effect.gen(function* () {
+        const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"], { b: { maxStateBytes: 100_000 } })
+        yield* until("they have compared", Effect.map(differing(a.context), ({ length }) => length === 1))
+        const earlier = yield* differing(a.context)
+        for (const [{ context }, renames] of [[a, false], [b, true]] as const) {
+          yield* Layer.build(Layer.provide(version({ renames }).layer, Layer.succeedContext(context)))
+        }
+        yield* comesTo(a.context, ...earlier, "messages: b")
+      })
+    )
+)
 
 const by = (first: boolean): Placement.Placement =>
   Placement.make("mine", (_, candidates) => [...candidates].sort((x, y) => x.id < y.id ? -1 : 1).at(first ? 0 : -1))

@@ -67,6 +67,18 @@ it("publish reports the casts for a node that keeps its lease but stays unreacha
   })
 }, TIMEOUT_MS)
 
+it("a node that shuts down reports the casts that still wait for an unreachable node", () => {
+  const { Live, join, publish } = newsOf()
+  return TestCluster.run(Live, { backend: "postgres", nodes: ["a", "c"] }, function* (cluster) {
+    yield* cluster.on("a", join)
+    yield* cluster.partition(["a"], ["c"])
+    yield* cluster.advance("20 seconds")
+    yield* cluster.on("a", publish(3))
+    yield* cluster.stop("a")
+    expect(cluster.warnings.join("\n")).toMatch(/dropped.*"one@c".*this node has stopped/)
+  })
+}, TIMEOUT_MS)
+
 it("a busy publisher doesn't wait for the lease of a killed node, and the casts beyond the queue are reported", () => {
   const { Live, News, join, received } = newsOf()
   return TestCluster.run(Live, { backend: "etcd" }, function* (cluster) {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
-import { inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/pacing/timeSlicing.ts"
+import { Effect, Fiber, Latch } from "effect"
+import { forkInSlices, inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/pacing/timeSlicing.ts"
 
 const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
 
@@ -24,6 +24,15 @@ describe("an iteration that is divided into time slices", () => {
       const seen: Array<number> = []
       Effect.runSync(inSlices(numbers(SLICE_SIZE - 1), (item) => seen.push(item)))
       assert.lengthOf(seen, SLICE_SIZE - 1)
+    }))
+
+  it.effect("runs an effect for each item, and ends only when all effects have ended", () =>
+    Effect.gen(function* () {
+      const items = numbers(2 * SLICE_SIZE + 1)
+      const [allBegun, ended] = [Latch.makeUnsafe(), new Set<number>()]
+      const run = (item: number) => Effect.map(allBegun.await, () => void ended.add(item))
+      yield* forkInSlices(items, run, () => void allBegun.openUnsafe())
+      assert.strictEqual(ended.size, items.length)
     }))
 
   it("visits all items once more if they change during the iteration, however many changes there were", () => {

@@ -423,3 +423,21 @@ describe("a free name", () => {
       assert.isAbove(epoch, firstEpochOf(revision))
     }))
 })
+
+describe("a name with more aliases than fit into one transaction", () => {
+  it.effect("is stored with all of them, and freed with all of them", () =>
+    Effect.gen(function* () {
+      const bed = yield* open()
+      const aliases = Array.from({ length: 130 }, (_, at) => `alias ${at}`)
+      const requestsOf = (_tag: "Alias" | "Unalias") =>
+        aliases.map((alias) => [keyOf(alias), { _tag, of: keyOf("x") }] as const)
+      const records = Effect.forEach(aliases, bed.recordOf)
+      bed.add("hold", { requests: [hold("x"), ...requestsOf("Alias")] })
+      yield* bed.settled(1)
+      assert.deepStrictEqual(yield* records, aliases.map(() => ({ _tag: "Alias", of: keyOf("x") })))
+      bed.add("free", { requests: [[keyOf("x"), { _tag: "Free" }], ...requestsOf("Unalias")] })
+      yield* bed.settled(2)
+      assert.deepStrictEqual(bed.told.done, ["hold", "free"])
+      assert.deepStrictEqual(yield* records, aliases.map(() => undefined))
+    }))
+})

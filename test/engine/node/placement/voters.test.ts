@@ -14,3 +14,12 @@ it("a member's latest contact counts until the cached list of members expires wi
   nowMs = 250
   expect([voters.all().length, voters.inContactSince(0).size]).toEqual([0, 0])
 })
+
+it("a member that joins has a vote immediately, although the list of members is cached", () => {
+  const memberOf = (id: string) => ({ id, boot: 1, status: "alive", address: id, labels: {} })
+  let everyone = [memberOf("a")]
+  const voters = new Voters(stub({ nowMs: () => 0, members: { view: () => everyone, everyone: () => everyone } }))
+  expect(voters.all().map(({ id }) => id)).toEqual(["a"])
+  everyone = [...everyone, memberOf("b")]
+  expect(voters.all().map(({ id }) => id)).toEqual(["a", "b"])
+})
