@@ -6,6 +6,8 @@ import { awaitCastsAsLastHost } from "./awaitQueuedCasts.ts"
 import { Drainer } from "./drain.ts"
 import { makeLeave } from "./gracefulLeave.ts"
 import { makeLeaveBudget } from "./leaveBudget.ts"
+import { moveOnGossip } from "./moveOnGossip.ts"
+import { moveOnStrictBackend } from "./moveOnStrictBackend.ts"
 import { makeRebalancer, type Rebalancer } from "./rebalancer.ts"
 import { RebalancingBudget } from "./rebalancingBudget.ts"
 import { Mover } from "./source.ts"
@@ -21,9 +23,11 @@ export interface HandoffParts {
 }
 
 export const makeHandoff = (core: Core, { finalStates, heldReplicas }: SnapshotParts): HandoffParts => {
-  const mover = new Mover(core, finalStates)
+  const { authority } = core.parts
+  const backend = authority === undefined ? moveOnGossip : moveOnStrictBackend(core, authority)
+  const mover = new Mover(core, backend, finalStates)
   // The target registers its request handlers in its constructor, and nothing else refers to it.
-  new MoveTarget(core, mover.rejectedOffers)
+  new MoveTarget(core, backend, mover.rejectedOffers)
   const budget = new RebalancingBudget(core)
   const withinBudget = makeLeaveBudget(core)
   const rebalancer = makeRebalancer(core, mover, budget, withinBudget, finalStates)

@@ -92,9 +92,9 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "a move doesn't store its state on a strict backend",
     ...ofPrograms,
     edits: edit(
-      "src/handoff/source.ts",
-      "if (!withState) return Exit.succeed(true)",
-      "if (withState || !withState) return Exit.succeed(true)"
+      "src/handoff/moveOnStrictBackend.ts",
+      "if (!withState) return Exit.void",
+      "if (withState || !withState) return Exit.void"
     )
   },
   {

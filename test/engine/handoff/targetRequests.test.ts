@@ -1,6 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
+import { moveOnStrictBackend } from "../../../src/handoff/moveOnStrictBackend.ts"
 import { sendCommits } from "../../../src/handoff/targetRequests.ts"
 import type { Core } from "../../../src/node/core.ts"
 import { sectionId } from "../../../src/protocol/rules/ids.ts"
@@ -15,17 +16,16 @@ it.effect.each([
     const { nowMs } = yield* timeParts
     const attempts: Array<number> = []
     const core = stub<Core>({
-      accepted: () => Effect.succeed(isAccepted),
       parts: {
         nowMs,
-        authority: {},
         members: { isGone: () => isGone },
         options: { handoffTimeoutMs: 400 },
         requests: { ask: () => Effect.failSync(() => attempts.push(nowMs())) }
       }
     })
+    const backend = moveOnStrictBackend(core, stub({ accepted: () => Effect.succeed(isAccepted) }))
     const commit = yield* Effect.forkChild(
-      sendCommits(core, "b", sectionId("b", 1), [stub({ process: {}, parts: [{ messages: [] }] })])
+      sendCommits(core, backend, "b", sectionId("b", 1), [stub({ process: {}, parts: [{ messages: [] }] })])
     )
     yield* TestClock.adjust(2000)
     expect([attempts, commit.pollUnsafe()]).toEqual([sent, Exit.void])

@@ -1,0 +1,55 @@
+/**
+ * A move on PostgreSQL or etcd. The database must have the claim before the freeze, the state before the release, and the
+ * release before the commit.
+ */
+import { Effect, Exit } from "effect"
+import type { Authority } from "../membership/backend.ts"
+import type { Core } from "../node/core.ts"
+import { encodeAttachments } from "../process/image/formats.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { backupOf, finalImage } from "../storage/snapshots/stateLoss.ts"
+import type { MoveBackend } from "./moveBackend.ts"
+import { handoffError } from "./packProcess.ts"
+
+/**
+ * Whether a state that is too large for the database may move anyway. The target has the state from the offer, and the
+ * database's copy only guards against the loss of both nodes. The snapshot store can do that as well. A process that can't
+ * stay on this node would certainly lose its state unless it moves.
+ */
+const needsNoCopy = (core: Core, process: LocalProcess): boolean =>
+  core.hosts.own(process.sworm) === undefined || backupOf(core, process, finalImage(process), "store") === "complete"
+
+export const moveOnStrictBackend = (core: Core, authority: Authority): MoveBackend => {
+  const { names, parts: { requests, sections } } = core
+  return {
+    // The database accepts each claim separately.
+    allowsBatches: false,
+    awaitsName: (process) => authority.awaits(process),
+    // A process can serve before its first claim is stored. If the database then rejected that claim, a prepared instance
+    // would wait forever for its release.
+    awaitClaim: (process, target) =>
+      Effect.mapError(
+        sections.stored(names.versionWith(process.sworm, process.name), `move "${process.name}"`),
+        ({ detail }) => handoffError(process, target, "Busy", detail)
+      ),
+    saveState: ({ epoch, packed: { state, withState }, process }, target) => {
+      if (!withState) return Exit.void
+      const attachments = encodeAttachments(process.image.capture())
+      return Effect.catch(authority.keep(process.sworm, process.name, epoch, state, attachments), (error) => {
+        if (error.reason !== "StateTooLarge") return Exit.fail({ ...error, dependsOnTarget: false })
+        // A target of 0.5.0 needs the copy.
+        const dependsOnTarget = requests.peers.bootHasAbility(target, "version6") !== true
+        return !dependsOnTarget && needsNoCopy(core, process) ? Exit.void : Exit.fail({ ...error, dependsOnTarget })
+      })
+    },
+    // The database may have stored the state without confirming in time.
+    discardState: ({ name, sworm }) => authority.forget(sworm, name),
+    // If the database doesn't accept the release, the database decides which node serves.
+    afterRelease: (version, commit) =>
+      Effect.flatMap(authority.accepted(version), (isAccepted) => isAccepted ? commit : Effect.void),
+    awaitLiveClaims: () => Effect.asVoid(authority.accepted(sections.replica.version(sections.replica.own))),
+    // The saved state is still needed. Even a response doesn't prove that the target serves, because a node that has
+    // restarted with the same id may have sent the response.
+    onHandedOver: ({ name, sworm }) => authority.forget(sworm, name, true)
+  }
+}
