@@ -22,7 +22,7 @@ import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregister
 import { type LogSubject, warn, withLogSubject } from "../util/log.ts"
 import { millisOfOption } from "../util/time/durations.ts"
 import { withShutdownClock } from "../util/time/shutdownClock.ts"
-import type { DeletionSequence } from "./deletionSequence.ts"
+import type { DeletionSequence } from "./deletion/removeInstance.ts"
 import { checkData, registerTimeoutMillis } from "./limits.ts"
 import type { RegisterClient } from "./register.ts"
 import { endEarlierAdoption } from "./replaceAdoption.ts"

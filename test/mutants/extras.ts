@@ -75,7 +75,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     what: "a lease that has lapsed on one side of a split ends on the other, where it was renewed",
     rule: "R3, leases",
     edits: edit(
-      "src/registry/deletionSequence.ts",
+      "src/registry/deletion/removeInstance.ts",
       `reason === "LeaseExpired" || ended?.isFailure === true`,
       `ended?.isFailure === true`
     ),

@@ -31,7 +31,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "own-end-waits-for-move",
     what: "a handler's unregister waits for the move that waits for the handler",
     rule: "H28",
-    edits: edit("src/registry/deletions.ts", "process?.lifecycle.cancelFreeze()", ""),
+    edits: edit("src/registry/deletion/deleteAtHolder.ts", "process?.lifecycle.cancelFreeze()", ""),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "ends"]
   },
   {
@@ -100,7 +100,11 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "expiry-ends-all",
     what: "an expiry ends all registrations that its node knows",
     rule: "R2",
-    edits: edit("src/registry/deletions.ts", "claim: names.entry(sworm, name)?.claim ?? ownClaim", "claim: undefined"),
+    edits: edit(
+      "src/registry/deletion/deleteAtHolder.ts",
+      "claim: names.entry(sworm, name)?.claim ?? ownClaim",
+      "claim: undefined"
+    ),
     test: [lateEnds, "next registration of its name"]
   },
   {
@@ -114,7 +118,11 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "deletion-not-frozen",
     what: "a process handles calls while the store deletes it",
     rule: "R2",
-    edits: edit("src/registry/deletions.ts", 'if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")', ""),
+    edits: edit(
+      "src/registry/deletion/deleteAtHolder.ts",
+      'if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")',
+      ""
+    ),
     test: ["test/engine/storage/lives/callsDuringDeletion.test.ts", "fails without running"]
   },
   {

@@ -150,7 +150,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a tombstone names the registrations of the first claim only",
     rule: "R2, H16",
     edits: edit(
-      "src/registry/deletionSequence.ts",
+      "src/registry/deletion/removeInstance.ts",
       "union(...view.claims.map(({ claim }) => claim.registrations))",
       "view.claims[0]?.claim.registrations ?? union()"
     ),
@@ -186,7 +186,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a process that ends by itself leaves no tombstone",
     rule: "R2, H26",
     edits: edit(
-      "src/registry/deletionSequence.ts",
+      "src/registry/deletion/removeInstance.ts",
       "names.apply(sworm, name, tombstone)",
       "stopReason ? this.#core.parts.sections.write(`n${sworm}\\n${name}`, undefined) : names.apply(sworm, name, tombstone)"
     ),
@@ -219,7 +219,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "unregister leaves the record of a failed process current",
     rule: "R2",
     edits: edit(
-      "src/registry/unregister.ts",
+      "src/registry/deletion/askHolder.ts",
       "Math.max(highestEpoch, failure.epoch) + 1",
       "Math.max(highestEpoch, failure.epoch)"
     ),

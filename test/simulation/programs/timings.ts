@@ -28,7 +28,7 @@ export { MIN_WAIT_MS as RUN_WAIT_MS } from "../../../src/process/lifecycle/runHo
 export { COMMIT_TIMEOUT_MS as STREAM_COMMIT_MS } from "../../../src/process/messages/streamWriter.ts"
 export { FIRST_RETRY_MS as TIMER_RETRY_MS } from "../../../src/process/timers/retries.ts"
 export { END_CHECK_MS as VIEW_MS } from "../../../src/process/views/latestValue.ts"
-export { CLOSE_TIMEOUT_MS as END_CLOSE_MS } from "../../../src/registry/deletionSequence.ts"
+export { CLOSE_TIMEOUT_MS as END_CLOSE_MS } from "../../../src/registry/deletion/removeInstance.ts"
 export { INDEX_CHECK_MS } from "../../../src/storage/indexes/hostedIndex.ts"
 export { AUDIT_MS } from "../../../src/storage/names/ownershipAudit.ts"
 export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/sendRouter.ts"

@@ -1,16 +1,16 @@
 /**
  * The caller's side of `unregister` (rule R2 in protocol.md), which sends requests to the process's holder (see
- * `deletions.ts`) until there is an outcome.
+ * `deleteAtHolder.ts`) until there is an outcome.
  */
 import { Effect, Exit, Fiber } from "effect"
-import { sectionOf } from "../membership/memberViews.ts"
-import { isDeliveryFrom } from "../messaging/calls/storedSendMessages.ts"
+import { sectionOf } from "../../membership/memberViews.ts"
+import { isDeliveryFrom } from "../../messaging/calls/storedSendMessages.ts"
 import {
   type BatchKinds,
   beginEachWithFirstResponse,
   type RequestWithResponse,
   type SingleRequest
-} from "../messaging/requests/batching.ts"
+} from "../../messaging/requests/batching.ts"
 import {
   CHANGE_TIMEOUT_MS,
   QUICK_REQUEST_TIMEOUT_MS,
@@ -19,23 +19,24 @@ import {
   retryingUntilReplicated,
   tryAgain,
   type WritePosition
-} from "../node/retries.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { isTransactional } from "../protocol/rules/lives.ts"
-import { nameKey } from "../protocol/wire/wire.ts"
-import { NotRegistered, Unavailable } from "../SwormError.ts"
-import type { Core } from "../node/core.ts"
-import { registrarOf } from "./registrarOf.ts"
-import type { Lookups } from "./lookups.ts"
-import type { NoResponse } from "../messaging/requests/requests.ts"
-import { Method } from "../messaging/requests/table.ts"
-import type { HolderResponse, UnregisterRequest } from "../messaging/requests/messages/registration.ts"
-import type { DeletedName } from "../storage/names/storedDeletions.ts"
-import type { DurableParts } from "../storage/names/wiring.ts"
-import type { Deletions } from "./deletions.ts"
-import { notifyRegistrars } from "./notifyRegistrars.ts"
-import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
-import type { RegistrationChanges } from "./registrationChanges.ts"
+} from "../../node/retries.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
+import { nameKey } from "../../protocol/wire/wire.ts"
+import { NotRegistered, Unavailable } from "../../SwormError.ts"
+import type { Core } from "../../node/core.ts"
+import { registrarOf } from "../registrarOf.ts"
+import type { Lookups } from "../lookups.ts"
+import type { NoResponse } from "../../messaging/requests/requests.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import type { HolderResponse, UnregisterRequest } from "../../messaging/requests/messages/registration.ts"
+import type { DeletedName } from "../../storage/names/storedDeletions.ts"
+import type { DurableParts } from "../../storage/names/wiring.ts"
+import type { DeletionBackend } from "./deletionBackend.ts"
+import type { Deletions } from "./deleteAtHolder.ts"
+import { notifyRegistrars } from "../notifyRegistrars.ts"
+import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
+import type { RegistrationChanges } from "../registrationChanges.ts"
 
 type UnregisterError = NotRegistered | Unavailable
 export type UnregisterOutcome = Exit.Exit<void, UnregisterError>
@@ -87,6 +88,7 @@ const REGISTERED_AGAIN =
   "the process that this node knew has ended, but the name is registered again. Call unregister again to delete the new process, too"
 
 interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedDeletions" | "waker"> {
+  readonly backend: DeletionBackend
   readonly deletions: Deletions
   readonly lookups: Lookups
   readonly changes: RegistrationChanges
@@ -222,7 +224,7 @@ export class UnregisterClient {
    * every request.
    */
   #whyNotDeleted({ mayBeDeleted, name, sworm }: PendingUnregister): string {
-    if (this.#parts.deletions.lacksHost(sworm)) {
+    if (this.#parts.backend.lacksHost(sworm)) {
       return `no node that hosts "${sworm}" is available to store the deletion`
     }
     const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
@@ -230,7 +232,7 @@ export class UnregisterClient {
   }
 
   #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof RETRY, UnregisterError> {
-    if (this.#parts.deletions.lacksHost(pending.sworm)) return tryAgain
+    if (this.#parts.backend.lacksHost(pending.sworm)) return tryAgain
     const location = pending.mayBeDeleted ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
     return location?.name === pending.name
       ? this.#requestDeletionAtNode(location.section, pending)
@@ -246,15 +248,12 @@ export class UnregisterClient {
     pending: PendingUnregister
   ): Effect.fn.Return<WritePosition | typeof RETRY, UnregisterError> {
     const { mayBeDeleted, name, sworm } = pending
-    const { authority, directory } = this.#core.parts
+    const [{ directory }, { backend, lookups }] = [this.#core.parts, this.#parts]
     const tombstonePosition = mayBeDeleted ? this.#findTombstone(pending) : undefined
-    // With an external store, a tombstone doesn't show that this call has deleted the process. A concurrent call may
-    // have done so, and the store doesn't record which.
-    if (tombstonePosition !== undefined && authority !== undefined) {
+    if (tombstonePosition !== undefined && !backend.tombstoneProvesSuccess) {
       return yield* unavailable(pending, UNKNOWN_OUTCOME_DETAIL)
     }
     if (tombstonePosition !== undefined && !isTransactional(pending)) return tombstonePosition
-    const { lookups } = this.#parts
     const initialLocation = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
     // For an alias, this call waits until the process has woken, since only the process's node can remove an alias. A
     // process itself can be deleted before it has started.
@@ -273,12 +272,12 @@ export class UnregisterClient {
       if (this.#core.names.isRejoining(sworm, name)) return RETRY
       // The outcome is unknown if an earlier request may have deleted the process. A deletion in the store can leave no
       // tombstone, so a missing tombstone proves nothing.
-      const isOutcomeUnknown = mayBeDeleted && (authority !== undefined || isTransactional(pending))
+      const isOutcomeUnknown = mayBeDeleted && (!backend.tombstoneProvesSuccess || isTransactional(pending))
       if (isOutcomeUnknown && directory.failure(sworm, name) === undefined) {
         return yield* unavailable(pending, UNKNOWN_OUTCOME_DETAIL)
       }
       // The store is checked, since this node's view may be outdated.
-      if (authority !== undefined && (yield* authority.registered(sworm, name)) !== undefined) return RETRY
+      if (yield* backend.hasName(sworm, name)) return RETRY
       return yield* this.#deleteFailedProcess(sworm, name)
     }
     // Unregistering an alias removes only that alias. The process and its other names stay.
@@ -321,9 +320,8 @@ export class UnregisterClient {
 
   /** Builds the first request for a name, if another node is known to hold the name. */
   #requestOf(pending: PendingUnregister): SingleRequest<UnregisterRequest> | undefined {
-    const { authority, directory, node } = this.#core.parts
-    // With an external store, requests are not batched, since each deletion may take a different time.
-    if (authority !== undefined || isDeadlocked(pending)) return undefined
+    const { directory, node } = this.#core.parts
+    if (!this.#parts.backend.allowsBatches || isDeadlocked(pending)) return undefined
     const location = directory.find(pending.sworm, pending.name)
     if (location?.name !== pending.name || location.section === node.section) return undefined
     pending.firstHolder = location.section
@@ -331,13 +329,14 @@ export class UnregisterClient {
   }
 
   #requestDeletionAtNode(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof RETRY> {
-    const { authority, node, nowMs } = this.#core.parts
+    const { node, nowMs } = this.#core.parts
     const onResponse = (response: HolderResponse) => this.#onResponse(pending, section, response)
     if (section === node.section) return Effect.flatMapEager(this.#parts.deletions.deleteIfHeld(pending), onResponse)
     // The request gets a long timeout, since the process's node waits for sends and finalizers. A retry would find the
     // name gone, and only on the gossip backend does a tombstone prove who deleted it.
     const timeoutMs = Math.max(0, pending.untilMs! - nowMs()) + QUICK_REQUEST_TIMEOUT_MS
-    const hasTombstone = (): boolean => authority === undefined && this.#findTombstone(pending) !== undefined
+    const hasTombstone = (): boolean =>
+      this.#parts.backend.tombstoneProvesSuccess && this.#findTombstone(pending) !== undefined
     const request = Effect.exit(
       requestWhileNodeIsAlive(this.#core, section, Method.unregister, pending, timeoutMs, hasTombstone)
     )

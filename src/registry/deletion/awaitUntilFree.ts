@@ -5,25 +5,26 @@
  * the name is free for the next registration.
  */
 import { Effect, Exit, Option } from "effect"
-import { isDeliveryFrom } from "../messaging/calls/storedSendMessages.ts"
-import { Method } from "../messaging/requests/table.ts"
-import type { Core } from "../node/core.ts"
-import { tryQuickRequest } from "../node/retries.ts"
-import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
-import { hasFinalStop } from "../process/image/formats.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import type { Claim } from "../protocol/rules/claims.ts"
-import { isTransactional } from "../protocol/rules/lives.ts"
-import { headShowsDeleted } from "../protocol/rules/rows.ts"
-import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
-import type { Waker } from "../storage/names/waker.ts"
-import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
-import { mayHaveRow } from "../storage/snapshots/rowDeletion.ts"
-import type { RowStore } from "../storage/snapshots/rowStore.ts"
-import { orMissing, type StoreRequestFailure } from "../storage/snapshots/storeRequests.ts"
-import { type ProcessRef, Unavailable } from "../SwormError.ts"
-import { getOrInsert } from "../util/getOrInsert.ts"
-import { inGroups } from "../util/pacing/timeSlicing.ts"
+import { isDeliveryFrom } from "../../messaging/calls/storedSendMessages.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
+import { tryQuickRequest } from "../../node/retries.ts"
+import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
+import { hasFinalStop } from "../../process/image/formats.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
+import { headShowsDeleted } from "../../protocol/rules/rows.ts"
+import type { EnsureOutcome, UntilLiving } from "../../Registry.ts"
+import type { Waker } from "../../storage/names/waker.ts"
+import { isClusterWhole } from "../../storage/snapshots/formerHolders.ts"
+import { mayHaveRow } from "../../storage/snapshots/rowDeletion.ts"
+import type { RowStore } from "../../storage/snapshots/rowStore.ts"
+import { orMissing, type StoreRequestFailure } from "../../storage/snapshots/storeRequests.ts"
+import { type ProcessRef, Unavailable } from "../../SwormError.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
+import { inGroups } from "../../util/pacing/timeSlicing.ts"
+import type { DeletionBackend } from "./deletionBackend.ts"
 
 /** How long one call waits while none of its names makes progress. This is longer than a failover. */
 const MAX_WAIT_MS = 30_000
@@ -62,10 +63,12 @@ const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
 /** Confirms that registered processes are alive, and not in the middle of being deleted. */
 export class NotDeletedChecks {
   readonly #core: Core
+  readonly #backend: DeletionBackend
   readonly #rows: RowStore | undefined
   readonly #waker: Waker
 
-  constructor(core: Core, rows: RowStore | undefined, waker: Waker) {
+  constructor(core: Core, backend: DeletionBackend, rows: RowStore | undefined, waker: Waker) {
+    this.#backend = backend
     this.#waker = waker
     this.#core = core
     this.#rows = rows
@@ -170,7 +173,7 @@ export class NotDeletedChecks {
     const process = processes.get(sworm, name)
     const isLiving = ownClaim?.mode === "adopted" ||
       (ownClaim?.mode === "live" && process !== undefined && !isDeletedOrAboutToBe(process))
-    if (!isLiving || authority !== undefined || !isTransactional(ownClaim)) return Exit.succeed(isLiving)
+    if (!isLiving || !this.#backend.allowsDuplicates || !isTransactional(ownClaim)) return Exit.succeed(isLiving)
     // The store is checked because gossip can't rule out a network partition: nodes that start during a partition never
     // learn of the other side.
     return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, ownClaim), () => isClusterWhole(members))

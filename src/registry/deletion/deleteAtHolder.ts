@@ -1,35 +1,52 @@
 /**
- * Decides when `unregister` or an expired lease may delete a process of this node (rule R2 in protocol.md), and then
- * runs the `DeletionSequence`. A transactional process is deleted in the store first.
+ * A deletion (rule R2 in protocol.md), as the holder of the process runs it for `unregister` or an expired lease.
+ * `DeletionBackend` has what the kind of backend adds to the steps.
+ *
+ * 1. Ask: the caller finds the holder, and repeats its request until there is an outcome (`askHolder.ts`).
+ * 2. Admit: the holder checks that it has one of the requested registrations, and may decide on the name now.
+ * 3. Finish sends: the process settles its pending sends, and its exchanges with senders.
+ * 4. Store: a transactional process is frozen, and a transaction deletes it in the store.
+ * 5. Remove: the instance closes, and a tombstone replaces its claim (`removeInstance.ts`).
+ * 6. Confirm: the holder responds once the backend has accepted the tombstone. The caller then waits for the name's
+ *    registrar, and for the name store.
+ *
+ * | what fails                         | in step | consequence                                                               |
+ * | ---------------------------------- | ------- | ------------------------------------------------------------------------- |
+ * | a check, or the sends take long    | 2, 3    | The process continues. The response `null` makes the caller retry.        |
+ * | the transaction                    | 4       | The process resumes, and learns the outcome from its next commit.         |
+ * | the instance doesn't close in time | 5       | The deletion continues, and the name's next registration waits.           |
+ * | the backend, or the response       | 6       | The caller looks for the tombstone, and may report an unknown outcome.    |
+ *
+ * `self.stop` and crashes begin at step 5. Other callers learn of a deletion that is under way through `askIfBegun.ts` and
+ * `awaitUntilFree.ts`.
  */
 import { Deferred, Effect, Exit } from "effect"
-import type { Authority } from "../membership/backend.ts"
-import type { HolderResponse, UnregisterRequest } from "../messaging/requests/messages/registration.ts"
-import { Method } from "../messaging/requests/table.ts"
-import type { Core } from "../node/core.ts"
-import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
-import { type CommitOutcome, STORED } from "../process/state/storage.ts"
-import { type Claim, union } from "../protocol/rules/claims.ts"
-import { REPLACING_MARKER } from "../protocol/rules/ids.ts"
-import { isTransactional } from "../protocol/rules/lives.ts"
-import { keyOf } from "../protocol/table/keyOf.ts"
-import type { Lives } from "../storage/names/lives.ts"
-import type { Waker } from "../storage/names/waker.ts"
-import type { DeletionSequence, TombstoneScope } from "./deletionSequence.ts"
-import type { ExpiredLease } from "./leases.ts"
+import type { HolderResponse, UnregisterRequest } from "../../messaging/requests/messages/registration.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
+import { whyTypeIsMissing } from "../../node/placement/missingTypes.ts"
+import { type CommitOutcome, STORED } from "../../process/state/storage.ts"
+import { type Claim, union } from "../../protocol/rules/claims.ts"
+import { REPLACING_MARKER } from "../../protocol/rules/ids.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
+import type { Lives } from "../../storage/names/lives.ts"
+import type { AsOwner, DeletionBackend } from "./deletionBackend.ts"
+import type { DeletionSequence, TombstoneScope } from "./removeInstance.ts"
+import type { ExpiredLease } from "../leases.ts"
 
 /** Deletes this node's processes when they are unregistered, or when their leases expire. */
 export class Deletions {
   readonly #core: Core
   readonly #sequence: DeletionSequence
   readonly #lives: Lives
-  readonly #waker: Waker
+  readonly #backend: DeletionBackend
 
-  constructor(core: Core, sequence: DeletionSequence, lives: Lives, waker: Waker) {
+  constructor(core: Core, backend: DeletionBackend, sequence: DeletionSequence, lives: Lives) {
     this.#core = core
     this.#sequence = sequence
     this.#lives = lives
-    this.#waker = waker
+    this.#backend = backend
     const { requests, sections } = core.parts
     requests.answer(Method.unregister, (request) => this.deleteIfHeld(request))
     requests.answer(
@@ -42,27 +59,9 @@ export class Deletions {
     )
   }
 
-  /**
-   * Whether a deletion must wait until a node hosts the sworm. Only hosts can write to the name store, from which a
-   * deleted process would otherwise come back. A strict backend needs no host, since it stores the deletion itself.
-   */
-  lacksHost(sworm: string): boolean {
-    return this.#core.parts.authority === undefined && this.#waker.lacksHost(sworm)
-  }
-
   /** Deletes a process whose lease has expired. */
   expire(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
-    const { authority } = this.#core.parts
-    if (authority === undefined) return this.#expireAfterSends(sworm, name, lease)
-    // The process is deleted only if the strict backend is reachable. A node that is cut off may have missed renewals,
-    // so it restarts the lease, and leaves the state to the next owner.
-    return Effect.flatMap(
-      Effect.isSuccess(authority.registered(sworm, name)),
-      (isStoreReachable) => {
-        if (!lease.isExpired()) return Effect.void
-        return isStoreReachable ? this.#expireAfterSends(sworm, name, lease) : Effect.sync(lease.startOver)
-      }
-    )
+    return this.#backend.confirmExpiry(sworm, name, lease, () => this.#expireAfterSends(sworm, name, lease))
   }
 
   #expireAfterSends(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
@@ -133,18 +132,13 @@ export class Deletions {
    * response `null` asks for a retry.
    */
   deleteIfHeld({ name, registrations, sworm }: UnregisterRequest): Effect.Effect<HolderResponse> {
-    const { nameLocks, parts: { authority, directory, processes } } = this.#core
+    const [{ nameLocks, parts: { directory, processes } }, { asOwner, lacksHost, mayDecide }] = [
+      this.#core,
+      this.#backend
+    ]
     const process = processes.get(sworm, name)
     process?.lifecycle.cancelFreeze()
-    if (nameLocks.isLocked(sworm, name) || this.lacksHost(sworm)) return Exit.succeed(null)
-    // The caller has to retry while this node has no lease in the strict backend. Another node may have started a later
-    // instance of the durable process, and deleting the process would drop that instance's pending sends.
-    if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
-    // The caller has to retry while the process is moving here, since a strict backend rejects this node's tombstone
-    // until the previous node has passed the name on.
-    if (authority !== undefined && this.#core.names.entry(sworm, name)?.claim?.mode === "prepared") {
-      return Exit.succeed(null)
-    }
+    if (nameLocks.isLocked(sworm, name) || lacksHost(sworm) || !mayDecide(sworm, name)) return Exit.succeed(null)
     const heldIds = this.#deletableRegistrations(sworm, name)
     if (!heldIds.some((id) => registrations.includes(id))) return Exit.succeed(heldIds.length === 0 ? null : heldIds)
     if (registrations.includes(REPLACING_MARKER) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {
@@ -158,8 +152,8 @@ export class Deletions {
         (areSendsFinished) => areSendsFinished ? this.deleteIfHeld({ sworm, name, registrations }) : Exit.succeed(null)
       )
     }
-    if (authority !== undefined && directory.isStored(sworm) && process === undefined) {
-      return this.#deleteAsOwner(authority, { sworm, name, registrations })
+    if (asOwner !== undefined && directory.isStored(sworm) && process === undefined) {
+      return this.#deleteAsOwner(asOwner, { sworm, name, registrations })
     }
     const transactionalClaim = this.#transactionalClaimOf(sworm, name)
     return transactionalClaim === undefined
@@ -244,16 +238,8 @@ export class Deletions {
     return directory.isStored(sworm) && whyTypeIsMissing(hosts, sworm, spec?.type) !== undefined
   }
 
-  /**
-   * Deletes a process that no node runs, after acquiring its name in the strict backend. A sleeping process that was
-   * woken for its deletion is being started at the same time, and a tombstone that races with that start would have an
-   * unknown outcome.
-   */
-  #deleteAsOwner(
-    authority: Authority,
-    { name, registrations, sworm }: UnregisterRequest
-  ): Effect.Effect<HolderResponse> {
-    const { names } = this.#core
+  /** Deletes a process that no node runs, after acquiring its name. */
+  #deleteAsOwner(asOwner: AsOwner, { name, registrations, sworm }: UnregisterRequest): Effect.Effect<HolderResponse> {
     let hasBegun = false
     const end = Effect.suspend(() => {
       // The conditions are checked again now that this node has caught up with the store, since the process's previous
@@ -268,7 +254,7 @@ export class Deletions {
     })
     const deleteAsOwner = () =>
       Effect.orElseSucceed(
-        authority.owning(sworm, name, names.nextEpoch(sworm, name), end),
+        asOwner(sworm, name, end),
         (): HolderResponse => hasBegun ? "perhaps" : null
       )
     return this.#deleteUnderLock(sworm, name, deleteAsOwner)
@@ -301,15 +287,14 @@ export class Deletions {
     return Effect.mapEager(this.#core.accepted(version), (isAccepted) => isAccepted ? version : "perhaps")
   }
 
-  /** Runs the deletion `end`. With an external store, the name is locked and the process is closed first. */
+  /** Runs the deletion `end`. If the instance has to close first, the name is locked meanwhile. */
   #closeThenDelete(
     sworm: string,
     name: string,
     end: () => Effect.Effect<HolderResponse>
   ): Effect.Effect<HolderResponse> {
-    const { authority, processes } = this.#core.parts
-    const process = processes.get(sworm, name)
-    if (authority === undefined || process === undefined) return end()
+    const process = this.#core.parts.processes.get(sworm, name)
+    if (!this.#backend.closesFirst || process === undefined) return end()
     return this.#deleteUnderLock(sworm, name, () => Effect.flatMap(this.#sequence.closeFirst(process), end))
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The one sequence that deletes an instance, whatever the cause: `unregister`, an expired lease, `self.stop`, a crash, or
+ * The one sequence that removes a deleted instance, whatever the cause: `unregister`, an expired lease, `self.stop`, a crash, or
  * a tombstone from another node.
  *
  * 1. On a strict backend, the instance closes first, since the next instance may start as soon as the name is free.
@@ -10,15 +10,16 @@
  * Each durable instance gets one outcome, which says whether its deletion has become final.
  */
 import { Deferred, Effect, Exit } from "effect"
-import type { Core } from "../node/core.ts"
-import type { StopReason } from "../Process.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
-import { ADOPTION_ENDED_MARKER, replacementMarkerAtEpoch, toLapseMarker } from "../protocol/rules/ids.ts"
-import type { DurableParts } from "../storage/names/wiring.ts"
-import { countProcess } from "../util/effect/effectInternals.ts"
-import { isSuccessExit } from "../util/effect/exits.ts"
-import { notifyRegistrars } from "./notifyRegistrars.ts"
+import type { Core } from "../../node/core.ts"
+import type { StopReason } from "../../Process.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { type Claim, type EndReason, union } from "../../protocol/rules/claims.ts"
+import { ADOPTION_ENDED_MARKER, replacementMarkerAtEpoch, toLapseMarker } from "../../protocol/rules/ids.ts"
+import type { DurableNames } from "../../storage/names/durableNames.ts"
+import { countProcess } from "../../util/effect/effectInternals.ts"
+import { isSuccessExit } from "../../util/effect/exits.ts"
+import type { DeletionBackend } from "./deletionBackend.ts"
+import { notifyRegistrars } from "../notifyRegistrars.ts"
 
 /** How long the deletion of a process waits for the process to close. */
 export const CLOSE_TIMEOUT_MS = 2000
@@ -52,27 +53,26 @@ interface OwnDeletion extends Pick<TombstoneScope, "isFailure"> {
   readonly remove?: ((claim: Claim | undefined) => void) | undefined
 }
 
-type NameStores = Pick<DurableParts, "durable" | "storedDeletions">
-
 export class DeletionSequence {
   readonly #core: Core
-  readonly #stores: NameStores
+  readonly #backend: DeletionBackend
+  readonly #durable: DurableNames
   /** The instances whose deletion has begun. A durable instance has an effect that waits for its outcome. */
   readonly #outcomes = new WeakMap<LocalProcess, Effect.Effect<boolean> | undefined>()
 
-  constructor(core: Core, stores: NameStores) {
+  constructor(core: Core, backend: DeletionBackend, durable: DurableNames) {
     this.#core = core
-    this.#stores = stores
+    this.#backend = backend
+    this.#durable = durable
   }
 
   // ---- the steps
 
   /** Runs step 1. The caller holds the name's lock until it has called `delete`. */
   closeFirst(process: LocalProcess | undefined, stopReason: StopReason = "Unregistered"): Effect.Effect<void> {
-    const { closingProcesses, parts: { authority } } = this.#core
-    if (authority === undefined || process === undefined) return Exit.void
+    if (!this.#backend.closesFirst || process === undefined) return Exit.void
     this.#begin(process, undefined)
-    return awaitBriefly(closingProcesses.close(process, stopReason))
+    return awaitBriefly(this.#core.closingProcesses.close(process, stopReason))
   }
 
   /** Runs steps 2 to 4, and returns the version of the tombstone. */
@@ -108,7 +108,7 @@ export class DeletionSequence {
 
   /** Runs all steps in the background. */
   deleteItself(process: LocalProcess, { isFailure, reason, remove }: OwnDeletion): void {
-    const { names, nameLocks, parts: { authority, fork } } = this.#core
+    const { names, nameLocks, parts: { fork } } = this.#core
     const { name, sworm } = process
     const stopReason = reason === "Ended" ? "Ended" : "Crashed"
     const isStored = process.snapshots?.storage.isTransactional(process) === true
@@ -123,8 +123,9 @@ export class DeletionSequence {
       // The confirmation runs even if no response waits for it, since it also writes the deletion to the name store.
       if (outcome !== undefined) fork(Deferred.complete(outcome, this.#confirm(process, tombstone, version)))
     }
-    const closeThenFinish = authority &&
-      nameLocks.run(sworm, name, () => Effect.map(this.closeFirst(process, stopReason), finish))
+    const closeThenFinish = this.#backend.closesFirst
+      ? nameLocks.run(sworm, name, () => Effect.map(this.closeFirst(process, stopReason), finish))
+      : undefined
     if (closeThenFinish === undefined) finish()
     else fork(closeThenFinish)
   }
@@ -152,17 +153,14 @@ export class DeletionSequence {
   }
 
   #confirm(process: LocalProcess, { isStored }: TombstoneWrite, version: number): Effect.Effect<boolean> {
-    const { epoch, name, sworm } = process
-    if (isStored !== true && this.#core.parts.authority !== undefined) {
-      const finalEpoch = this.#stores.storedDeletions.finalEpoch(sworm, name, epoch)
-      return Effect.match(finalEpoch, { onFailure: () => false, onSuccess: (lastEpoch) => lastEpoch !== undefined })
-    }
+    const isFinal = isStored === true ? undefined : this.#backend.awaitFinal(process)
+    if (isFinal !== undefined) return isFinal
     const stored = (isStored === true ? undefined : this.#awaitNameStore(process)) ?? Exit.succeed(true)
-    return Effect.tap(stored, () => awaitBriefly(this.awaitPublished(name, version)))
+    return Effect.tap(stored, () => awaitBriefly(this.awaitPublished(process.name, version)))
   }
 
   #awaitNameStore({ name, sworm }: LocalProcess): Effect.Effect<boolean> | undefined {
-    const { durable } = this.#stores
+    const durable = this.#durable
     return durable.storesNamesOf(sworm) ? Effect.isSuccess(durable.settled(sworm, name, "store")) : undefined
   }
 
@@ -174,7 +172,7 @@ export class DeletionSequence {
    * tombstone covers only the registrations of that one claim.
    */
   tombstoneOf(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): TombstoneWrite {
-    const { authority, directory } = this.#core.parts
+    const { directory } = this.#core.parts
     const [onlyClaim, isStored] = [ended?.claim, ended?.isStored]
     const view = directory.view(sworm, name)
     const knownIds = onlyClaim?.registrations ?? union(...view.claims.map(({ claim }) => claim.registrations))
@@ -182,8 +180,7 @@ export class DeletionSequence {
     // On the gossip backend, an expired lease or a failure applies only to this instance. Another instance behind a
     // network partition may be healthy, and its lease may have been renewed.
     const appliesOnlyToThisInstance = (reason === "LeaseExpired" || ended?.isFailure === true) &&
-      authority === undefined &&
-      isStored !== true
+      this.#backend.allowsDuplicates && isStored !== true
     // An `unregister` also covers the earlier registrations that have expired or failed on one node, since an instance
     // of such a registration may still be running elsewhere.
     const endedIds = appliesOnlyToThisInstance

@@ -6,13 +6,13 @@
  * trusted.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { Method, type ReplyOf } from "../messaging/requests/table.ts"
-import type { Core } from "../node/core.ts"
-import { CurrentProcess } from "../process/currentProcess.ts"
-import { keyOf } from "../protocol/table/keyOf.ts"
-import type { ProcessRef } from "../SwormError.ts"
-import type { DeletionSequence } from "./deletionSequence.ts"
-import { wouldDeletionWaitForCaller } from "./notDeletedChecks.ts"
+import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
+import { CurrentProcess } from "../../process/currentProcess.ts"
+import { keyOf } from "../../protocol/table/keyOf.ts"
+import type { ProcessRef } from "../../SwormError.ts"
+import type { DeletionSequence } from "./removeInstance.ts"
+import { wouldDeletionWaitForCaller } from "./awaitUntilFree.ts"
 
 /** The time limit of the request, and of the wait for the tombstones that its response announces. */
 const TIMEOUT_MS = 1000
