@@ -23,7 +23,7 @@ export interface MoveBackend {
   /** Runs before a process resumes at the source. */
   readonly discardState: (process: LocalProcess) => void
   /** Sends the commit if the release counts. `version` is the version of the source's registry data with that release. */
-  readonly afterRelease: <E>(version: number, commit: Effect.Effect<void, E>) => Effect.Effect<void, E>
+  readonly commitIfReleased: <E>(version: number, commit: Effect.Effect<void, E>) => Effect.Effect<void, E>
   /** Runs on the target, before it responds to the commit. */
   readonly awaitLiveClaims: () => Effect.Effect<void>
   /** Runs on the source, after the commit. */

@@ -8,7 +8,7 @@ export const moveOnGossip: MoveBackend = {
   awaitClaim: () => Exit.void,
   saveState: () => Exit.void,
   discardState: () => {},
-  afterRelease: (_, commit) => commit,
+  commitIfReleased: (_, commit) => commit,
   awaitLiveClaims: () => Exit.void,
   onHandedOver: () => {}
 }

@@ -45,8 +45,9 @@ export const moveOnStrictBackend = (core: Core, authority: Authority): MoveBacke
     // The database may have stored the state without confirming in time.
     discardState: ({ name, sworm }) => authority.forget(sworm, name),
     // If the database doesn't accept the release, the database decides which node serves.
-    afterRelease: (version, commit) =>
+    commitIfReleased: (version, commit) =>
       Effect.flatMap(authority.accepted(version), (isAccepted) => isAccepted ? commit : Effect.void),
+    // The move is complete once the database has accepted the target's new claims.
     awaitLiveClaims: () => Effect.asVoid(authority.accepted(sections.replica.version(sections.replica.own))),
     // The saved state is still needed. Even a response doesn't prove that the target serves, because a node that has
     // restarted with the same id may have sent the response.

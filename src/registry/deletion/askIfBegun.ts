@@ -12,7 +12,7 @@ import { CurrentProcess } from "../../process/currentProcess.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import type { DeletionSequence } from "./removeInstance.ts"
-import { wouldDeletionWaitForCaller } from "./awaitUntilFree.ts"
+import { wouldDeletionWaitForCaller } from "./confirmLiving.ts"
 
 /** The time limit of the request, and of the wait for the tombstones that its response announces. */
 const TIMEOUT_MS = 1000

@@ -10,15 +10,16 @@
  * 6. Confirm: the holder responds once the backend has accepted the tombstone. The caller then waits for the name's
  *    registrar, and for the name store.
  *
- * | what fails                         | in step | consequence                                                               |
- * | ---------------------------------- | ------- | ------------------------------------------------------------------------- |
- * | a check, or the sends take long    | 2, 3    | The process continues. The response `null` makes the caller retry.        |
- * | the transaction                    | 4       | The process resumes, and learns the outcome from its next commit.         |
- * | the instance doesn't close in time | 5       | The deletion continues, and the name's next registration waits.           |
- * | the backend, or the response       | 6       | The caller looks for the tombstone, and may report an unknown outcome.    |
+ * - The holder has other registrations in step 2: it responds with their ids, and the caller asks again for those.
+ * - Another check fails in step 2, or the sends take long in step 3: the process continues, and the caller retries.
+ * - The transaction fails in step 4: the process resumes, and learns the outcome from its next commit.
+ * - The instance doesn't close in time in step 5: the deletion continues, and the name's next registration waits.
+ * - The backend doesn't confirm, or the response is lost: on gossip, the caller takes a tombstone for its success. On a
+ *   strict backend, it reports an unknown outcome.
  *
- * `self.stop` and crashes begin at step 5. Other callers learn of a deletion that is under way through `askIfBegun.ts` and
- * `awaitUntilFree.ts`.
+ * An expired lease begins at step 3, doesn't freeze its process, and starts over if step 4 fails. `self.stop` and crashes
+ * have their own steps 3 and 4 (`process/lifecycle/selfDeletion.ts`), and join at step 5. Other callers learn of a deletion
+ * that is under way through `askIfBegun.ts` and `confirmLiving.ts`.
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { HolderResponse, UnregisterRequest } from "../../messaging/requests/messages/registration.ts"

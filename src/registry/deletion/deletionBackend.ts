@@ -33,6 +33,6 @@ export interface DeletionBackend {
   readonly allowsDuplicates: boolean
   /** Waits until a tombstone is final, and returns whether it is. Returns `undefined` if the backend rejects none. */
   readonly awaitFinal: (process: LocalProcess) => Effect.Effect<boolean> | undefined
-  /** Whether a caller that has lost its response may take a tombstone for the result of its own request. */
+  /** Whether a caller that has lost its response can tell from the tombstone, or from its absence, what its request did. */
   readonly tombstoneProvesSuccess: boolean
 }
