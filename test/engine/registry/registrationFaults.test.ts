@@ -1,0 +1,203 @@
+// A name is given out once, whichever step of its registration is slow, lost or rejected.
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Exit, Option } from "effect"
+import { NameStore, Placement, SnapshotStore, Sworm } from "@sworm/sworm"
+import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
+import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
+import { loseFrames } from "./lostFrames.ts"
+
+const open = async (ids: string, sworm: ThingsOptions = {}, options: EngineClusterOptions = {}) => {
+  const stage = new Stage()
+  // While the door is closed, each `init` waits.
+  const door = { isOpen: true }
+  const init = () => Effect.whileLoop({ while: () => !door.isOpen, body: () => Effect.sleep(20), step: () => {} })
+  const cluster = new EngineCluster(thingsOf(stage, { redistribution: "passive", init, ...sworm }), options)
+  await cluster.form(...ids)
+  const inits = (name: string): number => stage.count(`init ${name}`)
+  return { cluster, door, inits }
+}
+
+const register = (name: string, start = 0) => (things: ThingsClient) => things.register(name, Thing, { start })
+const stateOf = (name: string) => (things: ThingsClient) => things.client(Thing, name).Get()
+const errorOf = <E>(exit: Exit.Exit<unknown, E>): E => Option.getOrThrow(Exit.findErrorOption(exit))
+
+/** Starts each process on the node that registers it, so that two registrations of a name would pick two hosts. */
+const atCaller = Placement.make(
+  "at the caller",
+  (_, candidates, context) => candidates.find(({ id }) => id === context?.caller) ?? candidates[0]
+)
+
+describe("a registration whose connection breaks", () => {
+  it("[H14] keeps the name reserved while its host may still be starting the process", async () => {
+    const { cluster, door, inits } = await open("abc", { placement: atCaller })
+    const name = cluster.nameAt("a", (n) => `one ${n}`)
+    door.isOpen = false
+    const first = cluster.begin("b", register(name, 1))
+    await cluster.until("it is starting", () => inits(name) === 1)
+    cluster.transports.get("a")!.disconnect("b", "a test")
+    const second = cluster.begin("c", register(name, 2))
+    await cluster.always("no other instance starts", () => inits(name) === 1 && second.exit === undefined, 1500)
+    door.isOpen = true
+    expect(await cluster.ended(first)).toMatchObject({ value: { name, node: "b" } })
+    expect(errorOf(await cluster.ended(second))).toMatchObject({ _tag: "NameTaken", ref: { node: "b" } })
+    expect([inits(name), await cluster.get("c", stateOf(name))]).toEqual([1, 1])
+  })
+
+  it("frees the name at once if its host has never got the request", async () => {
+    const { cluster, inits } = await open("ab", { placement: atCaller })
+    const name = cluster.nameAt("a", (n) => `one ${n}`)
+    loseFrames(cluster, { what: "start requests" })
+    cluster.begin("b", (things) => Effect.timeout(register(name, 1)(things), 50))
+    await cluster.pass(100)
+    cluster.transports.get("a")!.disconnect("b", "a test")
+    const sinceMs = cluster.nowMs
+    expect(await cluster.get("a", register(name, 2))).toMatchObject({ node: "a" })
+    expect([inits(name), cluster.nowMs - sinceMs < 5000]).toEqual([1, true])
+  })
+
+  it("[H12] fails with Unregistered if its process was deleted before the retry", async () => {
+    const { cluster, inits } = await open("ab")
+    const name = cluster.nameAt("a", (n) => `one ${n}@a`)
+    const restore = loseFrames(cluster, { what: "register responses" })
+    const registering = cluster.begin("b", register(name))
+    await cluster.until("it runs", () => cluster.running("a").length === 1)
+    await cluster.get("a", (things) => things.unregister(name))
+    cluster.transports.get("a")!.disconnect("b", "a test")
+    restore()
+    expect([failureOf(await cluster.ended(registering)), inits(name)]).toEqual(["Unregistered", 1])
+  })
+})
+
+describe("[H12] a registration that has got no response, and then finds its name taken", () => {
+  /** The registrar "b" has rejected the request of "a", whose connection breaks before the response arrives. */
+  const reject = async (isTakenBefore: boolean) => {
+    const { cluster } = await open("abc")
+    const name = cluster.nameAt("b", (n) => `one ${n}@c`)
+    if (isTakenBefore) await cluster.get("a", register(name))
+    const restore = loseFrames(cluster, { from: "a", what: "register requests" })
+    const registering = cluster.begin("a", register(name))
+    if (!isTakenBefore) await cluster.get("c", register(name))
+    return { cluster, registering, restore }
+  }
+
+  it("fails with NameTaken once the registrar denies having made it", async () => {
+    const { cluster, registering, restore } = await reject(false)
+    cluster.transports.get("a")!.disconnect("b", "a test")
+    restore()
+    expect(errorOf(await cluster.ended(registering))).toMatchObject({ _tag: "NameTaken", ref: { node: "c" } })
+  })
+
+  it.each([[true, "NameTaken"], [false, "Unavailable"]])(
+    "after the registrar's death, knows its outcome only if the holder is older (%s: %s)",
+    async (isTakenBefore, failure) => {
+      const { cluster, registering, restore } = await reject(isTakenBefore)
+      cluster.world.crash("b")
+      restore()
+      expect(failureOf(await cluster.ended(registering))).toBe(failure)
+    }
+  )
+})
+
+it("[H15] a node that has just joined respects what the previous registrar is granting, or has granted", async () => {
+  const { cluster, door, inits } = await open("ab", { placement: atCaller })
+  const candidates = Array.from({ length: 24 }, (_, n) => `n${n}`).filter((name) =>
+    cluster.registrar("a", name) === "a"
+  )
+  door.isOpen = false
+  const earlier = new Map(candidates.map((name) => [name, cluster.begin("b", register(name, 1))]))
+  await cluster.form("c")
+  const names = candidates.filter((name) => cluster.registrar("c", name) === "c")
+  expect(names.length).toBeGreaterThan(1)
+  const later = names.map((name) => cluster.begin("c", register(name, 2)))
+  await cluster.always("no other instance starts", () => names.every((name) => inits(name) === 1), 300)
+  door.isOpen = true
+  for (const [at, name] of names.entries()) {
+    expect(errorOf(await cluster.ended(later[at]!))).toMatchObject({ _tag: "NameTaken", ref: { name, node: "b" } })
+    expect([failureOf(await cluster.ended(earlier.get(name)!)), inits(name)]).toEqual([undefined, 1])
+  }
+
+  // The previous registrar misses the deletion, and still reports the deleted process as the holder.
+  await cluster.until("all agree", () => cluster.isAgreed())
+  loseFrames(cluster, { to: "a", what: "registry" })
+  await cluster.get("b", (things) => things.unregister(names[0]!))
+  expect(await cluster.get("c", register(names[0]!, 3))).toMatchObject({ node: "c" })
+})
+
+it("a list of registrations has one outcome for each name, although a host dies before it has replicated", async () => {
+  const { cluster, inits } = await open("abc")
+  await cluster.get("a", register("taken@a"))
+  const [onB, onC] = [cluster.nameAt("b", (n) => `${n}@b`), cluster.nameAt("c", (n) => `${n}@c`)]
+  const names = [onB, "", onC, "taken@a", "new@a"]
+  loseFrames(cluster, { from: "b", what: "registry" })
+  const registering = cluster.begin(
+    "a",
+    (things) => things.registerAll(Thing, names.map((name, start) => ({ name, args: { start } })))
+  )
+  await cluster.always("it waits for the replication", () => registering.exit === undefined, 200)
+  cluster.world.crash("b")
+  const outcomes = Option.getOrThrow(Exit.getSuccess(await cluster.ended(registering)))
+  expect(outcomes.map(({ exit }) => Exit.isSuccess(exit) ? exit.value.node : failureOf(exit)))
+    .toEqual(["a", "InvalidInput", "c", "NameTaken", "a"])
+  expect([inits(onB), inits(onC), await cluster.get("c", stateOf(onB))]).toEqual([2, 1, 0])
+})
+
+it("a full host passes a registration on, until all are full, also if the registrar is no host", async () => {
+  const host = thingsOf(new Stage(), { maxChildren: 2 })
+  const client = { ...host, layer: host.service.layerClient }
+  const cluster = new EngineCluster((id) => id === "c" ? client : host)
+  cluster.start("a", "b", "c")
+  await cluster.until("all know the hosts", () => [..."abc"].every((id) => cluster.syncedOn(id).length === 3))
+  // The registrations run concurrently, so that a registrar learns only from the host that the host is full.
+  const names = Array.from({ length: 6 }, (_, at) => cluster.nameAt("abc"[at % 3]!, (n) => `${at} ${n}@a`))
+  const registrations = names.map((name) => cluster.begin("c", register(name)))
+  const outcomes = []
+  for (const registering of registrations) {
+    const exit = await cluster.ended(registering)
+    outcomes.push(Exit.isSuccess(exit) ? exit.value.node : failureOf(exit))
+  }
+  expect(outcomes.sort()).toEqual(["TooManyProcesses", "TooManyProcesses", "a", "a", "b", "b"])
+})
+
+it("a registration fails with the reason if the placement picks no node, also if the registrar is no host", async () => {
+  const host = thingsOf(new Stage(), { placement: Placement.make("nowhere", () => undefined) })
+  const cluster = new EngineCluster((id) => id === "b" ? { ...host, layer: host.service.layerClient } : host)
+  cluster.start("a", "b")
+  await cluster.until("both are synced", () => [..."ab"].every((id) => cluster.syncedOn(id).length === 2))
+  for (const registrar of "ab") {
+    const exit = await cluster.ask("b", register(cluster.nameAt(registrar, String)))
+    expect(String(errorOf(exit))).toContain("placement picks none of the 1 nodes")
+  }
+})
+
+describe("a durable name that is registered on both sides of a network partition", () => {
+  const stores: Record<string, () => EngineClusterOptions> = {
+    "one store": () => ({ transactions: true }),
+    "two stores": () => ({ store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() })
+  }
+  it.each(Object.keys(stores))("goes to the registration that is stored first (%s)", async (setup) => {
+    const { cluster, door, inits } = await open("ab", { names: "durable" }, stores[setup]!())
+    await cluster.part(["a"], ["b"])
+    door.isOpen = false
+    const registrations = [cluster.begin("a", register("one", 0)), cluster.begin("b", register("one", 1))]
+    await cluster.until("both are starting", () => inits("one") === 2)
+    door.isOpen = true
+    const failures = []
+    for (const registering of registrations) failures.push(failureOf(await cluster.ended(registering)))
+    expect(failures.toSorted()).toEqual(["NameTaken", undefined])
+    for (const id of "ab") expect(await cluster.get(id, stateOf("one"))).toBe(failures.indexOf(undefined))
+  })
+})
+
+it("a registration, an alias and an adoption fail while the name store can't tell whether the name is free", async () => {
+  const { cluster, inits } = await open("a", { durable: true }, { transactions: true })
+  await cluster.get("a", register("known"))
+  cluster.world.stores.change({ away: "refusing" })
+  const attempts: ReadonlyArray<(things: Sworm.SwormClient<typeof Thing>) => Effect.Effect<unknown, { _tag: string }>> =
+    [
+      register("new"),
+      (things) => things.alias("new", "known"),
+      (things) => Effect.scoped(things.adopt("new"))
+    ]
+  for (const attempt of attempts) expect(failureOf(await cluster.ask("a", attempt))).toBe("Unavailable")
+  expect([inits("new"), cluster.names("a")]).toEqual([0, ["known"]])
+})
