@@ -164,3 +164,38 @@ it.each(["gossip", "strict"] as const)(
     expect(entry).toMatchObject({ metadata: 7, groups: ["online"] })
   }
 )
+
+it("an adopted name is confirmed by lookups, and its lease ends it unless it is renewed", async () => {
+  const { cluster } = await open("gossip")
+  const ref = await cluster.get(
+    "a",
+    (devices) => Scope.provide(devices.adopt("d", { lease: 1000 }), Scope.makeUnsafe())
+  )
+  for (const id of "ab") {
+    expect((await cluster.get(id, (devices) => devices.whereis("d", "owner"))).ref).toEqual(Option.some(ref))
+    expect(await cluster.get(id, (devices) => devices.whereisOrRegister("d", Device, {}))).toEqual(ref)
+    await cluster.get(id, (devices) => devices.renew("d"))
+    await cluster.always("it stays", () => cluster.isRegistered("a", "d"), 800)
+  }
+  await cluster.until("it has expired", () => !cluster.isRegistered("b", "d"), 1000)
+  await cluster.always("it isn't restored", () => !cluster.isRegistered("a", "d"), 1200)
+})
+
+it("an `adopt` takes the name of an adoption whose node has just died, or whose tombstone is late", async () => {
+  const { cluster } = await open("gossip")
+  const [closed, orphaned] = ["closed", "orphaned"].map((prefix) => cluster.nameAt("b", (n) => `${prefix} ${n}`))
+  const first = socketOf(closed!, "first")
+  await cluster.get("a", (devices) => Effect.andThen(first.open(devices), socketOf(orphaned!, "first").open(devices)))
+  // Without the first check of the deletion, the new adoption has to ask the old adoption's node for its claim.
+  const restore = loseFrames(cluster, { what: "registry" }, { what: "deleted requests" })
+  cluster.begin("a", first.close)
+  const opening = cluster.begin("b", socketOf(closed!, "second").open)
+  await cluster.always("it waits for the tombstone", () => opening.exit === undefined, 1500)
+  restore()
+  expect(failureOf(await cluster.ended(opening))).toBeUndefined()
+
+  cluster.world.crash("a")
+  await cluster.until("it is dead", () => cluster.status("b", "a") === "dead")
+  await cluster.get("b", socketOf(orphaned!, "second").open)
+  for (const name of [closed!, orphaned!]) expect(await cluster.get("b", who(name))).toBe("second")
+})

@@ -88,12 +88,16 @@ describe("the registry entries of a dead node", () => {
 
   it("are kept for `tombAge` on a strict backend if they contain a tombstone", async () => {
     const cluster = await open("ab", { strict: () => ({ tombAge: "6 seconds" }) })
-    await cluster.get("a", registerAndDelete("one@a"))
+    const { epoch } = await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+    await cluster.get("a", (things) => things.unregister("one@a"))
     await cluster.leave("a")
     await cluster.until("the node is gone", () => keepsDeadNode(cluster))
     const keptMs = await cluster.until("the entries are dropped", () => !keepsDeadNode(cluster), 10_000)
     expect(keptMs).toBeGreaterThan(5000)
     expect(tombsAt(cluster, "b")).toBe(0)
+    expect((await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))).epoch).toBeGreaterThan(
+      epoch
+    )
   })
 })
 

@@ -94,6 +94,16 @@ describe("a lease that is renewed on one side of a network partition", () => {
     expect([await stateOn(cluster, "b"), renewals.exit]).toEqual([5, undefined])
   })
 
+  it("[R7] starts over when the instances merge, since the surviving one may have missed the renewal", async () => {
+    const cluster = await open("ab", {}, {}, 12_000)
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both run it", () => cluster.running().length === 2)
+    await cluster.pass(2000)
+    await cluster.heal()
+    await cluster.until("they have merged", () => cluster.running().length === 1)
+    expect(await untilExpired(cluster)).toBeGreaterThan(11_000)
+  })
+
   it("keeps both instances of a durable process, until the renewals end", async () => {
     const stores = { store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() }
     const cluster = await open("ab", stores, { names: "durable" })

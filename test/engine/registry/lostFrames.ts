@@ -18,7 +18,9 @@ export interface Loss {
   readonly what: "registry" | `${keyof typeof Method} ${"requests" | "responses"}`
 }
 
-const methodsByNumber = Map.groupBy(Object.keys(Method), (name) => Method[name as keyof typeof Method].number)
+/** Several kinds of requests can share a number. */
+const methodsWithNumber = (number: unknown): ReadonlyArray<string> =>
+  Object.entries(Method).flatMap(([name, method]) => method.number === number ? [name] : [])
 
 /** Loses frames between the nodes that are running now, until the returned function is called. */
 export const loseFrames = (
@@ -34,7 +36,7 @@ export const loseFrames = (
       if (kind === RESPONSE) {
         return methodsByRequest.get(`${to} ${id}`)?.some((name) => isLost(to, `${name} responses`)) === true
       }
-      const methods = kind === REQUEST ? methodsByNumber.get(method as number) ?? [] : []
+      const methods = kind === REQUEST ? methodsWithNumber(method) : []
       if (kind === REQUEST) methodsByRequest.set(`${from} ${id}`, methods)
       return methods.some((name) => isLost(to, `${name} requests`))
     }

@@ -1,7 +1,7 @@
 // A name is given out once, whichever step of its registration is slow, lost or rejected.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Option } from "effect"
-import { NameStore, Placement, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
+import { Index, NameStore, Placement, Process, SnapshotStore, type Supervisor, Sworm } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
 import { loseFrames } from "./lostFrames.ts"
@@ -200,4 +200,106 @@ it("a registration, an alias and an adoption fail while the name store can't tel
     ]
   for (const attempt of attempts) expect(failureOf(await cluster.ask("a", attempt))).toBe("Unavailable")
   expect([inits("new"), cluster.names("a")]).toEqual([0, ["known"]])
+})
+
+it("[H14] a name stays reserved until its registrar has the claim", async () => {
+  const { cluster, inits } = await open("ab", { placement: atCaller })
+  const name = cluster.nameAt("a", (n) => `one ${n}`)
+  const restore = loseFrames(cluster, { to: "a", what: "registry" })
+  const first = cluster.begin("b", register(name, 1))
+  await cluster.until("it runs", () => cluster.running("b").length === 1)
+  const second = cluster.begin("a", register(name, 2))
+  await cluster.always("no other instance starts", () => inits(name) === 1, 7000)
+  restore()
+  expect([failureOf(await cluster.ended(second)), inits(name)]).toEqual(["NameTaken", 1])
+  await cluster.ended(first)
+})
+
+it("of concurrent registrations, the second starts the process if the start of the first fails", async () => {
+  let starts = 0
+  const init = () => Effect.andThen(Effect.sleep(50), () => ++starts === 1 ? Effect.fail("broken") : Effect.void)
+  const { cluster } = await open("a", { init })
+  const failures = []
+  for (const registering of [1, 2, 3].map((start) => cluster.begin("a", register("one", start)))) {
+    failures.push(failureOf(await cluster.ended(registering)))
+  }
+  expect([failures, await cluster.get("a", stateOf("one"))]).toEqual([["StartFailed", undefined, "NameTaken"], 2])
+})
+
+it("a registration whose host leaves during `init` starts the process on another host", async () => {
+  const { cluster, door, inits } = await open("ab")
+  const name = cluster.nameAt("a", (n) => `one ${n}@b`)
+  door.isOpen = false
+  const registering = cluster.begin("a", register(name))
+  await cluster.until("it is starting", () => inits(name) === 1)
+  await cluster.leave("b")
+  door.isOpen = true
+  expect(await cluster.ended(registering)).toMatchObject({ value: { node: "a" } })
+})
+
+describe("on a strict backend", () => {
+  it("a registration fails with NameTaken if the process waits for a node that can start it", async () => {
+    const host = thingsOf(new Stage())
+    const cluster = new EngineCluster(
+      (id) => id === "a" ? host : { ...host, layer: host.service.layerClient },
+      { strict: () => ({}) }
+    )
+    cluster.start("a", "b")
+    await cluster.until("both are synced", () => [..."ab"].every((id) => cluster.syncedOn(id).length === 2))
+    await cluster.get("b", register("one"))
+    await cluster.leave("a")
+    const sinceMs = cluster.nowMs
+    expect([failureOf(await cluster.ask("b", register("one"))), cluster.nowMs - sinceMs < 1000]).toEqual([
+      "NameTaken",
+      true
+    ])
+  })
+
+  it("a registration is repeated if its host loses its session during `init`", async () => {
+    const { cluster, door, inits } = await open("a", {}, { strict: () => ({ leaseTtl: 2000 }) })
+    door.isOpen = false
+    const registering = cluster.begin("a", register("one", 3))
+    await cluster.until("it is starting", () => inits("one") === 1)
+    cluster.world.stores.change({ away: "refusing" })
+    await cluster.always("it waits", () => registering.exit === undefined, 2500)
+    cluster.world.stores.heal()
+    door.isOpen = true
+    expect([failureOf(await cluster.ended(registering)), await cluster.get("a", stateOf("one"))]).toEqual([
+      undefined,
+      3
+    ])
+  })
+})
+
+it("a process whose first state doesn't fit an index isn't registered, and any other is indexed at once", async () => {
+  const Note = Process.make("Note", { args: { title: Schema.String }, state: Schema.String, protocol: [] })
+  const byTitle = Index.of(Note, "byTitle", (title) => [title])
+  class Notes extends Sworm.Service<Notes>()("Notes", { processes: [Note], durable: true }) {}
+  const implementation = Notes.toLayer(Note, { init: ({ args }) => Effect.succeed(args.title), handlers: {} })
+  const app = { service: Notes, layer: Layer.provide(Notes.layer, implementation) }
+  const cluster = new EngineCluster<Notes, Notes["Service"]>(app, { transactions: true })
+  await cluster.form("a")
+  const registerNote = (title: string) => cluster.ask("a", (notes) => notes.register("note", Note, { title }))
+  expect(errorOf(await registerNote("x".repeat(600)))).toMatchObject({
+    _tag: "StartFailed",
+    detail: expect.stringContaining("byTitle")
+  })
+  expect(failureOf(await registerNote("short"))).toBeUndefined()
+  const count = Stream.runCount(Index.find(Notes, byTitle))
+  expect(await cluster.get("a", (notes) => Effect.provideService(count, Notes, notes))).toBe(1)
+})
+
+it("a registration continues a stored snapshot at a higher epoch, and only then reports a restore", async () => {
+  const { cluster } = await open("a", { snapshot: "eachCall" }, { store: SnapshotStore.makeMemory() })
+  const { epoch } = await cluster.get("a", register("stored", 5))
+  await cluster.get("a", (things) => things.client(Thing, "stored").Add({ by: 1 }))
+  cluster.world.crash("a")
+  await cluster.form("b")
+  const restored: Array<unknown> = []
+  const note = (event: Supervisor.SupervisorEvent) =>
+    Effect.sync(() => event._tag === "Restored" && restored.push(event.ref))
+  cluster.begin("b", (things) => Stream.runForEach(things.events, note))
+  await cluster.get("b", register("new"))
+  const ref = await cluster.get("b", register("stored"))
+  expect([await cluster.get("b", stateOf("stored")), ref.epoch > epoch, restored]).toEqual([6, true, [ref]])
 })
