@@ -81,6 +81,22 @@ describe("an `adopt` with `replace`", () => {
     expect([await cluster.get("b", who("d")), lost]).toEqual(["third", ["first"]])
   })
 
+  it("replaces an adoption that began earlier, even if that adoption has got the name only since", async () => {
+    const { cluster, lost, socket } = await open("gossip", ["a", "b", "c"])
+    await cluster.get("a", socket("first").open)
+    const delayed = []
+    for (const id of "bc") {
+      const restore = loseFrames(cluster, { from: id, what: "unregister requests" })
+      delayed.push({ restore, opening: cluster.begin(id, socket(id).open) })
+      await cluster.pass(100)
+    }
+    for (const { opening, restore } of delayed) {
+      restore()
+      expect(failureOf(await cluster.ended(opening))).toBeUndefined()
+    }
+    expect([await cluster.get("a", who("d")), lost]).toEqual(["c", ["first", "b"]])
+  })
+
   it("ends the name for monitors and callers if it is given up after the earlier adoption has ended", async () => {
     const { cluster, socket } = await open("gossip")
     await cluster.get("a", socket("first").open)

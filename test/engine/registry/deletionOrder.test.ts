@@ -151,10 +151,10 @@ it("a deletion is acknowledged only once the name's registrar has the tombstone"
   }
 })
 
-it("an `unregister` waits for a move of its process, and then deletes the moved instance", async () => {
+it.each(["gossip", "strict"])("an `unregister` during a move leaves no instance behind (%s)", async (backend) => {
   let isSlow = false
   const init = () => Effect.suspend(() => Effect.sleep(isSlow ? 300 : 0))
-  const { cluster } = await open("ab", { init }, { strict })
+  const { cluster } = await open("ab", { init }, { strict: () => backend === "strict" ? strict() : undefined })
   for (const id of "ab") {
     isSlow = false
     await cluster.get("a", start())

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { NameStore, SnapshotStore } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
-import { Account, ADA, Bank, BO, openAlone } from "../storage/sends/tellers.ts"
+import { Account, ADA, type Bank, BO, openAlone } from "../storage/sends/tellers.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
 import { loseFrames } from "./lostFrames.ts"
 
@@ -139,15 +139,19 @@ describe("an `unregister` that would have to wait for sends", () => {
 })
 
 describe("a process that is being deleted", () => {
-  it("doesn't exist any more, but its name is registered again only after its last send", async () => {
+  const registrations: Record<string, (names: Bank["Service"]) => Effect.Effect<unknown, unknown>> = {
+    whereisOrRegister: (names) => names.whereisOrRegister(ADA, Account, {}),
+    registerAll: (names) => Effect.flatMap(names.registerAll(Account, [{ name: ADA, args: {} }]), ([one]) => one!.exit)
+  }
+  it.each(Object.keys(registrations))("doesn't exist any more, but `%s` waits for its last send", async (method) => {
     const bank = await openAlone()
     const { cluster } = bank
     await bank.done("a", ADA, "+old", `>${BO} wait door;+sent`, "stop")
     expect(await cluster.get("a", (names) => Effect.forEach([ADA, BO], names.exists))).toEqual([false, true])
-    const found = cluster.begin("a", (names) => names.whereisOrRegister(ADA, Account, {}))
+    const found = cluster.begin("a", registrations[method]!)
     await cluster.always("the old process isn't returned", () => found.exit === undefined, 1000)
     bank.opened.add("door")
-    expect(failureOf(await cluster.ended(found))).toBeUndefined()
+    expect((await cluster.ended(found))._tag).toBe("Success")
     expect([await bank.lines("a", ADA), await bank.lines("a", BO)]).toEqual([[], ["sent"]])
   })
 

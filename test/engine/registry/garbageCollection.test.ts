@@ -80,8 +80,8 @@ describe("the registry entries of a dead node", () => {
       expect(values.map(Option.getOrUndefined)).toEqual([...keys.slice(1).map(() => "of the dead node"), "newest"])
       expect(await cluster.get(id, (things) => things.givenUp)).toMatchObject([{ name: "failed@a" }])
     }
-    // Only the registrar of a name copies its tombstone.
-    expect(tombsAt(cluster, "b")! + tombsAt(cluster, "c")!).toBeGreaterThanOrEqual(3)
+    // Only the registrar of each name copies its tombstone, and "b" has written one more.
+    expect([3, 4]).toContain(tombsAt(cluster, "b")! + tombsAt(cluster, "c")!)
     const next = await cluster.get("b", (things) => things.register("deleted@a", Thing, { start: 0 }))
     expect(next.epoch).toBeGreaterThan(epoch)
   })

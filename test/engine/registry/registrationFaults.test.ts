@@ -1,5 +1,5 @@
 // A name is given out once, whichever step of its registration is slow, lost or rejected.
-import { describe, expect, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
 import { Index, NameStore, Placement, Process, SnapshotStore, type Supervisor, Sworm } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
@@ -41,6 +41,18 @@ describe("a registration whose connection breaks", () => {
     expect(await cluster.ended(first)).toMatchObject({ value: { name, node: "b" } })
     expect(errorOf(await cluster.ended(second))).toMatchObject({ _tag: "NameTaken", ref: { node: "b" } })
     expect([inits(name), await cluster.get("c", stateOf(name))]).toEqual([1, 1])
+  })
+
+  it("[H14] keeps the name reserved if its host has started the process, but the registrar doesn't know", async () => {
+    const { cluster, inits } = await open("ab", { placement: atCaller })
+    const name = cluster.nameAt("a", (n) => `one ${n}`)
+    const restore = loseFrames(cluster, { what: "start responses" }, { to: "a", what: "registry" })
+    await cluster.ask("b", (things) => Effect.timeout(register(name, 1)(things), 50))
+    cluster.transports.get("a")!.disconnect("b", "a test")
+    const second = cluster.begin("a", register(name, 2))
+    await cluster.always("no other instance starts", () => inits(name) === 1, 1000)
+    restore()
+    expect(failureOf(await cluster.ended(second))).toBe("NameTaken")
   })
 
   it("frees the name at once if its host has never got the request", async () => {
@@ -87,13 +99,13 @@ describe("[H12] a registration that has got no response, and then finds its name
     expect(errorOf(await cluster.ended(registering))).toMatchObject({ _tag: "NameTaken", ref: { node: "c" } })
   })
 
-  it.each([[true, "NameTaken"], [false, "Unavailable"]])(
+  it.each([[true, "NameTaken"], [false, "may have registered it"]])(
     "after the registrar's death, knows its outcome only if the holder is older (%s: %s)",
     async (isTakenBefore, failure) => {
       const { cluster, registering, restore } = await reject(isTakenBefore)
       cluster.world.crash("b")
       restore()
-      expect(failureOf(await cluster.ended(registering))).toBe(failure)
+      expect(String(await cluster.ended(registering))).toContain(failure)
     }
   )
 })
@@ -121,6 +133,19 @@ it("[H15] a node that has just joined respects what the previous registrar is gr
   loseFrames(cluster, { to: "a", what: "registry" })
   await cluster.get("b", (things) => things.unregister(names[0]!))
   expect(await cluster.get("c", register(names[0]!, 3))).toMatchObject({ node: "c" })
+})
+
+it("[H15] a previous registrar starts nothing for a caller that doesn't know of the new registrar", async () => {
+  const { cluster, inits } = await open("ab", {}, { settings: { preset: "wan" } })
+  // The node "b" can send, but receives nothing.
+  for (const id of "ac") cluster.world.network.cut(id, "b")
+  cluster.start("c")
+  await cluster.until("it has joined", () => cluster.syncedOn("a").includes("c"))
+  const name = Array.from({ length: 50 }, (_, n) => `${n}@a`)
+    .find((name) => cluster.registrar("b", name) === "a" && cluster.registrar("a", name) === "c")
+  assert.isDefined(name)
+  cluster.begin("b", register(name))
+  await cluster.always("nothing starts", () => inits(name) === 0, 300)
 })
 
 it("a list of registrations has one outcome for each name, although a host dies before it has replicated", async () => {
