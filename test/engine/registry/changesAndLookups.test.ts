@@ -124,7 +124,7 @@ it("a change that arrives late doesn't apply to the next process of its name", a
   await cluster.get("b", register(NAME))
   const restore = loseFrames(cluster, { what: "change requests" })
   const alias = cluster.nameAt("b", (n) => `alias ${n}`)
-  await cluster.ask("b", (things) => Effect.timeout(things.alias(alias, NAME), 50))
+  await cluster.ask("a", (things) => Effect.timeout(things.alias(alias, NAME), 50))
   await cluster.get("a", (things) => Effect.andThen(things.unregister(NAME), register(NAME)(things)))
   restore()
   await cluster.always("the alias stays free", () => cluster.whereis("a", alias) === undefined, 1500)

@@ -161,8 +161,9 @@ it.each(["gossip", "strict"])("an `unregister` during a move leaves no instance 
     isSlow = true
     const move = cluster.moving(NAME, "b", "a")
     await cluster.pass(100)
-    await cluster.get(id, (things) => things.unregister(NAME))
-    await cluster.ended(move)
+    const deleting = cluster.begin(id, (things) => things.unregister(NAME))
+    await cluster.always("it waits for the move", () => deleting.exit === undefined, 150)
+    expect([(await cluster.ended(move))._tag, (await cluster.ended(deleting))._tag]).toEqual(["Success", "Success"])
     await cluster.always(
       "it stays deleted",
       () => cluster.running().length === 0 && !cluster.isRegistered(id, NAME),

@@ -161,7 +161,7 @@ describe("a process that is being deleted", () => {
     await cluster.form("a", "b")
     // The node "b" is the registrar of these names, so that its outdated registry decides about them.
     const names: Array<string> = []
-    for (let n = 0; names.length <= 500; n++) if (cluster.registrar("b", `${n}@a`) === "b") names.push(`${n}@a`)
+    for (let n = 0; names.length < 502; n++) if (cluster.registrar("b", `${n}@a`) === "b") names.push(`${n}@a`)
     const deleted = names.at(-1)!
     const processes = names.map((name) => ({ name, args: { start: 0 } }))
     await cluster.get("b", (things) => things.registerAll(Thing, processes))

@@ -120,6 +120,7 @@ it("[H15] a node that has just joined respects what the previous registrar is gr
   await cluster.form("c")
   const names = candidates.filter((name) => cluster.registrar("c", name) === "c")
   expect(names.length).toBeGreaterThan(1)
+  const restore = loseFrames(cluster, { to: "c", what: "registry" })
   const later = names.map((name) => cluster.begin("c", register(name, 2)))
   await cluster.always("no other instance starts", () => names.every((name) => inits(name) === 1), 300)
   door.isOpen = true
@@ -129,6 +130,7 @@ it("[H15] a node that has just joined respects what the previous registrar is gr
   }
 
   // The previous registrar misses the deletion, and still reports the deleted process as the holder.
+  restore()
   await cluster.until("all agree", () => cluster.isAgreed())
   loseFrames(cluster, { to: "a", what: "registry" })
   await cluster.get("b", (things) => things.unregister(names[0]!))
@@ -166,21 +168,17 @@ it("a list of registrations has one outcome for each name, although a host dies 
   expect([inits(onB), inits(onC), await cluster.get("c", stateOf(onB))]).toEqual([2, 1, 0])
 })
 
-it("a full host passes a registration on, until all are full, also if the registrar is no host", async () => {
-  const host = thingsOf(new Stage(), { maxChildren: 2 })
-  const client = { ...host, layer: host.service.layerClient }
-  const cluster = new EngineCluster((id) => id === "c" ? client : host)
-  cluster.start("a", "b", "c")
-  await cluster.until("all know the hosts", () => [..."abc"].every((id) => cluster.syncedOn(id).length === 3))
-  // The registrations run concurrently, so that a registrar learns only from the host that the host is full.
-  const names = Array.from({ length: 6 }, (_, at) => cluster.nameAt("abc"[at % 3]!, (n) => `${at} ${n}@a`))
-  const registrations = names.map((name) => cluster.begin("c", register(name)))
-  const outcomes = []
-  for (const registering of registrations) {
-    const exit = await cluster.ended(registering)
-    outcomes.push(Exit.isSuccess(exit) ? exit.value.node : failureOf(exit))
-  }
-  expect(outcomes.sort()).toEqual(["TooManyProcesses", "TooManyProcesses", "a", "a", "b", "b"])
+it("a host that turns out to be full passes a registration on, until all hosts are full", async () => {
+  const { cluster } = await open("abc", { maxChildren: 1 })
+  // The registrar "b" doesn't learn that the other hosts are full.
+  const restore = loseFrames(cluster, { to: "b", what: "registry" })
+  for (const id of "ac") await cluster.get(id, register(cluster.nameAt(id, (n) => `${n}@${id}`)))
+  const [fits, exceeds] = ["fits", "exceeds"].map((prefix) => cluster.nameAt("b", (n) => `${prefix} ${n}@a`))
+  const registering = cluster.begin("b", register(fits!))
+  await cluster.until("it runs", () => cluster.running("b").length === 1, 1000)
+  expect(failureOf(await cluster.ask("b", register(exceeds!)))).toBe("TooManyProcesses")
+  restore()
+  expect(await cluster.ended(registering)).toMatchObject({ value: { node: "b" } })
 })
 
 it("a registration fails with the reason if the placement picks no node, also if the registrar is no host", async () => {
