@@ -215,3 +215,14 @@ it("an `adopt` takes the name of an adoption whose node has just died, or whose 
   await cluster.get("b", socketOf(orphaned!, "second").open)
   for (const name of [closed!, orphaned!]) expect(await cluster.get("b", who(name))).toBe("second")
 })
+
+it("an adoption without handlers doesn't inherit the type of a closed adoption", async () => {
+  const { cluster } = await open("gossip", ["a"])
+  const { close, open: connect } = socketOf("d", "first")
+  await cluster.get("a", (devices) => Effect.andThen(connect(devices), close))
+  const entry = await cluster.get(
+    "a",
+    (devices) => Effect.scoped(Effect.andThen(devices.adopt("d"), devices.entry("d")))
+  )
+  expect(Option.getOrThrow(entry).type).toBeUndefined()
+})
