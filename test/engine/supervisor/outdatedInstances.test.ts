@@ -1,0 +1,119 @@
+// An instance whose writes the store rejects, because another instance has stored the process behind a partition.
+import { describe, expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { JournalCluster, type JournalOptions, NAME } from "./journals.ts"
+
+const durable = { snapshot: "eachCall", names: "durable" } as const
+
+const tryToWrite = async (cluster: JournalCluster, node: string, line: string): Promise<boolean> =>
+  (await cluster.ended(cluster.beginCall(node, (journal) => journal.Write({ line }))))._tag === "Success"
+
+/** Leaves an instance on "a" that lacks the line "on b". */
+const outdate = async (options: JournalOptions): Promise<JournalCluster> => {
+  const cluster = await new JournalCluster(options, { transactions: true }).open("a", "b")
+  await cluster.write("a", "before")
+  await cluster.split(["a"], ["b"])
+  await cluster.write("b", "on b")
+  return cluster
+}
+
+const awaitWritable = async (cluster: JournalCluster, node: string): Promise<void> => {
+  for (const sinceMs = cluster.nowMs; !await tryToWrite(cluster, node, "after"); await cluster.pass(2000)) {
+    expect(cluster.nowMs - sinceMs).toBeLessThan(60_000)
+  }
+}
+
+describe("an outdated instance whose counterpart is lost", () => {
+  it.each([false, true])(
+    "continues with the stored state, groups, aliases and metadata (the other node restarts: %s)",
+    async (restarts) => {
+      const cluster = await outdate(durable)
+      await cluster.get("b", (journals) => Effect.andThen(journals.join("group", NAME), journals.alias("alias", NAME)))
+      expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
+      await cluster.get("b", (journals) => journals.setMetadata(NAME, "latest"))
+      const epoch = cluster.epoch("b", NAME)!
+      cluster.world.crash("b")
+      if (restarts) {
+        cluster.world.network.heal()
+        await cluster.form("b")
+      }
+      await awaitWritable(cluster, "a")
+      expect(await cluster.read("a", "alias")).toEqual(["before", "on b", "after"])
+      const { groups, metadata, ref } = await cluster.entry("a")
+      expect([groups, metadata, ref.epoch > epoch]).toEqual([["group"], "latest", true])
+    }
+  )
+
+  it("continues with the stored state if its name isn't durable", async () => {
+    const cluster = await outdate({ snapshot: "eachCall" })
+    cluster.world.crash("b")
+    expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
+    await awaitWritable(cluster, "a")
+    expect(await cluster.read("a")).toEqual(["before", "on b", "after"])
+  })
+
+  it("reports the timers of a counterpart with periodic snapshots, and inherits its groups", async () => {
+    const cluster = await outdate({ ...durable, snapshot: { every: "100 millis" } })
+    await cluster.call("b", (journal) => journal.WriteLater({ line: "timer of b", ms: 3_600_000 }))
+    await cluster.get("b", (journals) => journals.join("of b", NAME))
+    await cluster.pass(500)
+    const epoch = cluster.epoch("b", NAME)!
+    cluster.world.crash("b")
+    cluster.begin("a", (journals) => journals.join("of a", NAME))
+    await cluster.pass(3000)
+    // While a member is dead, only an "eachCall" instance can safely supersede another.
+    expect(cluster.epoch("a", NAME)).toBeLessThan(epoch)
+    cluster.world.network.heal()
+    await cluster.form("b")
+    await cluster.until("the instance has risen above the other", () => cluster.epoch("a", NAME)! > epoch)
+    expect((await cluster.entry("a")).groups.toSorted()).toEqual(["of a", "of b"])
+    expect(cluster.eventsOf("TimerDropped")).toMatchObject([{ timer: "timer of b" }])
+  })
+})
+
+it("an outdated instance doesn't supersede a counterpart that keeps storing changes", async () => {
+  const cluster = await outdate(durable)
+  const lines = ["before", "on b"]
+  for (let round = 0; round < 5; round++) {
+    expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
+    await cluster.pass(5000)
+    lines.push(`round ${round}`)
+    expect(await cluster.write("b", lines.at(-1)!)).toEqual(lines)
+  }
+  await cluster.reunite()
+  expect(await cluster.read("a")).toEqual(lines)
+})
+
+describe("if two clusters share a store", () => {
+  const openBoth = async (options: JournalOptions): Promise<JournalCluster> => {
+    const cluster = new JournalCluster(options, { transactions: true })
+    cluster.world.network.partition(["a"], ["b"])
+    cluster.start("a", "b")
+    await cluster.until("each node is a cluster", () => cluster.isTogether(["a"]) && cluster.isTogether(["b"]))
+    await cluster.register("a")
+    await cluster.write("a", "before")
+    return cluster
+  }
+
+  it("an instance closes once the store shows that the other cluster has deleted its process", async () => {
+    const cluster = await openBoth(durable)
+    await cluster.write("b", "on b")
+    await cluster.get("b", (journals) => journals.unregister(NAME))
+    expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
+    await cluster.until("it has closed", () => cluster.running().length === 0 && !cluster.isRegistered("a", NAME))
+    await cluster.register("a")
+    expect(await cluster.read("a")).toEqual([])
+  })
+
+  it("an instance without a durable name never supersedes the other cluster's, and logs why", async () => {
+    const cluster = await openBoth({ snapshot: "eachCall" })
+    await cluster.register("b")
+    await cluster.write("b", "on b")
+    for (const _ of [1, 2]) {
+      expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
+      await cluster.pass(3000)
+    }
+    expect(await cluster.write("b", "after")).toEqual(["before", "on b", "after"])
+    expect(cluster.warningsOn("a")).toMatch(/newer state of "one@a", from "b", which is no node of this cluster/)
+  })
+})
