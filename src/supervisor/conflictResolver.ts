@@ -17,6 +17,8 @@
  * - The survivor can't decode the state: the superseded instance raises its epoch, and survives instead.
  * - The superseded instance has stored sends, and the survivor runs on a node without durable names: the superseded
  *   instance survives instead, too.
+ * - The superseded instance has called `stop` in the handler that its freeze waited for: it survives instead, so that
+ *   it can delete the process on both sides.
  * - The state could not be sent within `settleTimeout`, or doesn't encode: the survivor merges the last snapshot
  *   instead. If there is no snapshot, the superseded instance closes anyway, and reports `StateLost`.
  *
@@ -176,7 +178,7 @@ export class ConflictResolver {
     const sent: Array<SupersededState> = []
     const bodies: Array<SupersededImage> = []
     for (const instance of instances) {
-      if (instance.process !== undefined && this.#wouldLoseSends(instance.process, survivor)) {
+      if (instance.process !== undefined && this.#mustSurvive(instance.process, survivor)) {
         this.#becomeSurvivor(instance.process, survivor)
         continue
       }
@@ -198,6 +200,14 @@ export class ConflictResolver {
       const subject = isAlone ? `"${instances[0]!.slot.name}"` : `${sent.length} names`
       return Effect.as(sections.have(survivor, version, `settle ${subject}`), !versions.includes(undefined))
     })
+  }
+
+  /**
+   * Whether a merge would lose the instance's sends, or its call of `stop`. An `"eachCall"` instance needn't
+   * survive for a `stop`, because it acknowledges only what it has stored.
+   */
+  #mustSurvive(process: LocalProcess, survivor: SectionId): boolean {
+    return (process.isStopDue && !process.isAtomic) || this.#wouldLoseSends(process, survivor)
   }
 
   /**

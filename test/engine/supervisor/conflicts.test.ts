@@ -1,7 +1,7 @@
 // [R7] What remains of two instances of a process when a partition heals. In most tests "a" has the older state, and
 // the instance on "b" survives, because its failover has given it the higher epoch.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Scope } from "effect"
+import { Effect, Exit, Scope } from "effect"
 import { Journal, JournalCluster, type JournalOptions, NAME, unreadableOn } from "./journals.ts"
 import type { EngineClusterOptions } from "../engineCluster.ts"
 import { countOf } from "../support.ts"
@@ -130,6 +130,19 @@ it("more conflicts than fit into a batch are each merged once, and a busy instan
     .toEqual(names.map((name, index) => [`a ${name}`, `b ${name}`, ...index < 2 ? ["slow"] : []]))
   expect([slowCalls.map(({ exit }) => exit?._tag), cluster.losses]).toEqual([["Success", "Success"], []])
 })
+
+it.each(["a", "b"])(
+  "a process that calls `stop` on %s while its merge waits is deleted on both nodes",
+  async (node) => {
+    const cluster = await splitPair({ merges: true })
+    const stop = cluster.beginCall(node, (journal) => journal.Stop({ afterMs: 3000 }))
+    await cluster.heal()
+    expect(stop.exit).toBeUndefined()
+    expect(await cluster.ended(stop)).toEqual(Exit.void)
+    await cluster.reunite(0)
+    expect([cluster.isRegistered("a", NAME), cluster.isRegistered("b", NAME)]).toEqual([false, false])
+  }
+)
 
 describe("a state that the surviving node can't decode", () => {
   it.each([true, false])("makes its own instance survive instead (`resolveConflict`: %s)", async (merges) => {
