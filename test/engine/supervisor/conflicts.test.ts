@@ -237,3 +237,47 @@ describe("a name that is adopted on one side of a partition", () => {
     expect([ref.node, groups.toSorted()]).toEqual(["b", ["a", "b"]])
   })
 })
+
+it("deleting a merged process also deletes a third instance that has the loser's registration", async () => {
+  const cluster = new JournalCluster()
+  await cluster.form("a", "b", "c")
+  await cluster.part(["a"], ["b", "c"])
+  for (const node of "ab") await cluster.register(node)
+  await cluster.until("c knows the second registration", () => cluster.whereis("c", NAME) === "b")
+  cluster.world.network.partition(["b"], ["c"])
+  cluster.world.network.heal("a", "b")
+  await cluster.until(
+    "b has lost, and c has taken over",
+    () => cluster.eventsOf("Stopped").length === 1 && cluster.running("c").length === 1
+  )
+  await cluster.get("a", (journals) => journals.unregister(NAME))
+  await cluster.reunite(0)
+  expect(cluster.eventsOf("StateDropped").at(-1)).toMatchObject({ ref: { node: "c" } })
+})
+
+it("[H18] a frozen instance serves again if the survivor's node dies, and has the full time for its next merge", async () => {
+  const cluster = await splitPair({ merges: true }, { settings: { settleTimeout: "3 seconds" } })
+  await cluster.write("a", "a")
+  cluster.beginCall("b", (journal) => journal.WriteSlowly({ line: "never", ms: 60_000 }))
+  await cluster.heal()
+  await cluster.until("the instance on a is frozen", () => cluster.running("a").length === 0)
+  cluster.world.crash("b")
+  expect(await cluster.read("a")).toEqual(["a"])
+
+  await cluster.form("b")
+  await cluster.split(["a"], ["b"])
+  await cluster.write("b", "b")
+  await cluster.reunite()
+  expect([await cluster.read("a"), cluster.losses]).toEqual([["b", "a"], []])
+})
+
+it("an unchanged state isn't merged into the instance that has started from its snapshot", async () => {
+  const cluster = await new JournalCluster({ merges: true, snapshot: "eachCall" }).open("a", "b")
+  await cluster.write("a", "before")
+  cluster.world.hold("a", true)
+  await cluster.until("b has taken over", () => cluster.running("b").length === 1)
+  await cluster.write("b", "b")
+  cluster.world.hold("a", false)
+  await cluster.reunite()
+  expect([await cluster.read("a"), cluster.losses]).toEqual([["before", "b"], []])
+})

@@ -1,7 +1,8 @@
 // [R4] Failovers that are delayed, fail, or are overtaken by a change of their name.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Schedule } from "effect"
 import { Placement } from "@sworm/sworm"
+import { variants } from "../../support/variants.ts"
 import { steer } from "../support.ts"
 import { Journal, JournalCluster, NAME, unreadableOn } from "./journals.ts"
 
@@ -96,7 +97,7 @@ it("more stored processes than may read concurrently all restart, except those t
   )
 })
 
-it.each([{}, { coolFrom: 1 }])(
+it.each(variants([{}, { coolFrom: 1 }]))(
   "a failover of more names than one batch decides restarts all of them (%j)",
   async (setup) => {
     const cluster = new JournalCluster({}, setup)
@@ -173,4 +174,44 @@ it.each([
   await cluster.pass(25_000)
   expect(cluster.warningsOn("b").match(/\d+ names? of "Journals" \w+ not run for more than a minute.*/g))
     .toEqual([expect.stringMatching(new RegExp(`^2 names .*"(one|two)@a": .*${reason.source}`))])
+})
+
+it("a process that was waiting for its restart after a crash counts as running after a failover", async () => {
+  const cluster = await new JournalCluster({ backoff: Schedule.spaced("1 minute") }).open("a", "b")
+  const status = async () => (await cluster.get("b", (journals) => journals.explain(NAME))).status
+  await cluster.crashProcess("b")
+  await cluster.pass(200)
+  expect(await status()).toBe("down")
+  cluster.world.crash("a")
+  await awaitRunning(cluster, `${NAME} on b`)
+  expect(await status()).toBe("running")
+})
+
+it("[H20] the target of an unfinished move serves only after a source with a quorum has certainly stopped", async () => {
+  const cluster = await new JournalCluster({ placement: Placement.keepMajority(steer) }, {
+    settings: { handoffTimeout: "300 millis" }
+  }).open("a", "b", "c")
+  cluster.observer.onInit = () => Effect.sync(() => cluster.world.network.partition(["a"], ["b", "c"]))
+  await cluster.ended(cluster.moving(NAME, "c", "a"))
+  const writers: Array<string> = []
+  cluster.observer.onWrite = (node) => Effect.sync(() => writers.push(node))
+  for (const node of "ac") {
+    cluster.beginCall(
+      node,
+      (journal) => Effect.forever(Effect.delay(Effect.ignore(journal.Write({ line: node })), 100))
+    )
+  }
+  await cluster.until("the target has served for a while", () => writers.filter((node) => node === "c").length === 10)
+  expect(writers.join("")).toMatch(/^a+c+$/)
+  expect(cluster.eventsOf("StateUnreachable")).toEqual([])
+})
+
+it("a home that is out of memory asks the next node if the selected one doesn't respond", async () => {
+  const cluster = await new JournalCluster({ snapshot: "eachCall", startTimeout: "1 second" }, {
+    transactions: true,
+    memory: (node) => () => [{ of: "heap", usedBytes: node === "b" ? 99 * 2 ** 20 : 0, limitBytes: 100 * 2 ** 20 }]
+  }).open("a", "b", "c", "d")
+  cluster.world.network.partition(["b"], ["c"])
+  cluster.world.crash("a")
+  await awaitRunning(cluster, `${NAME} on d`)
 })

@@ -83,3 +83,35 @@ it("of two processes whose `run` is active when their node dies, only the cause 
   await cluster.until("`run` has begun", () => begun.length > 0, 20_000)
   expect([begun, work.deaths]).toEqual([[NAME], deaths])
 })
+
+it("work that has finished, or has run for a while, isn't blamed for later deaths of its node", async () => {
+  const runs: Array<string> = []
+  const { cluster, die } = withDeadlyWork(() => ({
+    run: (_, name) => Effect.andThen(Effect.sync(() => runs.push(name)), Effect.never)
+  }))
+  await cluster.open("a")
+  for (let deaths = 1; deaths <= 6; deaths++) {
+    for (const line of ["first", "second"]) await cluster.call("a", (journal) => journal.WriteLater({ line, ms: 50 }))
+    cluster.begin("a", () => die)
+    await cluster.pass(200)
+    await cluster.together()
+    await cluster.read("a")
+    // The overdue timers don't wait for the end of the trial of `run`.
+    await cluster.pass(2000)
+    expect([(await cluster.read("a")).length, runs.length]).toEqual([2 * deaths, deaths + 1])
+    await cluster.pass(15_000)
+  }
+})
+
+it("on a strict backend, outages of the database put nothing into quarantine", async () => {
+  let runs = 0
+  const run = () => Effect.andThen(Effect.sync(() => runs++), Effect.never)
+  const cluster = await new JournalCluster({ run }, { strict: () => ({}) }).open("a")
+  for (let outages = 1; outages <= 6; outages++) {
+    cluster.world.stores.change({ away: "refusing" })
+    await cluster.until("the node has lost its lease", () => cluster.eventsOf("LeaseLost").length === outages)
+    cluster.world.stores.heal()
+    await cluster.until("`run` has begun again", () => runs > outages, 10_000)
+  }
+  expect(cluster.warningsOn("a")).not.toContain("suspected")
+})

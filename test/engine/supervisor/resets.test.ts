@@ -133,3 +133,11 @@ it("a reset doesn't give up a state whose store is only unavailable", async () =
   cluster.world.stores.heal()
   expect([await cluster.read("b"), cluster.losses]).toEqual([["before"], []])
 })
+
+it("without a store, dropState also registers a freed name again", async () => {
+  const cluster = await new JournalCluster(stored).open("a")
+  await cluster.write("a", "before")
+  await failPermanently(cluster)
+  await reset(cluster, "a", { dropState: true })
+  expect([await cluster.read("a"), cluster.losses]).toEqual([[], ["StateLost on a", "StateDropped on a"]])
+})

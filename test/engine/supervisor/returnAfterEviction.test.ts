@@ -43,11 +43,13 @@ it("a deletion on the evicted side doesn't delete a process that the cluster has
   await cluster.form("a", "b", "x")
   await cluster.part(["a", "b"], ["x"])
   for (const node of "ax") await cluster.register(node, NAME, [node])
+  const epoch = cluster.epoch("x", NAME)!
   await cluster.get("x", (journals) => journals.unregister(NAME))
   await awaitEviction(cluster)
   await cluster.reunite()
   await awaitReturn(cluster)
   expect([await cluster.read("x"), cluster.losses]).toEqual([["a"], []])
+  expect(cluster.epoch("x", NAME)).toBeGreaterThan(epoch)
 })
 
 it.each(
@@ -175,4 +177,18 @@ it("[R15] a node that another boot has replaced for a while merges its states wi
   await cluster.reunite()
   expect((await cluster.read("b")).toSorted()).toEqual(["first boot", "second boot"])
   expect(cluster.eventsOf("Returned")).toMatchObject([{ kept: 1, stopped: 0 }])
+})
+
+it("two nodes that return together keep their processes and states", async () => {
+  const cluster = clusterOf()
+  await cluster.form(...MAJORITY, "x", "y")
+  await cluster.part(MAJORITY, ["x", "y"])
+  for (const node of "xy") {
+    await cluster.register(node, `one@${node}`)
+    await cluster.write(node, node, `one@${node}`)
+  }
+  await awaitEviction(cluster, MAJORITY)
+  await cluster.reunite(2)
+  expect([await cluster.read("a", "one@x"), await cluster.read("a", "one@y")]).toEqual([["x"], ["y"]])
+  expect(cluster.eventsOf("Returned")).toMatchObject([{ kept: 1, stopped: 0 }, { kept: 1, stopped: 0 }])
 })
