@@ -189,7 +189,7 @@ it("a process that was waiting for its restart after a crash counts as running a
 
 it("[H20] the target of an unfinished move serves only after a source with a quorum has certainly stopped", async () => {
   const cluster = await new JournalCluster({ placement: Placement.keepMajority(steer) }, {
-    settings: { handoffTimeout: "300 millis" }
+    settings: { handoffTimeout: "300 millis", stopWithin: "12 seconds" }
   }).open("a", "b", "c")
   cluster.observer.onInit = () => Effect.sync(() => cluster.world.network.partition(["a"], ["b", "c"]))
   await cluster.ended(cluster.moving(NAME, "c", "a"))

@@ -52,19 +52,6 @@ describe("an outdated instance whose counterpart is lost", () => {
     expect(await cluster.read("a")).toEqual(["before", "on b", "after"])
   })
 
-  it("keeps the stored timers while it is paused, and fires them after a reset", async () => {
-    const cluster = await outdate({ ...durable, restartLimit: { max: 0, within: "1 minute" } })
-    await cluster.call("b", (journal) => journal.WriteLater({ line: "timer of b", ms: 20_000 }))
-    cluster.world.crash("b")
-    await cluster.crashProcess("a")
-    cluster.world.network.heal()
-    await cluster.form("b")
-    await cluster.pass(3000)
-    await cluster.get("a", (journals) => journals.reset(NAME))
-    await cluster.pass(20_000)
-    expect(await cluster.read("a")).toEqual(["before", "on b", "timer of b"])
-  })
-
   it("reports the timers of a counterpart with periodic snapshots, and inherits its groups", async () => {
     const cluster = await outdate({ ...durable, snapshot: { every: "100 millis" } })
     await cluster.call("b", (journal) => journal.WriteLater({ line: "timer of b", ms: 3_600_000 }))

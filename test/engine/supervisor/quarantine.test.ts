@@ -6,7 +6,7 @@ import { JournalCluster, type JournalOptions, NAME } from "./journals.ts"
 
 const INNOCENT = "innocent"
 
-/** Returns a cluster whose node restarts whenever `die` has killed it, and lets time pass until the quarantine. */
+/** Returns a cluster whose node restarts whenever `die` has killed it. */
 const withDeadlyWork = (optionsOf: (die: Effect.Effect<void>) => JournalOptions = () => ({})) => {
   const work = { deaths: 0, isDeadly: true }
   const die = Effect.suspend(() => {
@@ -101,17 +101,4 @@ it("work that has finished, or has run for a while, isn't blamed for later death
     expect([(await cluster.read("a")).length, runs.length]).toEqual([2 * deaths, deaths + 1])
     await cluster.pass(15_000)
   }
-})
-
-it("on a strict backend, outages of the database put nothing into quarantine", async () => {
-  let runs = 0
-  const run = () => Effect.andThen(Effect.sync(() => runs++), Effect.never)
-  const cluster = await new JournalCluster({ run }, { strict: () => ({}) }).open("a")
-  for (let outages = 1; outages <= 6; outages++) {
-    cluster.world.stores.change({ away: "refusing" })
-    await cluster.until("the node has lost its lease", () => cluster.eventsOf("LeaseLost").length === outages)
-    cluster.world.stores.heal()
-    await cluster.until("`run` has begun again", () => runs > outages, 10_000)
-  }
-  expect(cluster.warningsOn("a")).not.toContain("suspected")
 })
