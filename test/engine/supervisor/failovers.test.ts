@@ -10,7 +10,7 @@ const awaitRunning = (cluster: JournalCluster, ...instances: ReadonlyArray<strin
   cluster.until(`${instances} runs`, () => cluster.running().join() === instances.join())
 
 const registerAll = (cluster: JournalCluster, names: ReadonlyArray<string>) =>
-  cluster.get("b", (journals) => journals.registerAll(Journal, names.map((name) => ({ name, args: { lines: [] } }))))
+  cluster.get("a", (journals) => journals.registerAll(Journal, names.map((name) => ({ name, args: { lines: [] } }))))
 
 it("a start that fails is reported and retried with growing pauses, until it succeeds", async () => {
   const cluster = await new JournalCluster().open("a", "b")
@@ -102,8 +102,10 @@ it.each(variants([{}, { coolFrom: 1 }]))(
   async (setup) => {
     const cluster = new JournalCluster({}, setup)
     const names = Array.from({ length: 520 }, (_, index) => `${index}@a`)
-    await cluster.form("a", "b")
+    await cluster.form("a")
     await registerAll(cluster, names)
+    // The second node receives all names together.
+    await cluster.form("b")
     cluster.world.crash("a")
     await cluster.until("all have restarted", () => cluster.eventsOf("Started").length === 2 * names.length)
     expect(cluster.running("b")).toHaveLength(names.length)

@@ -105,6 +105,15 @@ describe("if two clusters share a store", () => {
     expect(await cluster.read("a")).toEqual([])
   })
 
+  it("an instance without snapshots closes once the name store shows that its process was deleted", async () => {
+    const cluster = await openBoth({ names: "durable" })
+    await cluster.read("b")
+    await cluster.get("b", (journals) => journals.unregister(NAME))
+    await cluster.ask("a", (journals) => journals.join("group", NAME))
+    await cluster.until("it has closed", () => cluster.running().length === 0, 2000)
+    expect(await cluster.get("a", (journals) => journals.exists(NAME))).toBe(false)
+  })
+
   it("an instance without a durable name never supersedes the other cluster's, and logs why", async () => {
     const cluster = await openBoth({ snapshot: "eachCall" })
     await cluster.register("b")

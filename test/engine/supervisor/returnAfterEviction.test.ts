@@ -4,7 +4,7 @@ import { Effect, Exit, Scope } from "effect"
 import { Placement } from "@sworm/sworm"
 import type { EngineClusterOptions, NodeSettings } from "../engineCluster.ts"
 import { steer } from "../support.ts"
-import { JournalCluster, type JournalOptions, NAME } from "./journals.ts"
+import { Journal, JournalCluster, type JournalOptions, NAME } from "./journals.ts"
 
 const MAJORITY = ["a", "b", "c"]
 
@@ -191,4 +191,18 @@ it("two nodes that return together keep their processes and states", async () =>
   await cluster.reunite(2)
   expect([await cluster.read("a", "one@x"), await cluster.read("a", "one@y")]).toEqual([["x"], ["y"]])
   expect(cluster.eventsOf("Returned")).toMatchObject([{ kept: 1, stopped: 0 }, { kept: 1, stopped: 0 }])
+})
+
+it("a node that returns with more names than one batch decides keeps them all, and performs later failovers", async () => {
+  const cluster = await clusterOf().open("a", "b")
+  const names = Array.from({ length: 510 }, (_, index) => ({ name: `${index}@x`, args: { lines: [] } }))
+  await cluster.form("x")
+  await cluster.part(["a", "b"], ["x"])
+  await cluster.get("x", (journals) => journals.registerAll(Journal, names))
+  await awaitEviction(cluster)
+  await cluster.heal()
+  await awaitReturn(cluster)
+  expect(cluster.eventsOf("Returned")).toMatchObject([{ kept: names.length, stopped: 1 }])
+  for (const node of "ab") cluster.world.crash(node)
+  expect(await cluster.read("x")).toEqual([])
 })
