@@ -1,10 +1,11 @@
 // Nightly only.
 // The duration of a leave: as long as processes move, within limits. States that exist nowhere else go first.
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
 import { EngineCluster, type NodeSettings } from "../engineCluster.ts"
 import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Job, namesAt, startJobs } from "./jobs.ts"
 
 const names = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i}@a`)
 
@@ -78,4 +79,16 @@ describe("a node that leaves", () => {
     assert.isTrue(first("Only") < first("Saved") && first("Saved") < first("Kept"))
     assert.isBelow(order.lastIndexOf("Only"), first("Kept"))
   })
+})
+
+it("the last node stores the initial states of only 1,000 processes that have had no turn, and says so", async () => {
+  const { cluster, leave, register, warnings } = await startJobs("a", { durable: true }, { transactions: true })
+  await register(["used"])
+  await cluster.get("a", (jobs) => jobs.registerAll(Job, namesAt("a", 1002).map((name) => ({ name, args: {} }))))
+  let commits = 0
+  cluster.world.stores.observe(({ method }) => void (method === "commit" && commits++))
+  await leave("a")
+  expect([commits, warnings("a")]).toEqual([1000, [
+    expect.stringMatching(/^The states of 2 processes that have had no turn/)
+  ]])
 })

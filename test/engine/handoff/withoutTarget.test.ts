@@ -1,6 +1,6 @@
 // A node leaves while no other can take its processes: it waits for joining nodes, and reports lost states.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Stream } from "effect"
+import { Effect, Layer, Stream } from "effect"
 import { Membership, Supervisor } from "@sworm/sworm"
 import { EngineCluster } from "../engineCluster.ts"
 import { countOf, Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
@@ -28,6 +28,27 @@ describe("a node that leaves while no other can take its processes", { timeout: 
     const states = await cluster.get("b", (client) => Effect.forEach(names, (name) => client.client(Thing, name).Get()))
     assert.deepStrictEqual(states, names.map(() => 7))
     assert.deepStrictEqual(cluster.world.nodes.get("a")!.machine.warnings, [])
+  })
+
+  it("waits for a node that has just joined, and begins to host the sworm a moment later", async () => {
+    const cluster = await clusterOf()
+    cluster.start("other")
+    await cluster.until("it is a member", () => cluster.syncedOn("a").length === 2)
+    cluster.begin("other", () => Effect.delay(Layer.launch(thingsOf(new Stage()).layer), 500))
+    await cluster.leave("a")
+    assert.deepStrictEqual(cluster.world.nodes.get("a")!.machine.warnings, [])
+    assert.lengthOf(cluster.running("other"), names.length)
+  })
+
+  it("doesn't wait for a member that has long been there, even if another member has just left", async () => {
+    const cluster = await clusterOf()
+    cluster.start("other", "third")
+    await cluster.until("they are members", () => cluster.syncedOn("a").length === 3)
+    await cluster.pass(2500)
+    await cluster.leave("third")
+    const since = cluster.nowMs
+    await cluster.leave("a")
+    assert.isBelow(cluster.nowMs - since, 200)
   })
 
   it("gives up if no host joins: an event and a metric report each lost state, and a log line their number", async () => {
