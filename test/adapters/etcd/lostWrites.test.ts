@@ -186,6 +186,22 @@ itLogging("a new client uses the only member that it can reach", () =>
     assert.strictEqual(yield* (yield* open(members)).revision, 100)
   }))
 
+itLogging(
+  "a client that has started with one member finds no loss when the other members return",
+  () =>
+    Effect.gen(function* () {
+      const members = threeMembers()
+      members[1].override = members[2].override = down
+      const { assertNoLoss, revision } = yield* open(members)
+      yield* revision
+      members[1].override = members[2].override = undefined
+      const requestCount = members[1].paths.length
+      const hasRechecked = Effect.map(revision, () => members[1].paths.length > requestCount)
+      yield* waitUntil("the client has asked another member", hasRechecked, "30 seconds", 1000)
+      yield* assertNoLoss
+    })
+)
+
 itLogging("a client that only watches finds a loss when its watch reconnects", () =>
   Effect.gen(function* () {
     const [member] = threeMembers()

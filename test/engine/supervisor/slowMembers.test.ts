@@ -139,6 +139,18 @@ describe("a failover on etcd without a database", { timeout: TIMEOUT_MS }, () =>
     })
   })
 
+  it("waits for a slow node that has the only state, if that node and its replica have lost their leases", () => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, options, function* (cluster) {
+      yield* lists.append(cluster, "c", "one@d", 1)
+      yield* cluster.advance("1 second")
+      yield* cluster.partition(["a", "d"], ["database"])
+      cluster.world.network.change({ delay: { minMs: 400, maxMs: 400 } })
+      yield* cluster.eventually(Effect.sync(() => lists.inits.length > 1))
+      expect(yield* lists.append(cluster, "b", "one@d", 2)).toEqual([1, 2])
+    })
+  })
+
   it("asks the members again if a replica leaves, and passes its snapshot on", () => {
     const lists = makeLists()
     return TestCluster.run(lists.program, options, function* (cluster) {

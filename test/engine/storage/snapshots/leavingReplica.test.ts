@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestCluster } from "@sworm/sworm/testing"
-import { makeLists, stall } from "../../appendOnlyLists.ts"
+import { makeLists, stall, timed } from "../../appendOnlyLists.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 
 it("a leaving replica stays until a stalled holder has replaced it", { timeout: TIMEOUT_MS }, () => {
@@ -18,3 +18,16 @@ it("a leaving replica stays until a stalled holder has replaced it", { timeout: 
     expect(yield* lists.append(cluster, "b", "one@c", 2)).toEqual([1, 2])
   })
 })
+
+it(
+  "a leaving replica that no node can replace doesn't wait for a holder that responds",
+  { timeout: TIMEOUT_MS },
+  () => {
+    const lists = makeLists({ snapshot: { every: "call", replicas: 2 } })
+    return TestCluster.run(lists.program, { database: false }, function* (cluster) {
+      yield* lists.append(cluster, "b", "one@c", 1)
+      yield* cluster.advance("1 second")
+      expect((yield* timed(cluster, cluster.stop("a"))).tookMs).toBeLessThan(1000)
+    })
+  }
+)
