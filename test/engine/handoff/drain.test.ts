@@ -2,10 +2,13 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Membership } from "@sworm/sworm"
 import { Effect, Stream } from "effect"
+import { Method } from "../../../src/messaging/requests/table.ts"
+import { msgpack } from "../../../src/protocol/wire/codec.ts"
+import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { Job, type JobsOptions, namesAt, startJobs } from "./jobs.ts"
 
 const startDrainable = async (ids: string, options?: JobsOptions) => {
-  const jobs = await startJobs(ids, options)
+  const jobs = await startJobs(ids, options, { settings: { concurrentMoves: 32 } })
   /** Begins to drain the node "a". `ended` returns the final report, and the time that the drain has taken. */
   const drain = (deadline = 30_000) => {
     const reports: Array<Handoff.DrainProgress> = []
@@ -28,13 +31,21 @@ const startDrainable = async (ids: string, options?: JobsOptions) => {
 }
 
 describe("a drain", () => {
-  it("moves more than one batch of processes with their states, and ends as soon as the node is empty", async () => {
+  it("moves the processes with their states in batches, and ends as soon as the node is empty", async () => {
     const { cluster, drain, register, states } = await startDrainable("ab")
     const names = namesAt("a", 35)
     await register(names)
+    let offerCount = 0
+    cluster.world.network.trace(({ body, channel, from }) => {
+      if (channel !== Channel.request || from !== "a") return
+      const requests = (msgpack.decode(body) as ReadonlyArray<ReadonlyArray<unknown>>).slice(1)
+      offerCount += requests.filter(([, , method]) =>
+        method === Method.offer.number || method === Method.offerAll.number
+      ).length
+    })
     const { tookMs, ...last } = await drain().ended()
     expect(last).toEqual({ node: "a", moved: 35, left: 0, failed: 0, stays: [], isFinal: true })
-    expect(tookMs).toBeLessThan(50)
+    expect([offerCount, tookMs < 50]).toEqual([2, true])
     expect([cluster.running("a"), await states(names)]).toEqual([[], names.map(() => 1)])
   })
 

@@ -157,12 +157,15 @@ describe("a move", () => {
     expect(await states([NAME])).toEqual([7])
   })
 
-  it("returns to a target that didn't respond if the other node is full", async () => {
+  it.each<[string, Effect.Effect<void, string>]>([
+    ["didn't respond", Effect.sleep(600)],
+    ["has rejected it", Effect.fail("not yet")]
+  ])("from a leaving node returns to a target that %s, if the other node is full", async (_, firstStart) => {
     let attempts = 0
     const { cluster, leave, register, states } = await startOne(
       {
         maxChildren: 1,
-        init: ({ node }) => Effect.sleep(node === "b" && attempts++ === 0 ? 600 : 0)
+        init: ({ node }) => node === "b" && attempts++ === 0 ? firstStart : Effect.void
       },
       {},
       "abc"

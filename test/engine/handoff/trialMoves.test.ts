@@ -121,9 +121,12 @@ describe("rebalancing to a new node", () => {
   })
 
   it("returns a process to its old node long before `startTimeout` if `init` hangs", async () => {
-    const { closed, cluster } = await addNode(({ node }) => node === "b" ? Effect.never : Effect.void, { hook: "init" })
+    const { closed, cluster, service } = await addNode(({ node }) => node === "b" ? Effect.never : Effect.void, {
+      hook: "init"
+    })
     await cluster.pass(1500)
     expect([closed.size, cluster.running("a").length]).toEqual([1, 5])
+    expect(service.runs).toBeLessThanOrEqual(NAMES.length + 4)
   })
 
   it.each([["succeeded", 3], ["failed", 1]])(
