@@ -61,7 +61,9 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Handoff.Handoff", "handoff", { "moves finishWork": NO_MODEL }],
   ["Membership.Membership", "membership", { members: NO_MODEL }],
   ["Process", "Process", {
+    inLayerContext: "It is internal, and only changes the context of AsyncLocalStorage.",
     nodeMemory: "It is internal, and only reads a measurement.",
+    warnRarely: "It is internal, and only logs.",
     rejectTurn: "It is internal, and rolls a turn back like an invalid write to a collection."
   }],
   ["Process.Self", "self", { token: NO_MODEL }],

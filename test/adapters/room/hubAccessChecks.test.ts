@@ -14,7 +14,8 @@ it.each<[string, boolean, Effect.Effect<string, unknown>]>([
   ["a paused room", false, failure("Crashed", false)],
   ["a timeout", false, failure("Timeout", true)]
 ])("A check that finds %s ends the stream: %s", (_, isEnded, owner) => {
-  const member = { owner: "ann", end: vi.fn(), stream: { headers: {}, recheck: vi.fn(() => Effect.void) } }
+  const stream = { headers: {}, recheck: vi.fn(() => Effect.void) }
+  const member = { owner: "ann", end: vi.fn(), enterRequest: (run: () => unknown) => run(), stream }
   Effect.runSync(recheckMembers("a", { "~Owner": () => owner } as never, { owner: {} } as never, [member as never]))
   expect(member.stream.recheck).toHaveBeenCalledOnce()
   expect(member.end).toHaveBeenCalledTimes(Number(isEnded))
