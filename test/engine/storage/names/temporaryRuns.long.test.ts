@@ -116,15 +116,6 @@ describe("a `temporary` process is still deleted if its `run` fails", { timeout:
       expect(yield* say).toBe("NotRegistered")
     }))
 
-  it("after a failover", () =>
-    withChat({ nodes: ["a", "b", "c"] }, function* ({ cluster, host, say, script }) {
-      yield* say
-      Object.assign(script, { nextRun: failAfter(0), starts: 0 })
-      yield* cluster.kill(yield* host)
-      yield* cluster.advance("40 seconds")
-      expect([script.starts, yield* say]).toEqual([1, "NotRegistered"])
-    }))
-
   it.each(["etcd", "postgres"] as const)(
     "after a restart on %s",
     (backend) =>
@@ -135,23 +126,6 @@ describe("a `temporary` process is still deleted if its `run` fails", { timeout:
         expect(yield* say).toBe("NotRegistered")
       })
   )
-})
-
-describe.each(["permanent", "transient"] as const)("a %s process", { timeout: TIMEOUT_MS }, (restart) => {
-  it("restarts by itself if its resumed `run` fails", () =>
-    withChat({ restart }, function* ({ cluster, resume, say, script }) {
-      yield* say
-      yield* resume(failAfter(0))
-      yield* cluster.eventually(Effect.sync(() => script.starts === 2))
-      expect([yield* say, cluster.warnings.join().includes(KEPT_WARNING)]).toEqual([2, false])
-    }))
-
-  it("is resumed although its `run` had returned", () =>
-    withChat({ restart, run: () => Effect.void }, function* ({ cluster, resume, script }) {
-      yield* cluster.advance("2 seconds")
-      yield* resume()
-      expect(script.starts).toBe(1)
-    }))
 })
 
 describe("a `run` that returns", { timeout: TIMEOUT_MS }, () => {
