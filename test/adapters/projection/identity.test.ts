@@ -3,7 +3,8 @@ import { Effect, Layer, Schema } from "effect"
 import { describe, expect, it, vi } from "vitest"
 import { Index, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Projection from "@sworm/sworm/projection"
-import { hashOfSchema } from "../../../adapters/projection/identity.ts"
+import { TestCluster } from "@sworm/sworm/testing"
+import { hashOfSchema, TABLE_IDENTITY } from "../../../adapters/projection/identity.ts"
 import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
 import { variants } from "../../support/variants.ts"
@@ -165,6 +166,34 @@ describe("during a deploy, `caughtUp`", { timeout: TIMEOUT_MS }, () => {
         expect(cluster.warnings.filter((line) => line.includes("waitForDeploy"))).toEqual([])
       })
   )
+
+  it("still waits for the first backfill with `waitForDeploy: false`", () => {
+    const table = new MemoryTable()
+    const { program, Report } = withNewVersion(table)
+    return TestCluster.run(plainProgram().layer, { backend: "postgres", nodes: ["a"] }, function* (cluster) {
+      yield* cluster.on("a", billing.add("n0"))
+      // A host without the projection prevents the backfill, and leaves no markers.
+      yield* cluster.add("b", { program: billing.writingTo(table) })
+      yield* cluster.add("c", { program })
+      expect(yield* cluster.on("c", outcomeOf(Report, { waitForDeploy: false }))).toContain("after 5000 ms")
+    })
+  })
+
+  // The writer moves to the node "c", but not to the node "b".
+  it.each(["b", "c"])("returns on the old node only if its table is up to date, beside the canary %s", (canary) => {
+    const tableNamed = (name: string) => Object.assign(new MemoryTable(), { [TABLE_IDENTITY]: name })
+    const oldTable = tableNamed("old")
+    return TestCluster.run(billing.writingTo(oldTable), { backend: "postgres", nodes: ["a"] }, function* (cluster) {
+      yield* cluster.on("a", Effect.andThen(billing.add("n0"), billing.caughtUp))
+      yield* cluster.add(canary, { program: billing.writingTo(tableNamed("new")) })
+      yield* cluster.advance("10 seconds")
+      yield* cluster.on("a", billing.add("n0"))
+      const outcomeOn = (node: string) => cluster.on(node, outcomeOf(billing.Report, { timeout: "2 seconds" }))
+      const hasCaughtUp = (yield* outcomeOn("a")) === "caught up"
+      expect([hasCaughtUp, oldTable.totals["n0"]]).toEqual(canary === "b" ? [true, 2] : [false, 1])
+      expect(yield* outcomeOn(canary)).toContain("Finish the deploy")
+    })
+  })
 })
 
 describe("the identity of a row's schema", () => {
