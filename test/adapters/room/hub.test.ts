@@ -1,6 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Context, Duration, Effect, Fiber, Metric, Stream } from "effect"
 import { TestClock } from "effect/testing"
+import { AsyncLocalStorage } from "node:async_hooks"
 import { SwormError } from "@sworm/sworm"
 import { serveRooms } from "../../../adapters/room/hub.ts"
 import type { JoinRequest, Welcome } from "../../../adapters/room/protocol.ts"
@@ -80,3 +81,25 @@ it.effect.each<[SwormError.CallFailure, Array<number | undefined>]>([["Encoding"
       expect(joins.map(({ after }) => after)).toEqual(positions)
     })
 )
+
+it.effect("A hub reads its feed outside any request, and checks each client again in that client's own context", () =>
+  Effect.gen(function* () {
+    const [services, user] = [yield* Effect.context(), new AsyncLocalStorage<string>()]
+    const handlers = serveRooms(stub({ maxLagBytes: 1e6 }), { services, recheckEvery: Duration.seconds(15) })
+    const sightings: Array<string> = []
+    const look = (place: string) => void sightings.push(`${place} sees ${user.getStore() ?? "nothing"}`)
+    for (const [id, who] of ["ada", "bo"].entries()) {
+      const client = {
+        "~Feed": () => (look("the feed"), Stream.concat(Stream.make({ head: 5, room: "r" }), Stream.never)),
+        "~Claim": () => Effect.void,
+        "~Join": ({ token }: JoinRequest) => Effect.succeed({ room: "r", seq: 5, frames: "welcome", id: Number(token) })
+      }
+      const recheck = () => Effect.sync(() => look(`the check of ${who}`))
+      const stream = { setBacklog: () => {}, write: (_: string, done: () => void) => done(), recheck }
+      const served = handlers["join"]!(stub({ client, name: "r", stream, payload: { token: `${id}` } }))
+      const fiber = user.run(who, () => Effect.runForkWith(services)(served as Effect.Effect<unknown, unknown>))
+      yield* Effect.andThen(Effect.addFinalizer(() => Fiber.interrupt(fiber)), settle)
+    }
+    yield* TestClock.adjust("15 seconds")
+    expect(sightings).toEqual(["the feed sees nothing", "the check of ada sees ada", "the check of bo sees bo"])
+  }))

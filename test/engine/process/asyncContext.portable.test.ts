@@ -4,7 +4,7 @@ import { Effect, Fiber, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { Collection, Handoff, Process, Sends, Sworm } from "@sworm/sworm"
-import { captureContext } from "../../../src/util/effect/asyncContext.ts"
+import { captureContext, outsideRequests } from "../../../src/util/effect/asyncContext.ts"
 import { steer } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 
@@ -136,4 +136,10 @@ it("a captured context is not changed by the code that runs in it", () => {
   const look = () => enter(() => user.getStore())
   enter(() => user.enterWith("ada"))
   assert.deepStrictEqual([look(), enter(() => user.run("bo", look))], [LAYER, LAYER])
+})
+
+it("shared code sees no context, neither its caller's nor one that earlier shared code has entered", () => {
+  const look = () => outsideRequests(() => user.getStore())
+  outsideRequests(() => user.enterWith("ada"))
+  assert.deepStrictEqual(user.run("bo", () => [look(), user.getStore()]), [undefined, "bo"])
 })
