@@ -137,6 +137,16 @@ it("At a memory peak, an old page gets an error that it retries, and a new page 
   assert.isTrue((await site.read()).getText().toString() === paste)
 })
 
+it("An old page gets the final error for an edit that would not even fit into an empty heap", async () => {
+  const site = await Site.start()
+  site.heap.limitBytes = 2_000_000
+  const { doc, status } = await site.openWithOldId("ada")
+  site.heap.usedBytes = 1_700_000
+  doc.getArray("rows").push(rowsOf(500))
+  await site.until("the error shows", () => status().error !== undefined)
+  assert.include(status().error, { _tag: "DocumentTooLarge", isOutOfMemory: true })
+})
+
 it("Edits in a row add one Yjs client to the document, and concurrent edits never share one", () =>
   onServers({}, function* ({ append, client }) {
     const clientsAndLength = Effect.map(Yjs.read(client()), (doc) => [doc.store.clients.size, doc.getText().length])
