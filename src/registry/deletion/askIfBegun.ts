@@ -67,9 +67,7 @@ export class DeletionChecks {
     }
     const { image, spec } = process
     if (image.stored?.image.timerState?.isStopping === true && spec.restart !== "permanent") return "stored"
-    // A temporary process runs its `stop` hook before the deletion begins. It pauses only after a move.
-    const hasCrashed = spec.restart === "temporary" && process.status === "restarting" && !process.isPaused
-    return hasCrashed || this.#sequence.hasBegun(process) ? "begun" : undefined
+    return process.hasFatalCrash || this.#sequence.hasBegun(process) ? "begun" : undefined
   }
 
   #canAsk(node: string): boolean {

@@ -55,9 +55,7 @@ const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
   if (status === "closed" || existing.selfDeletion?.isCommitting === true || snapshots?.row.mayBeDeleted === true) {
     return true
   }
-  // A temporary process pauses only after a move in which it has failed to start, and that deletes nothing.
-  const hasCrashed = status === "restarting" && !process.isPaused
-  return restart !== "permanent" && (isStopping || (restart === "temporary" && hasCrashed))
+  return (restart !== "permanent" && isStopping) || process.hasFatalCrash
 }
 
 /** Confirms that registered processes are alive, and not in the middle of being deleted. */
