@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { suiteOf } from "../../test/suites.ts"
 import { root } from "../run.ts"
-import { isCached, readCached } from "./cache.ts"
+import { readCached } from "./cache.ts"
 import { type Copy, inCopies } from "./copy.ts"
 import { recordKey, type TestRecord } from "./coverage.ts"
 import { Progress } from "./progress.ts"
@@ -20,7 +20,9 @@ export const judgingTests = (files: ReadonlyArray<string>): ReadonlyArray<string
 
 /** Records the tests, and returns those that have failed. */
 const record = async (copies: ReadonlyArray<Copy>, tests: ReadonlyArray<string>): Promise<ReadonlySet<string>> => {
-  console.log(`Recording which code the tests execute. Later runs record only new and changed test files.`)
+  console.log(
+    `Recording which code the tests execute. Later runs record only changed tests, and those of renamed sources.`
+  )
   const progress = new Progress(tests.length, "test files")
   const failures = new Set<string>()
   const shares = copies.map((_, share) => tests.filter((_, at) => at % copies.length === share))
@@ -49,6 +51,10 @@ export interface MappedTest extends Test {
   readonly key: string
 }
 
+/** A record that names a renamed or deleted source would hide its test from the mutants of that code's new place. */
+export const isCurrent = (record: TestRecord | undefined, files: ReadonlySet<string>): boolean =>
+  record !== undefined && Object.keys(record.sources).every((path) => files.has(path))
+
 export const loadTests = async (
   copies: ReadonlyArray<Copy>,
   files: ReadonlyArray<string>,
@@ -58,7 +64,9 @@ export const loadTests = async (
     path,
     key: recordKey(path, readFileSync(join(root, path), "utf8"))
   }))
-  const missing = tests.filter(({ key }) => options.remap || !isCached(key)).map(({ path }) => path)
+  const paths = new Set(files)
+  const isMissing = (key: string): boolean => options.remap || !isCurrent(readCached<TestRecord>(key), paths)
+  const missing = tests.filter(({ key }) => isMissing(key)).map(({ path }) => path)
   const failures = missing.length === 0 ? new Set() : await record(copies, missing)
   return tests.flatMap(({ key, path }) => {
     const found = failures.has(path) ? undefined : readCached<TestRecord>(key)

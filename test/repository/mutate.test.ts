@@ -7,7 +7,7 @@ import { diffOf, groupsOf, type Mutant, mutated, sampleOf } from "../../scripts/
 import { rankTests, withinBudget } from "../../scripts/mutate/related.ts"
 import { mutantOf } from "../../scripts/mutate/stryker.ts"
 import { linesOfDiff, linesToMutate } from "../../scripts/mutate/targets.ts"
-import { judgingTests, type MappedTest } from "../../scripts/mutate/testMap.ts"
+import { isCurrent, judgingTests, type MappedTest } from "../../scripts/mutate/testMap.ts"
 
 const PATH = "src/handoff/mover.ts"
 const SOURCE = "const f = () => {\n  if (a) stop()\n  return b\n}\n"
@@ -153,6 +153,12 @@ describe("the related tests", () => {
     const tests = durations.map((durationMs) => testOf("a", all, { durationMs }))
     expect(withinBudget(tests, 1000).map(({ durationMs }) => durationMs)).toEqual(expected)
   })
+})
+
+it("a test is recorded again if it has no record, or if one of its sources is gone", () => {
+  const record = testOf("a", { tested: [] })
+  const verdicts = [[record, PATH], [record, "src/handoff/renamed.ts"], [undefined, PATH]] as const
+  expect(verdicts.map(([found, file]) => isCurrent(found, new Set([file])))).toEqual([true, false, false])
 })
 
 describe("the judge", () => {
