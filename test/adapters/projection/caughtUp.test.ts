@@ -1,9 +1,10 @@
-/** Tests that `caughtUp` succeeds for a table that is up to date, whatever has happened to its writer. */
+/** Tests that `caughtUp` succeeds exactly for a table that is up to date, whatever has happened to its writer. */
 import { Effect } from "effect"
-import { it } from "vitest"
+import { expect, it } from "vitest"
 import { TestCluster } from "@sworm/sworm/testing"
 import { TIMEOUT_MS } from "../../engine/support.ts"
-import { MemoryTable, projectedProgram } from "./billing.ts"
+import { billing, MemoryTable, plainProgram, projectedProgram } from "./billing.ts"
+import { NAMES, outcomeOf } from "./identityFixtures.ts"
 
 it.each(["a", "b"])("`caughtUp` succeeds if a partition has had two writers, and %s is killed", (killed) => {
   const { add, caughtUp, writingTo } = projectedProgram(undefined, { version: 1 })
@@ -29,5 +30,18 @@ it("`caughtUp` succeeds for a new projection that leaves out all processes, whil
     yield* register
     yield* Effect.forkScoped(Effect.forever(Effect.delay(register, 200)))
     yield* cluster.on("a", caughtUp)
+  })
+}, TIMEOUT_MS)
+
+it("`caughtUp` waits for the backfill of processes that no longer change", () => {
+  const table = new MemoryTable()
+  table.before = () => Effect.sleep("20 seconds")
+  return TestCluster.run(plainProgram().layer, { backend: "postgres", nodes: ["a"] }, function* (cluster) {
+    yield* cluster.on("a", billing.add(...NAMES))
+    yield* cluster.advance("10 seconds")
+    yield* cluster.restart("a", { program: billing.writingTo(table) })
+    expect(yield* cluster.on("a", outcomeOf(billing.Report))).toContain("its backfill has not finished")
+    expect(yield* cluster.on("a", outcomeOf(billing.Report, { timeout: "1 minute" }))).toBe("caught up")
+    expect([...table.rows.keys()].sort()).toEqual(NAMES)
   })
 }, TIMEOUT_MS)
