@@ -4,7 +4,7 @@ import type { NotKept } from "../membership/backend.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { HandoffError } from "../SwormError.ts"
-import type { MoveOffer } from "./targetRequests.ts"
+import type { MoveOffer } from "./moveOffer.ts"
 
 export interface StateNotSaved extends NotKept {
   /** Whether another target might take the process. */
