@@ -1,16 +1,5 @@
 /**
- * This module runs a program, and applies all rules of the model to its history. Most rules quote the manual. The model
- * also has these rules, which the manual implies:
- *
- * - No timer fires before it is due.
- * - Each error has a cause in the program, or in a fault that can cause this error.
- * - Sworm interrupts a handler only if its caller has left or its process stops, and never interrupts a client.
- * - Sworm logs no exception of its own.
- * - Every wait ends. Without a fault, a request that needs no handler waits only for the start or the stop of its
- *   process.
- * - A graceful shutdown stores the earlier changes of an `Idle` hook, even if the process is waking.
- * - After a deploy of a new state version, each state has been migrated exactly once.
- * - A process that goes back to an earlier state, because the database has lost writes, logs a warning.
+ * This module runs a program, and applies all rules of the model to its history.
  *
  * In a stored turn, each change also appends its number to the memo (docs/internals/storage.md#the-memo), which must
  * then agree with the state.
