@@ -116,6 +116,7 @@ export const UNSHARED_CLASSES: NamesByReason = {
     "ErrorResponse",
     "FailedHttpAttempt",
     "InvalidEntryError",
+    "MemoryPeak",
     "PackedEntries",
     "UnreadableAddress"
   ]
