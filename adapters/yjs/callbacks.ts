@@ -22,7 +22,7 @@ const hookFailures = /* @__PURE__ */ Metric.counter("sworm_document_hook_failure
   description: "Calls of a document's initial or onChange that have failed, by type and hook"
 })
 
-/** One of the functions of a document type. */
+/** A hook of a document type, such as `initial` or `onChange`. */
 export interface DocumentHook {
   readonly type: string
   readonly hook: "initial" | "onChange"

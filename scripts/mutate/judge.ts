@@ -3,7 +3,7 @@ import type { Copy } from "./copy.ts"
 import { idOf, type Mutant } from "./mutant.ts"
 import type { MappedTest } from "./testMap.ts"
 
-/** What is known about a mutant. Tests are named by their keys, so a changed test file runs again. */
+/** The results for a mutant so far. Tests are named by their keys, so a changed test file runs again. */
 export interface Verdict {
   readonly caughtBy?: string
   readonly passed: ReadonlyArray<string>

@@ -65,7 +65,7 @@ export const variable = (
 export const flagOf = (text: string): boolean | undefined =>
   /^(true|yes|on|y|1)$/i.test(text) ? true : /^(false|no|off|n|0)$/i.test(text) ? false : undefined
 
-/** What a variable for an address expects. It is no switch, although a word such as "true" would pass for a host's name. */
+/** The expected form of an address variable. A word such as "true" would pass for a host's name, and is not a switch. */
 export const ADDRESS_FORM = 'an address like "127.0.0.1:4180", or no value'
 
 /** Returns the peers that the user has set in `SWORM_PEERS`, together with the nodes that `sworm run` has started. */

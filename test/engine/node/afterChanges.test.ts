@@ -1,4 +1,4 @@
-// What a node remembers about a name or a peer follows their changes.
+// Tests that a node's cached data about a name or a peer follows their changes.
 import { assert, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import { makeColdStorageTrigger } from "../../../src/node/coldStorageTrigger.ts"
