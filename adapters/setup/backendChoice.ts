@@ -10,7 +10,7 @@ import { gossipRules } from "../gossip/Options.ts"
 import { postgresRules } from "../postgres/openStore.ts"
 import { type DatabaseLocation, locationOf } from "../sql/location.ts"
 import { isLoopback, parseAddress } from "../websocket/address.ts"
-import type { ClusterOptions, SetupOptions } from "./options.ts"
+import type { ClusterOptions, ClusterStartOptions, SetupOptions } from "./options.ts"
 import { isPeersOption, isStringArray } from "./peers.ts"
 
 export interface BackendChoice<Database = DatabaseLocation | { readonly _tag: "None" }> {
@@ -57,8 +57,17 @@ const checkListOptions = ({ etcd, peers }: ClusterOptions): InvalidInput | undef
     : invalidOptionError("etcd", 'give a list of endpoints, like ["http://10.0.0.9:2379"]')
 }
 
+/** `Setup.start` handles the option `signals` itself, and doesn't pass it on to its layer. */
+const checkSignals = ({ signals }: ClusterStartOptions): InvalidInput | undefined =>
+  signals === undefined ? undefined : invalidOptionError(
+    "signals",
+    "only Setup.start and Setup.startWithoutDatabase take it, because a layer can't end its program. " +
+      "Leave the option out, and run the program with Setup.runMain"
+  )
+
 const findOptionError = (options: ClusterOptions): InvalidInput | undefined =>
-  errorForMistakes(mistakesIn("Setup", Known.setup, options)) ?? check("Setup", { ...options }, rules).fatalError ??
+  checkSignals({ ...options }) ?? errorForMistakes(mistakesIn("Setup", Known.setup, options)) ??
+    check("Setup", { ...options }, rules).fatalError ??
     checkListOptions({ ...options })
 
 export const chooseWithoutDatabase = (options: ClusterOptions): BackendChoice | InvalidInput =>

@@ -12,7 +12,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Setup",
   "[`Setup.layer` and `Setup.start`](./backends.md#set-up-a-node) take the following options. " +
   "`signals` applies only to `Setup.start` and\n" +
-  "`Setup.startWithoutDatabase`.",
+  "`Setup.startWithoutDatabase`. For a layer, use `Setup.runMain`.",
   tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
   "They also take [the options of their layers](./layers.md#compose-the-layers-yourself), " +
   "such as `cluster`, `labels` and `expect`.",

@@ -17,6 +17,7 @@ it.live.each(
     [{ database: "app.db" }, "use Setup.layer"],
     [{ database: undefined }, "use Setup.layer"],
     [{ peer: [] }, "peers"],
+    [{ signals: true }, "run the program with Setup.runMain"],
     [{ peers: "127.0.0.1:4100" }, "give a list"]
   ] as const
 )("a setup without a database rejects %j", ([options, text]) =>
