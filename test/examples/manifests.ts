@@ -16,9 +16,10 @@ export const blocks = (language: string, name = "deploy"): ReadonlyArray<string>
   )
 
 const isCompose = (text: string): boolean => text.startsWith("# compose")
+const isVariables = (text: string): boolean => text.startsWith("- name:")
 
 /** The objects for Kubernetes. */
-export const manifests = blocks("yaml").filter((text) => !isCompose(text)).flatMap((
+export const manifests = blocks("yaml").filter((text) => !isCompose(text) && !isVariables(text)).flatMap((
   text
 ) =>
   parseAllDocuments(text).map((document) => {
@@ -34,11 +35,15 @@ export const commands: ReadonlyArray<ReadonlyArray<string>> = blocks("dockerfile
   (JSON.parse(text.split("CMD")[1]!.replaceAll("\\\n", "")) as ReadonlyArray<string>).slice(0, -1)
 )
 
-export const gossipDeployment = deployments[1]!.spec!
-export const gossipContainer = gossipDeployment.template.spec!.containers[0]!
 export const deployment = deployments[0]!.spec!
 export const pod = deployment.template.spec!
 export const container = pod.containers[0]!
+
+/** The container without a database, whose variables the page describes as a change to those of `container`. */
+export const gossipContainer: typeof container = {
+  ...container,
+  env: [...container.env!.filter(({ name }) => name !== "DATABASE_URL"), ...parse(blocks("yaml").find(isVariables)!)]
+}
 
 /** The program's service in Docker Compose. */
 export const compose: { readonly environment: object; readonly stop_grace_period: string } =

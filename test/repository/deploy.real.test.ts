@@ -13,7 +13,6 @@ import {
   container,
   deployment,
   gossipContainer,
-  gossipDeployment,
   manifests,
   page,
   pod
@@ -72,13 +71,8 @@ describe("docs/deploy.md", () => {
     expect(Object.fromEntries(ofSystemd)).toEqual(expected)
   })
 
-  it("has a manifest for gossip that differs only in its variables, and names its headless service", () => {
-    const containers = [{ ...container, env: gossipContainer.env }]
-    expect(gossipDeployment).toEqual({
-      ...deployment,
-      template: { ...deployment.template, spec: { ...pod, containers } }
-    })
-    expect(gossipContainer.env).toContainEqual({ name: "SWORM_EXPECT", value: `${gossipDeployment.replicas}` })
+  it("has variables for gossip that match the number of pods, and name the headless service", () => {
+    expect(gossipContainer.env).toContainEqual({ name: "SWORM_EXPECT", value: `${deployment.replicas}` })
     const [name] = gossipContainer.env!.find(({ name }) => name === "PEERS_DNS")!.value!.split(".")
     const spec = expect.objectContaining({ clusterIP: "None", publishNotReadyAddresses: true })
     expect(manifests).toContainEqual(expect.objectContaining({ metadata: { name }, spec }))
