@@ -7,7 +7,7 @@ import { root, runScript } from "../scripts/run.ts"
 import { findRuntime } from "../scripts/runtimes.ts"
 import { type Figures, measure } from "./measure.ts"
 
-/** The modules that the README's example imports. */
+/** The modules of a program that composes its own layers, and has a test. */
 const ADAPTERS = ["etcd", "gossip", "testing", "websocket"]
 const EFFECT = ["effect", "effect/rpc"]
 

@@ -10,7 +10,7 @@ import { figureOf, headlines } from "./families.ts"
 import { workloads } from "./goals.ts"
 import { cellsOfRounds, COLUMNS, loadAverages, loadResults } from "./incidents/results.ts"
 import { type Line, PUBLISHED } from "./measure.ts"
-import { quotedRuns, readmeRows, type Row } from "./quoted.ts"
+import { MAIN_RUNS, quotedRuns, readmeRows, type Row } from "./quoted.ts"
 import { loadRun, type Run, RUN_NAMES, type RunName } from "./results.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
@@ -84,15 +84,23 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
     })
   )
 
-/** The README has all runtimes and only one peer, and leaves the ranges to the manual. */
-const readmeTable = (): string =>
-  table(
-    ["", ...runtimeNames.map(titleOf)],
-    readmeRows.map(({ beside, id, run, what }) => [
-      what,
-      ...cellsOf(loadRun(run), id, (line) => cellOf(line, beside)?.replace(/ \(.*\)$/, ""), runtimeNames)
-    ])
+/** The figure of Sworm and that of its yardstick, on Node. */
+const comparedCells = (run: Run, id: string): Cells =>
+  (["value", "yardstickValue"] as const).flatMap((field) =>
+    cellsOf(run, id, (line) => line[field] === undefined ? undefined : amount(line[field], line.unit), ["node"])
   )
+
+/**
+ * The last rows of the README's comparison, and their machines. The first mark is at the end of the row before them, since
+ * a line of its own would end the table.
+ */
+const readmeFigures = (): string => {
+  const lines = readmeRows.flatMap(({ rows, run }) =>
+    rows.map(({ id, what }) => `| ${[what, ...comparedCells(loadRun(run), id)].join(" | ")} |`)
+  )
+  const notes = readmeRows.map(({ about, run }) => `- ${about}.\n  Measured on ${loadRun(run).machine}.`)
+  return [...lines, "", "The figures are from `npm run bench`, on Node:", "", ...notes].join("\n")
+}
 
 /** Figures of PostgreSQL have no rows of their own, since they are those of SQLite. */
 const workloadTable = (): string =>
@@ -129,14 +137,12 @@ const incidentSection = (): string => {
 }
 
 /** The pages that quote figures, and the text between their marks. */
-export const readQuotes = (): Readonly<Record<string, string>> => {
-  const machines = new Set(readmeRows.map(({ run }) => loadRun(run).machine))
-  return {
-    "README.md": `${readmeTable()}\n\nMeasured by \`npm run bench\`, on ${[...machines].join(",\nor on ")}.`,
-    "docs/performance.md": [...RUN_NAMES.map(section), incidentSection()].join("\n\n"),
-    "bench/README.md": workloadTable()
-  }
-}
+export const readQuotes = (): Readonly<Record<string, string>> => ({
+  "README.md": readmeFigures(),
+  "docs/performance.md": [...MAIN_RUNS.map(section), incidentSection()].join("\n\n"),
+  "docs/internals/figures.md": RUN_NAMES.filter((name) => !MAIN_RUNS.includes(name)).map(section).join("\n\n"),
+  "bench/README.md": workloadTable()
+})
 
 const MARKS = ["<!-- figures -->", "<!-- end of figures -->"] as const
 

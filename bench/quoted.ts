@@ -1,4 +1,4 @@
-/** The rows that the README and `docs/performance.md` quote, by the stored run that they come from. */
+/** The rows that the README and the docs quote, by the stored run that they come from. */
 import { figureOf } from "./families.ts"
 import type { RunName } from "./results.ts"
 
@@ -134,12 +134,36 @@ export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; re
   others: { heading: "Other figures", rows: otherRows }
 }
 
-/** The README shows the cases in which the peer is ahead beside those in which Sworm is. */
-export const readmeRows: ReadonlyArray<Row & { readonly run: RunName }> = [
-  ...coreRows.map((row) => ({ ...row, run: "core" as const })),
-  { run: "reference", id: "stored.postgres.call.entity", what: "stored calls, one caller", beside: ENTITY },
-  { run: "reference", id: "stored.postgres.first", what: "stored starts with a first call, 20 callers", beside: ENTITY }
-]
+/** The runs that `docs/performance.md` quotes. `docs/internals/figures.md` has the others. */
+export const MAIN_RUNS: ReadonlyArray<RunName> = ["core", "reference", "entities"]
+
+/** Rows of the README that come from one run, and a sentence that says what they measure. */
+export interface ReadmeRows {
+  readonly run: RunName
+  readonly about: string
+  readonly rows: ReadonlyArray<Row>
+}
+
+/** The README compares Sworm with effect/cluster, and shows the cases in which either is ahead. */
+export const readmeRows: ReadonlyArray<ReadmeRows> = [{
+  run: "core",
+  about: "The first three figures are of three nodes with 1,000 processes. Sworm uses gossip and no snapshots, and " +
+    "effect/cluster has shortened timings",
+  rows: [
+    { id: "core.call", what: "Calls to another node, 100 callers" },
+    { id: "core.start", what: "Starts with a first call, 100 callers" },
+    { id: "core.failover", what: "Failover after a kill" }
+  ]
+}, {
+  run: "reference",
+  about: "The stored figures are of one node that commits to PostgreSQL before it responds. The entity of " +
+    "effect/cluster runs one upsert",
+  rows: [
+    { id: "stored.postgres.call.100.entity", what: "Stored calls, 100 callers" },
+    { id: "stored.postgres.call.entity", what: "Stored calls, one caller" },
+    { id: "stored.postgres.first", what: "Stored starts with a first call, 20 callers" }
+  ]
+}]
 
 /** The figures that a stored run has to measure. */
 export const figuresOf = (

@@ -18,7 +18,6 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { dirname, join } from "node:path"
 import { FRAGMENT_FOLDER, programOf } from "./fragments.ts"
 import { pagesIn } from "./links.ts"
-import { withPackageImports } from "./package/readme.ts"
 import { type Outcome, root, run, runScript } from "./run.ts"
 import { currentRuntimeName, findRuntime } from "./runtimes.ts"
 
@@ -51,7 +50,7 @@ export const snippetsOf = (path: string, page: string): Array<Snippet> => {
     snippets.push({
       where: `${path}:${line}`,
       file: isFragment ? `${FRAGMENT_FOLDER}/${path.replace(/\W/g, "-")}-${name}` : `${folder}/${name}`,
-      code: isFragment ? programOf(code) : withPackageImports(code),
+      code: isFragment ? programOf(code) : code,
       runs: !/\bno-run\b/.test(info),
       reason: /\bno-run (\S+)/.exec(info)?.[1],
       prints: prints.length > 0 ? prints : undefined

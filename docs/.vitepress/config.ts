@@ -53,7 +53,8 @@ const working: Array<Item> = [
       page("Reliances on internals", "/internals/reliances"),
       page("How Sworm is tested", "/internals/testing"),
       page("Generated programs", "/internals/programs"),
-      page("Benchmarks", "/project/bench")
+      page("Benchmarks", "/project/bench"),
+      page("Further figures", "/internals/figures")
     ]
   },
   toManual

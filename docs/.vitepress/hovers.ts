@@ -3,7 +3,6 @@
 import { transformerTwoslash } from "@shikijs/vitepress-twoslash"
 import { createTwoslasher, type TwoslashInstance, type TwoslashNode } from "twoslash"
 import ts from "typescript"
-import { withPackageImports } from "../../scripts/package/readme.ts"
 import { root } from "../../scripts/run.ts"
 
 /** A code block, as markdown-it represents it. */
@@ -62,8 +61,7 @@ export const addHovers = (blocks: ReadonlyArray<Fence>): void => {
   const examples = blocks.map((block, at) => {
     source += `// @filename: ${/^\/\/ file: (\S+)/.exec(block.content)?.[1] ?? `example-${at}.ts`}\n`
     const example = { block, start: source.length, line: source.split("\n").length - 1 }
-    // The README imports a clone, which doesn't exist here. The padding keeps all positions.
-    source += block.content.replace(/.+/g, (line) => withPackageImports(line).padEnd(line.length))
+    source += block.content
     return example
   })
   twoslasher ??= makeTwoslasher()

@@ -33,6 +33,9 @@ const processTerm = (term: string): string | undefined => {
 /** Only long words may have a typo. Otherwise, "Swarm" would find every page that says "Sworm". */
 const fuzzy = (term: string): number | false => term.length > 5 && 0.2
 
+/** A question that names the library must not find each metric and variable that begins with `sworm_`. */
+const prefix = (term: string): boolean => term !== "sworm"
+
 const asPlainCode = (code: string): string =>
   `<pre><code>${code.trimEnd().replaceAll("&", "&#x26;").replaceAll("<", "&#x3C;")}</code></pre>`
 
@@ -48,5 +51,5 @@ const renderForSearch: NonNullable<DefaultTheme.LocalSearchOptions["_render"]> =
 
 export const searchOptions: DefaultTheme.LocalSearchOptions = {
   _render: renderForSearch,
-  miniSearch: { options: { tokenize, processTerm }, searchOptions: { boostDocument, fuzzy } }
+  miniSearch: { options: { tokenize, processTerm }, searchOptions: { boostDocument, fuzzy, prefix } }
 }

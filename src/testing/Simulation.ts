@@ -3,6 +3,22 @@
  * stores and the machines fail, and the same seed produces the same history on every runtime. The design follows
  * FoundationDB's simulator (Zhou et al., SIGMOD 2021).
  *
+ * A test cluster starts and stops its nodes itself, and advances the time. To do that yourself, create a
+ * `new Simulation.World({ seed, node })`, where `node(id, seeds, machine, stores)` returns the layer of a node.
+ * `Memory.layerNode({ id, seeds })` is the gossip backend there, and `Engine.layerOnStore(stores.strict)` is a strict
+ * one. Without the option `silenceTimeoutMs`, the network never notices that a connection is unresponsive.
+ *
+ * Advance the virtual time with `timeline.pass(untilMs, isDone?)`. After `leave`, advance the time until its result has
+ * an `exit` before you start the node again. An earlier `start` kills the node that is still leaving.
+ *
+ * `stores.layer` provides a snapshot store and a name store, and `stores.unfencedSnapshots` is the snapshot store
+ * without conditional writes. Pass `transactions: true` to the `World` to make the stores behave like the `Sql` stores,
+ * as a test cluster does. Collections require this option.
+ *
+ * Faults are plain data, so you can generate and replay them. A _script_ is a list of faults and your own operations,
+ * each with a time. `storm` generates a script of random faults, `inflict` applies one fault, `calm` repairs the faults,
+ * and `shrink` minimizes a failing script.
+ *
  * @module
  */
 export type { Delivery, Weather } from "../VirtualNetwork.ts"

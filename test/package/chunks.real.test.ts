@@ -8,6 +8,7 @@ import { makeConsumer } from "../../scripts/package/consumer.ts"
 import { root, runScript } from "../../scripts/run.ts"
 import { findRuntime, type RuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
 import { needing, onNode } from "../support/needs.ts"
+import { counter } from "./projects.ts"
 
 const timeout = 180_000
 const PACKAGE = "./node_modules/@sworm/sworm"
@@ -91,13 +92,10 @@ needing(onNode).describe("the built package", () => {
       expect(evaluate(name, printStack)).toMatch(/at (\w+\.)?make\b.*@sworm\/sworm\/.*\.js:\d+/)
     })
 
-    it("runs the home page's example, with the worker thread of SQLite", () => {
-      const [example] = /^\/\/ file: durable\.ts\n.*?(?=^```)/ms.exec(
-        readFileSync(join(root, "docs/index.md"), "utf8")
-      )!
+    it("runs a durable counter, with the worker thread of SQLite", () => {
       writeFileSync(
         join(folder, "counter.ts"),
-        example.replace("backends.memory", "backends.sqlite").replace("counters.db", `${name}.db`)
+        counter.replace("backends.memory", "backends.sqlite").replace("counters.db", `${name}.db`)
       )
       expect(runFile(name, "counter.ts")).toMatch(/^42$/m)
     })

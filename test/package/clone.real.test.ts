@@ -1,20 +1,37 @@
-// Follows the README to the letter: a clone in the project's folder, three files, and the commands of one runtime.
-// Needs npm's registry.
-import { assert, beforeAll, it } from "vitest"
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
+// Follows the README to the letter, with only one runtime and in a project that has its own settings. Then does the same
+// for a clone that is imported by its path, as the install page describes. Needs npm's registry.
+import { assert, beforeAll, describe, it } from "vitest"
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
+import { delimiter, join } from "node:path"
+import process from "node:process"
 import { root } from "../../scripts/run.ts"
-import { runtimeNames } from "../../scripts/runtimes.ts"
+import { type RuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
 import { needing, onNode } from "../support/needs.ts"
-import { blocksOf, commandOf, readmeFiles, timeout_ms, useProjects } from "./projects.ts"
+import { folderOfNode, withNode } from "../support/oldNodes.ts"
+import { blocksOf, commandOf, readmeCommands, readmeFiles, timeout_ms, useProjects } from "./projects.ts"
 
-const { place, sh } = useProjects()
+const { assertRunsInTwoTerminals, place, runtimes, sh, writeFiles } = useProjects()
 
-const [forDeno = "", forBun = "", forNode = ""] = blocksOf("README.md", "Install")
+const installPage = readFileSync(join(root, "docs/install.md"), "utf8")
+const [byPathLines = "", pathsForBun = ""] = blocksOf("docs/install.md", "Import mod.ts")
+const [byPathForDeno = "", byPathForBun = "", byPathForNode = ""] = byPathLines.split("\n")
+
+/** The files that a project has before it installs Sworm. */
+const OWN_SETTINGS: Readonly<Record<string, string>> = {
+  "package.json": '{ "name": "mine", "scripts": { "mine": "echo mine" } }',
+  "deno.json": '{ "tasks": { "mine": "echo mine" } }',
+  "tsconfig.json": JSON.stringify({
+    compilerOptions: {
+      ...{ strict: true, noEmit: true, skipLibCheck: true, module: "preserve", allowImportingTsExtensions: true },
+      ...{ types: ["node"], paths: { mine: ["./mine.ts"] } }
+    }
+  }),
+  "bunfig.toml": 'define = { MINE = "true" }'
+}
 
 /** Prints a hash of the history of the README's test on each backend. */
 const HISTORIES = `
-  import { TestCluster } from "./sworm/adapters/testing/mod.ts"
+  import { TestCluster } from "@sworm/sworm/testing"
   import { Counter, Counters, Live } from "./counter.ts"
   for (const backend of TestCluster.backends) {
     await TestCluster.run(Live, { backend, seed: 7 }, function* (cluster) {
@@ -25,42 +42,54 @@ const HISTORIES = `
     })
   }`
 
-/** Imports each module by its path and by its name. The omitted modules need packages that the user has to install. */
+/** Imports each module by its name. The omitted modules need packages that the user has to install. */
 const ALL_MODULES = [
   ...["backend", "cli", "discovery", "inbox", "observe", "postgres", "projection", "remote", "room", "setup"],
   ...["snapshots", "sql", "web", "workflow"]
-].map((name) => `export * as ${name} from "./sworm/adapters/${name}/mod.ts"`).join("\n") + `
+].map((name) => `export * as ${name} from "@sworm/sworm/${name}"`).join("\n")
+
+const PRINT_ENTRY = 'console.log(import.meta.resolve("@sworm/sworm"))'
+
+const COMPARE_IMPORTS = `
   import { Sworm } from "@sworm/sworm"
   import { layer } from "@sworm/sworm/setup"
   import * as ByPath from "./sworm/mod.ts"
   console.log(String(Sworm === ByPath.Sworm), typeof layer)`
 
-/** Runs commands in a project, with no other runtime on the path. */
-const withOnly = (runtime: string, commands: string): string =>
-  sh(runtime, `exec 2>&1; export NO_COLOR=1 PATH="${join(place, `only-${runtime}`)}"\n${commands}`)
+const byPath = (code: string): string =>
+  code.replace('"@sworm/sworm"', '"./sworm/mod.ts"').replace(/"@sworm\/sworm\/(\w+)"/g, '"./sworm/adapters/$1/mod.ts"')
 
-const assertRunsAndPasses = (output: string): void => {
-  assert.match(output, /^1\nhome$/m)
-  assert.match(output, /\b3 pass|\bpass 3\b/)
+/** A folder that has only the runtime and Git, for the variable PATH. */
+const pathWithOnly = (runtime: RuntimeName): string => join(place, `only-${runtime}`)
+
+const withOnly = (runtime: RuntimeName, project: string, commands: string): string =>
+  sh(project, `exec 2>&1; export NO_COLOR=1 PATH="${pathWithOnly(runtime)}"\n${commands}`)
+
+const assertOneTestPasses = (output: string): void => {
+  assert.match(output, /\b1 pass|\bpass 1\b/)
   assert.notMatch(output, /warn/i)
 }
 
-needing(onNode).describe("a clone in the project's folder", () => {
-  beforeAll(() => {
-    for (const runtime of runtimeNames) {
-      sh("", `git clone --quiet --depth 1 "file://${root}" ${runtime}/sworm`)
-      for (const [name, text] of readmeFiles) writeFileSync(join(place, runtime, name), text)
-      mkdirSync(join(place, `only-${runtime}`))
-      symlinkSync(commandOf(runtime), join(place, `only-${runtime}`, runtime))
-      symlinkSync("/bin/cat", join(place, `only-${runtime}/cat`))
-    }
-  }, timeout_ms)
+const addSettings = (file: string, settings: object): void => {
+  const path = join(place, file)
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, "utf8")), ...settings }))
+}
 
-  it("has the same files in the README and on the install page", () => {
-    const withoutLastLine = (commands: string): string => commands.replace(/.*\n$/, "")
+beforeAll(() => {
+  for (const runtime of runtimeNames) {
+    mkdirSync(pathWithOnly(runtime))
+    symlinkSync(commandOf(runtime), join(pathWithOnly(runtime), runtime))
+    symlinkSync(sh("", "command -v git").trim(), join(pathWithOnly(runtime), "git"))
+  }
+})
+
+needing(onNode).describe("[U6] the README, in a project that has its own settings", () => {
+  beforeAll(() => void sh("", `git clone --quiet --depth 1 "file://${root}" sworm`), timeout_ms)
+
+  it("has the lines of the install page", () => {
     assert.deepStrictEqual(
-      blocksOf("docs/install.md", "Import mod.ts").slice(0, 3),
-      [forDeno, forBun, forNode].map(withoutLastLine)
+      blocksOf("docs/install.md", "Install"),
+      (["deno", "bun", "node"] as const).map((runtime) => `${readmeCommands[runtime].install}\n`)
     )
   })
 
@@ -69,36 +98,102 @@ needing(onNode).describe("a clone in the project's folder", () => {
     assert.isAtMost(lines.filter((line) => !/^(import |\/\/|$)/.test(line)).length, 12)
   })
 
-  it("runs, is tested and is checked with only Deno", () => {
-    assertRunsAndPasses(withOnly("deno", forDeno))
-    writeFileSync(join(place, "deno/all.ts"), ALL_MODULES)
-    assert.match(withOnly("deno", "deno check && deno run -A all.ts"), /^true function$/m)
-    assert.match(withOnly("deno", "deno run -A @sworm/sworm/cli --version"), /^sworm v/m)
+  describe.for(
+    [
+      ["deno", "deno check", "deno run -A @sworm/sworm/cli", /^file:.*\/sworm\/mod\.ts$/m],
+      [
+        "bun",
+        "bun add --dev @types/node && bun check",
+        "bun node_modules/@sworm/sworm/adapters/cli/main.ts",
+        /mod\.ts$/m
+      ]
+    ] as const
+  )("with only %s", ([runtime, check, command, entry]) => {
+    beforeAll(() => {
+      writeFiles(runtime, [...Object.entries(OWN_SETTINGS), ...readmeFiles])
+      withOnly(runtime, runtime, readmeCommands[runtime].install)
+    }, timeout_ms)
+
+    it("keeps the project's settings", () => {
+      for (const [name, before] of Object.entries(OWN_SETTINGS)) {
+        const after = readFileSync(join(place, runtime, name), "utf8")
+        if (name === "package.json" || name === "deno.json") assert.deepInclude(JSON.parse(after), JSON.parse(before))
+        else assert.strictEqual(after, before)
+      }
+    })
+
+    it("passes the test", () => {
+      assertOneTestPasses(withOnly(runtime, runtime, readmeCommands[runtime].test))
+    }, timeout_ms)
+
+    it("counts in two terminals, through kill -9 and Ctrl+C", async () => {
+      const { end } = await assertRunsInTwoTerminals(runtime, readmeCommands[runtime].run, pathWithOnly(runtime))
+      assert.strictEqual(end, 0)
+    }, timeout_ms)
+
+    it("provides the clone's mod.ts, the other modules with their types, and the command", () => {
+      writeFiles(runtime, [["all.ts", `${ALL_MODULES}\n${PRINT_ENTRY}`]])
+      const run = readmeCommands[runtime].run.replace("main.ts", "all.ts")
+      assert.match(withOnly(runtime, runtime, `${check} && ${run}`), entry)
+      assert.match(withOnly(runtime, runtime, `${command} --version`), /^sworm v/m)
+    }, timeout_ms)
+  })
+})
+
+needing(onNode).describe("a clone in the project's folder, imported by its path", () => {
+  const projectOf = (runtime: RuntimeName): string => `by-path-${runtime}`
+  const inProject = (runtime: RuntimeName, commands: string): string => withOnly(runtime, projectOf(runtime), commands)
+
+  beforeAll(() => {
+    for (const runtime of runtimeNames) {
+      sh("", `git clone --quiet --depth 1 "file://${root}" ${projectOf(runtime)}/sworm`)
+      const files = [...readmeFiles, ["histories.ts", HISTORIES] as const]
+      writeFiles(projectOf(runtime), files.map(([name, code]) => [name, byPath(code)]))
+      writeFiles(projectOf(runtime), [["compare.ts", COMPARE_IMPORTS]])
+    }
   }, timeout_ms)
 
-  it("runs, is tested and is checked with only Bun", () => {
-    writeFileSync(join(place, "bun/all.ts"), ALL_MODULES)
-    assertRunsAndPasses(withOnly("bun", forBun))
-    assert.match(withOnly("bun", "bun all.ts"), /^true function$/m)
-    assert.match(withOnly("bun", "bun sworm/adapters/cli/main.ts --version"), /^sworm v/m)
-    assert.isFalse(existsSync(join(place, "bun/node_modules/ws")))
+  const [, exclude = ""] = /`tsconfig\.json` \| `(.*)`/.exec(installPage) ?? []
+
+  it("is tested with only Deno", () => {
+    inProject("deno", byPathForDeno)
+    addSettings(`${projectOf("deno")}/deno.json`, JSON.parse(`{ ${exclude} }`))
+    assertOneTestPasses(inProject("deno", "deno test --no-check"))
+    assert.match(inProject("deno", "deno run -A compare.ts"), /^true function$/m)
   }, timeout_ms)
 
-  it("runs and is tested with Node, and with Vitest", () => {
-    assertRunsAndPasses(sh("node", forNode))
-    assertRunsAndPasses(sh("node", "node main.ts && node --test counter.test.ts"))
-    assert.match(sh("node", "node sworm/adapters/cli/main.ts --version"), /^sworm v/m)
-    const test = readmeFiles.get("counter.test.ts")!.replace("node:test", "vitest")
-    writeFileSync(join(place, "node/vitest.test.ts"), test)
-    symlinkSync(join(root, "node_modules/vitest"), join(place, "node/node_modules/vitest"))
-    assert.match(sh("node", "NO_COLOR=1 node node_modules/vitest/vitest.mjs run ./vitest.test.ts"), /Tests +3 passed/)
+  it("is tested with only Bun", () => {
+    const [, ignore = ""] = /`bunfig\.toml` \| `(.*)`/.exec(installPage) ?? []
+    const tsconfig = `{ ${exclude}, "compilerOptions": { "paths": ${pathsForBun} } }`
+    writeFiles(projectOf("bun"), [["bunfig.toml", ignore], ["tsconfig.json", tsconfig]])
+    inProject("bun", byPathForBun)
+    assertOneTestPasses(inProject("bun", "bun test"))
+    assert.match(inProject("bun", "bun compare.ts"), /^true function$/m)
+    assert.match(inProject("bun", "bun sworm/adapters/cli/main.ts --version"), /^sworm v/m)
+    assert.isFalse(existsSync(join(place, projectOf("bun"), "node_modules/ws")))
+  }, timeout_ms)
+
+  it("is tested with Node, and with Vitest", () => {
+    const project = projectOf("node")
+    writeFiles(project, [["package.json", '{ "type": "module" }']])
+    sh(project, byPathForNode)
+    assertOneTestPasses(sh(project, "node --test counter.test.ts"))
+    assert.match(sh(project, "node sworm/adapters/cli/main.ts --version"), /^sworm v/m)
+    writeFiles(project, [[
+      "vitest.test.ts",
+      byPath(readmeFiles.get("counter.test.ts")!).replace("node:test", "vitest")
+    ]])
+    symlinkSync(join(root, "node_modules/vitest"), join(place, project, "node_modules/vitest"))
+    assert.match(sh(project, "NO_COLOR=1 node node_modules/vitest/vitest.mjs run ./vitest.test.ts"), /Tests +1 passed/)
+  }, timeout_ms)
+
+  needing(withNode("20")).it("counts in two terminals on Node 20", async () => {
+    const path = [folderOfNode("20"), runtimes, process.env["PATH"]].join(delimiter)
+    await assertRunsInTwoTerminals(projectOf("node"), readmeCommands.node.run, path)
   }, timeout_ms)
 
   it("gives a seed the same history on all three runtimes", () => {
-    const [first, ...others] = runtimeNames.map((runtime) => {
-      writeFileSync(join(place, runtime, "histories.ts"), HISTORIES)
-      return withOnly(runtime, `${runtime} histories.ts`)
-    })
+    const [first, ...others] = runtimeNames.map((runtime) => inProject(runtime, `${runtime} histories.ts`))
     assert.match(first!, /^gossip 2 \w+\netcd 2 \w+\npostgres 2 \w+\n$/)
     assert.deepStrictEqual(others, [first, first])
   }, timeout_ms)

@@ -4,7 +4,8 @@
 import { assert, beforeAll, it } from "vitest"
 import { spawnSync } from "node:child_process"
 import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
+import { delimiter, join } from "node:path"
+import process from "node:process"
 import { root } from "../../scripts/run.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { folderOfNode, withNode } from "../support/oldNodes.ts"
@@ -15,6 +16,7 @@ import {
   fromPackage,
   PRINTS_42,
   PRINTS_COUNT,
+  readmeCommands,
   readmeFiles,
   RELEASED,
   timeout_ms,
@@ -23,7 +25,8 @@ import {
   useProjects
 } from "./projects.ts"
 
-const { assertCounts, folder, installPackage, place, sh, writeTutorial } = useProjects()
+const { assertCounts, assertRunsInTwoTerminals, folder, installPackage, place, sh, writeFiles, writeTutorial } =
+  useProjects()
 
 const onNode20 = needing(withNode("20"))
 
@@ -31,7 +34,10 @@ const PRINTS_HELLO = /^Hello from lobby$/m
 
 const [readmeForDeno = "", readmeForBun = "", fromUrl = ""] = blocksOf("README.md", "Install", RELEASED)
 const [forDeno = "", forBun = ""] = blocksOf("docs/install.md", "Import mod.ts", RELEASED)
-const [, builtForDeno = "", builtForBun = ""] = blocksOf("docs/install.md", "Build the package once")
+const [, builtForDeno = "", builtForBun = "", settingsForDeno = ""] = blocksOf(
+  "docs/install.md",
+  "Build the package once"
+)
 /** `npm install`, as it stands in a block. */
 const installOf = (block: string): string => block.split("\n").find((line) => line.startsWith("npm install"))!
 
@@ -101,11 +107,14 @@ for (const clone of ["fresh", "installed"]) {
   })
 }
 
-onNode20.it("the README's commands work with Node 20", () => {
+onNode20.it("the README's commands work with Node 20, and keep the project's settings", async () => {
+  const [app, node] = ["node20/app", folderOfNode("20")]
+  const settings = { name: "mine", type: "commonjs" }
   sh("", `git clone --quiet "file://${root}" node20/sworm`)
-  for (const [name, text] of readmeFiles) writeFileSync(join(place, "node20", name), text)
-  const output = sh("node20", blocksOf("README.md", "Install")[2]!, folderOfNode("20"))
-  assert.match(output, /^1\nhome$.*\bpass 3\b/ms)
+  writeFiles(app, [...readmeFiles, ["package.json", JSON.stringify(settings)]])
+  assert.match(sh(app, `${readmeCommands.node.install}\n${readmeCommands.node.test}`, node), /\bpass 1\b/)
+  assert.deepInclude(JSON.parse(readFileSync(join(place, app, "package.json"), "utf8")), settings)
+  await assertRunsInTwoTerminals(app, readmeCommands.node.run, `${node}${delimiter}${process.env["PATH"]}`)
 }, timeout_ms)
 
 needing(onNode).it("a clone that Deno has installed without npm can run TypeDoc", () => {
@@ -176,7 +185,8 @@ needing(onNode).describe("[U6] the installed package", () => {
   }, timeout_ms)
 
   it("runs and checks the first example on Deno", () => {
-    sh(folder("deno-built"), `${builtForDeno}deno check counter.ts`)
+    writeFiles(folder("deno-built"), [["deno.json", settingsForDeno]])
+    sh("deno-built", `${builtForDeno}deno check counter.ts`)
     assert.match(sh("deno-built", "deno run -A --quiet counter.ts"), PRINTS_42)
     assert.match(sh("deno-built", "deno run -A @sworm/sworm/cli --version"), /^sworm v/m)
   }, timeout_ms)

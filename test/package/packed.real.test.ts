@@ -23,6 +23,7 @@ import {
   declared,
   PRINTS_42,
   PRINTS_COUNT,
+  RELEASED_TUTORIAL,
   timeout_ms,
   tsc,
   tsconfig,
@@ -31,7 +32,7 @@ import {
 
 const { assertCounts, folder, installPackage, place, runtimes, sh, writeTutorial } = useProjects()
 
-const [clustered = "", terminals = ""] = blocksOf("docs/start.md", "Run three nodes")
+const [clustered = "", terminals = ""] = blocksOf("docs/start.md", "Run three nodes", RELEASED_TUTORIAL)
 /** Replaces the page's ports, which other programs may use. */
 const ours = (text: string): string => text.replaceAll(/\b410([0-2])\b/g, `${2900 + process.pid % 100}$1`)
 /** Commands of the page, one for each terminal and runtime. */
@@ -52,7 +53,7 @@ needing(onNode).describe("[U6] the packed package", () => {
     assert.include(read("README.md"), "npm install @sworm/sworm effect")
     assert.include(read("README.md"), "deno add npm:@sworm/sworm npm:effect")
     assert.notMatch(read("README.md"), /not on npm|clone|npm run d|\.\/sworm/)
-    if (repository === undefined) assert.notMatch(read("README.md"), /\]\((?!#|https:)/)
+    if (repository === undefined) assert.notMatch(read("README.md"), /\]\((?!#|https:)|^!/m)
     for (const file of ["CHANGELOG.md", "docs/backends.md"]) assert.isNotEmpty(read(file))
     assert.notInclude(read("mod.js"), "sourceMappingURL")
   })

@@ -7,6 +7,7 @@ import { delimiter, join } from "node:path"
 import process from "node:process"
 import { root } from "../../scripts/run.ts"
 import { findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
+import { assertKeepsCounting, makePortReplacer, Terminal } from "../support/terminals.ts"
 
 export const timeout_ms = 600_000
 
@@ -22,17 +23,36 @@ export const blocksOf = (page: string, title: string, commit?: string): Readonly
 /** The commit of 0.5.0, whose ways to install Sworm keep working. */
 export const RELEASED = "3fa003e5"
 
+/** The commit of 0.6.0, whose tutorial and home page have short programs that end, and that use SQLite. */
+export const RELEASED_TUTORIAL = "57b42866"
+
+const readme = readFileSync(join(root, "README.md"), "utf8")
+
 /** The files of the README's example, by name. */
 export const readmeFiles: ReadonlyMap<string, string> = new Map(
-  blocksOf("README.md", "Example").map((text) => [/^\/\/ file: (\S+)/.exec(text)![1]!, text])
+  [...readme.matchAll(/^\/\/ file: (\S+)\n.*?(?=^```)/gms)].map(([code, name]) => [name!, code])
 )
+
+/** The README's commands that begin with these programs. `run` lacks the port. */
+const readmeCommandsOf = (installer: string, runner: string): Record<"install" | "run" | "test", string> => ({
+  install: new RegExp(`^${installer} .*`, "m").exec(blocksOf("README.md", "Install")[0]!)![0],
+  run: new RegExp(`\`(${runner} [^\`]*main\\.ts) 4101\``).exec(readme)![1]!,
+  test: new RegExp(`Run it with .*\`(${runner} [^\`]*)\``).exec(readme)![1]!
+})
+
+export const readmeCommands: Readonly<Record<RuntimeName, ReturnType<typeof readmeCommandsOf>>> = {
+  deno: readmeCommandsOf("deno", "deno"),
+  bun: readmeCommandsOf("bun", "bun"),
+  node: readmeCommandsOf("npm", "npx")
+}
+
 const [hello = ""] = blocksOf("README.md", "Example", RELEASED)
-export const [counter = ""] = blocksOf("docs/index.md", "Durable state")
+export const [counter = ""] = blocksOf("docs/index.md", "Durable state", RELEASED_TUTORIAL)
 export const [fromPackage = ""] = blocksOf("docs/install.md", "Build the package once")
 export const [tsconfig = ""] = blocksOf("docs/install.md", "Check the types")
-const [counting = ""] = blocksOf("docs/start.md", "Use it in one program")
+const [counting = ""] = blocksOf("docs/start.md", "Use it in one program", RELEASED_TUTORIAL)
 
-export const [declared = ""] = blocksOf("docs/start.md", "Declare a process type")
+export const [declared = ""] = blocksOf("docs/start.md", "Declare a process type", RELEASED_TUTORIAL)
 
 /** The output of `counter.ts`: the setup's one line, and the count. */
 export const PRINTS_42 = /^.*Sworm runs as one node.*\n42\n$/
@@ -53,9 +73,13 @@ export interface Projects {
    * Runs a command line in a folder, and returns its output. `node`, `deno` and `bun` are the runtimes of these tests.
    */
   readonly sh: (folder: string, line: string, path?: string) => string
-  /** A new folder with two programs in it: the durable counter of the home page, and `hello.ts` of 0.5.0. */
+  /** A new folder with two programs in it: the durable counter of 0.6.0, and `hello.ts` of 0.5.0. */
   readonly folder: (name: string) => string
-  /** Writes the tutorial's first program, which here kills itself after one call, and the home page's. */
+  /** Writes files into a folder, which is created if necessary. */
+  readonly writeFiles: (folder: string, files: Iterable<readonly [name: string, text: string]>) => void
+  /** Runs the README's `main.ts` in a folder, as `assertKeepsCounting` describes. `path` is the whole variable PATH. */
+  readonly assertRunsInTwoTerminals: (folder: string, command: string, path: string) => Promise<Terminal>
+  /** Writes two programs of 0.6.0: that of the tutorial, which here kills itself after one call, and the home page's. */
   readonly writeTutorial: (folder: string, edit?: (text: string) => string) => void
   /** Each command continues the count of the one before, and logs no warning. */
   readonly assertCounts: (folder: string, ...commands: ReadonlyArray<string>) => void
@@ -87,6 +111,17 @@ export const useProjects = (): Projects => {
     return name
   }
 
+  const writeFiles: Projects["writeFiles"] = (folder, files) => {
+    mkdirSync(join(place, folder), { recursive: true })
+    for (const [name, text] of files) writeFileSync(join(place, folder, name), text)
+  }
+
+  const assertRunsInTwoTerminals: Projects["assertRunsInTwoTerminals"] = async (folder, command, path) => {
+    const withFreePorts = await makePortReplacer()
+    writeFiles(folder, [["main.ts", withFreePorts(readFileSync(join(place, folder, "main.ts"), "utf8"))]])
+    return assertKeepsCounting((port) => new Terminal(withFreePorts(`${command} ${port}`), join(place, folder), path))
+  }
+
   const writeTutorial = (folder: string, edit = (text: string): string => text): void => {
     const killed = counting.replace(/yield\* Effect\.sleep.*/, 'process.kill(process.pid, "SIGKILL")')
     mkdirSync(join(place, folder))
@@ -116,5 +151,15 @@ export const useProjects = (): Projects => {
 
   afterAll(() => rmSync(place, { recursive: true, force: true }), timeout_ms)
 
-  return { assertCounts, folder, installPackage, place, runtimes, sh, writeTutorial }
+  return {
+    assertCounts,
+    assertRunsInTwoTerminals,
+    folder,
+    installPackage,
+    place,
+    runtimes,
+    sh,
+    writeFiles,
+    writeTutorial
+  }
 }

@@ -22,7 +22,7 @@ import {
 import { drawPictures } from "../../bench/plot.ts"
 import { cellsOf, figureTable, quotedIn, readQuotes, timesAsFast } from "../../bench/quote.ts"
 import { figuresOf, readmeRows } from "../../bench/quoted.ts"
-import { type Run, RUN_NAMES } from "../../bench/results.ts"
+import { loadRun, type Run, RUN_NAMES } from "../../bench/results.ts"
 import { openDatabases } from "../../bench/stored/databases.ts"
 import { CALLERS, Load, NAMES, timedRound } from "../../bench/stored/load.ts"
 import { row, summaries, summaryText } from "../../bench/table.ts"
@@ -297,8 +297,11 @@ describe("the benchmark figures in the docs", () => {
   })
 
   it("have at most eight rows in the README, and one in which a peer is ahead", () => {
-    expect(readmeRows.length).toBeLessThanOrEqual(8)
-    expect(readQuotes()["README.md"]).toMatch(/, 0\.\d+× \|/)
+    const lines = readmeRows.flatMap(({ rows, run }) =>
+      rows.map(({ id }) => loadRun(run).lines.find((one) => one.id === id && one.runtime === "node")!)
+    )
+    expect(lines.length).toBeLessThanOrEqual(8)
+    expect(lines.some(({ ratio, unit }) => unit === "ops/s" && ratio! < 1)).toBe(true)
   })
 
   it("give a figure's value once, and a factor for each of its baselines", () => {

@@ -32,8 +32,11 @@ describe("the manual", () => {
 
 describe("the introductory pages of the manual", () => {
   it.each([
-    // `replicas:` at the start of a line is Kubernetes' number of pods
-    ["the terms of other setups", /\b(?!(?<=^ +)replicas: \d+$)(replica|epoch|eachCall)|(?<!Layer\.)\bmerg(e|ing)/i],
+    // `replicas:` at the start of a line is Kubernetes' number of pods, and the first program explains its snapshot
+    [
+      "the terms of other setups",
+      /\b(?!(?<=^ +)replicas: \d+$)(replica|epoch|eachCall(?!" \/\/ copies each change))|(?<!Layer\.)\bmerg(e|ing)/i
+    ],
     ["a second way to store data", /`Log`|\bLog\.(of|schema)|names: "durable"|layerKeyValueStore|Memory\.layerTest/],
     ["the rare methods of a client", /[.`](terminate|(?<=\.)changes|call|putMeta|meta|deleteMeta)[(`]/],
     ["the rare placements", /Placement\.(label|ring|random)\b/]
@@ -51,6 +54,12 @@ describe("the examples", () => {
     const ofApi = snippets.filter(({ where }) => where.includes(".ts:"))
     expect(ofApi.length).toBeGreaterThan(30)
     expect(ofApi.flatMap(({ code, where }) => linesWith(TOO_WIDE, where, code))).toEqual([])
+  })
+
+  it("of the README are the first ones of the tutorial", () => {
+    const codeOf = (page: string): Array<string> =>
+      snippets.filter(({ where }) => where.startsWith(`${page}:`)).map(({ code }) => code)
+    expect(codeOf("README.md")).toEqual(codeOf("docs/start.md").slice(0, 3))
   })
 
   it("use neither the deprecated `call` nor `Placement.label`", () => {

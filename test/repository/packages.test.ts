@@ -23,9 +23,11 @@ it("the lock file has no copy of Node, whose makers publish none on npm", () => 
   expect(paths.filter((path) => /node_modules\/node(-(bin|linux|darwin|win)-.*)?$/.test(path))).toEqual([])
 })
 
-it("the page on runtimes names the versions of Effect that the tests install", () => {
+it("the docs name the versions of Effect that the tests install", () => {
   const { devDependencies, peerDependencies } = JSON.parse(read("package.json"))
-  const named = [...read("docs/install.md").matchAll(/^\| (\d+\.\d+\.\d+) \|/gm)].map(([, version]) => version)
+  const rows = read("docs/internals/testing.md").matchAll(/^\| (\d+\.\d+\.\d+) \|/gm)
+  const named = [...rows].map(([, version]) => version)
+  expect(read("docs/install.md")).toContain(`runs with \`effect\` ${devDependencies.effect},`)
   const [, forWorkflows] = /needs `effect`\s+([\d.]+) or later/.exec(read("docs/workflows.md"))!
   expect(named).toEqual([devDependencies.effect, forWorkflows, peerDependencies.effect.replace("^", "")])
 })

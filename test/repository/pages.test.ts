@@ -73,6 +73,13 @@ describe("the site's base", () => {
   })
 })
 
+describe("the commands of the pages", () => {
+  it("replace none of a project's settings", () => {
+    const replacing = /(?<![>=-])> *(package\.json|deno\.jsonc?|tsconfig\.json|bunfig\.toml)/
+    assert.deepStrictEqual([...pages].filter(([, text]) => replacing.test(text)).map(([path]) => path), [])
+  })
+})
+
 describe("examples/README.md", () => {
   it("lists each example", () => {
     const folders = readdirSync(join(root, "examples"), { withFileTypes: true }).filter((one) => one.isDirectory())

@@ -329,6 +329,7 @@ needing(onNode).describe("the site", () => {
     ["outbox", "/sends"],
     ["dead letter", "/sends"],
     ["persistence", "/state"],
+    ["How does Sworm differ from effect/cluster?", "/coming-from"],
     ["deactivate", "/state"],
     ["sharding", "/handoff"],
     ["rebalance", "/handoff"]
@@ -347,6 +348,8 @@ needing(onNode).describe("the site", () => {
     ["production", "/deploy#production"],
     ["client only", "/processes#a-client-only-node"],
     ["args in handler", "/processes"],
+    ["How do I save state across a restart?", "/state#state-persistence"],
+    ["How do I use my own service in a handler?", "/processes#use-services-in-a-handler"],
     ["docker", "/deploy#docker-compose"],
     ["counter", "/gossip#a-counter"],
     ["request reply", "/calls#call-a-process"],
