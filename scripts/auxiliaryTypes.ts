@@ -23,7 +23,9 @@ const byModule: Readonly<Record<string, ReadonlyArray<string>>> = {
   Sends: ["Declared", "ReceiversOf", "SenderOf", "Sending"],
   States: ["SwormClass"],
   Sworm: [
+    "ABackendSuchAsMemoryLayerOrSetupLayer",
     "AcquireContextOf",
+    "CheckedImplementation",
     "HandlersOf",
     "ImplementationOf",
     "Implemented",

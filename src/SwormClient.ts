@@ -224,7 +224,9 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     <Q extends P, H extends Process.Answers<RpcsOf<Q>, never> | Process.Answers<RpcsOf<Q>, unknown>>(
       name: Key,
       type: Q,
-      handlers: H & Process.NoOthers<H, RpcsOf<Q>["_tag"]>,
+      // Handlers that don't fit are compared with a single object type, so that the type error begins with the missing one.
+      handlers: [Process.Answers<RpcsOf<Q>, unknown>] extends [H] ? Pick<H, RpcsOf<Q>["_tag"] & keyof H>
+        : H & Process.NoOthers<H, RpcsOf<Q>["_tag"]>,
       options?: AdoptOptions<Metadata> & ReplaceOptions
     ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope | Process.UnprovidedServices<H, RpcsOf<Q>>>
     /**
