@@ -7,6 +7,7 @@
 import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
 import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./protocol/rules/mayHaveRun.ts"
+import { withFieldFirst } from "./protocol/wire/sanitizeText.ts"
 import { type ErrorClass, TaggedError } from "./util/effect/taggedError.ts"
 import { isInstanceOf, registerClass } from "./util/registeredClasses.ts"
 
@@ -75,7 +76,7 @@ const InvalidInputBase: ErrorClass<
 /** An input, such as a name, args, a group or an option, is invalid. Nothing was changed. */
 export class InvalidInput extends InvalidInputBase {
   override get message(): string {
-    return `Invalid ${this.what}: ${this.detail}`
+    return `Invalid ${this.what}: ${withFieldFirst(this.detail)}`
   }
 }
 
@@ -311,7 +312,8 @@ export class CallError extends CallErrorBase {
   override get message(): string {
     const { detail, name, reason } = this
     const hint = adviceByReason[reason]
-    return `Call to "${name}" failed (${reason}): ${detail || meanings[reason]}${hint === undefined ? "" : `. ${hint}`}`
+    const what = withFieldFirst(detail) || meanings[reason]
+    return `Call to "${name}" failed (${reason}): ${what}${hint === undefined ? "" : `. ${hint}`}`
   }
 }
 
@@ -381,8 +383,8 @@ export class Repeatable extends CallError {
 
   override get message(): string {
     const { detail, name, reason } = this
-    const what = `${detail || meanings[reason]}. Its message has a primary key: repeat it, and it is executed once`
-    return `Call to "${name}" failed (${reason}): ${what}`
+    const advice = "Its message has a primary key: repeat it, and it is executed once"
+    return `Call to "${name}" failed (${reason}): ${withFieldFirst(detail) || meanings[reason]}. ${advice}`
   }
 }
 

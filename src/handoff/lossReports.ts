@@ -86,8 +86,10 @@ export const warnOfUnencodableState = (core: Core, processes: ReadonlyArray<Loca
     if (core.parts.memory.isFull()) break
     const encoded = process.type.state.encode(Ref.getUnsafe(process.state))
     if (encoded._tag === "Success") continue
-    const text = `The state of "${process.name}" of "${process.sworm}" could not move to another node`
-    return withLogSubject(process, warn(`${text}: ${describe(encoded)}`))
+    const text =
+      `The state of "${process.name}" of "${process.sworm}" doesn't fit its schema, so a deploy would lose it`
+    const advice = "Correct the schema, or the code that sets the state"
+    return withLogSubject(process, warn(`${text}. ${advice}: ${describe(encoded)}`))
   }
   return Effect.void
 }

@@ -41,6 +41,19 @@ export const asLine = (text: string): string => {
   return escapeControls(joined)
 }
 
+/** Matches a schema error about a part of a message, and captures the path of its first issue. */
+const MESSAGE_ISSUE = /^(?:payload of|reply to|element of|error of) ".*\n {2}at ((?:\[[^\]\n]*\])+)/
+
+/**
+ * Names the field of a schema error at its beginning, as in `field "item.id" of the payload of "Put": …`. Effect's own
+ * path is on the second line, where it looks like a part of the stack trace.
+ */
+export const withFieldFirst = (detail: string): string => {
+  const path = MESSAGE_ISSUE.exec(detail)?.[1]
+  if (path === undefined) return detail
+  return `field "${path.replace(/\["([^"]*)"\]/g, ".$1").replace(/^\./, "")}" of the ${detail}`
+}
+
 const NON_ASCII = /[\u0080-\uffff]/
 
 /** Returns the number of bytes that a string takes in UTF-8. */

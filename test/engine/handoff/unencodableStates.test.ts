@@ -49,7 +49,7 @@ describe("a state that doesn't fit its schema", { timeout: TIMEOUT_MS }, () => {
     await cluster.pass(100)
     await cluster.leave("old1")
     assert.include(machine.warnings.join("\n"), "The last node of this cluster leaves")
-    assert.notInclude(machine.warnings.join("\n"), "could not move to another node")
+    assert.notInclude(machine.warnings.join("\n"), "doesn't fit its schema")
   })
 
   it("is reported when the last node leaves", async () => {
@@ -58,6 +58,9 @@ describe("a state that doesn't fit its schema", { timeout: TIMEOUT_MS }, () => {
     const { machine } = cluster.world.nodes.get("old1")!
     await spoilt(cluster, "User")
     await cluster.leave("old1")
-    assert.match(machine.warnings.join("\n"), /"cart@old1" of "Users" could not move to another node: .*integer/s)
+    assert.match(
+      machine.warnings.join("\n"),
+      /"cart@old1" of "Users" doesn't fit its schema.* Correct the schema.*integer/s
+    )
   })
 })

@@ -68,6 +68,14 @@ const detailOf = <A>(call: Effect.Effect<A, SwormError.CallError | { readonly co
   })
 
 describe("a value that doesn't fit its schema", () => {
+  itVirtual("has its field on the first line of the error's message", () =>
+    Effect.scoped(Effect.gen(function* () {
+      const { here } = yield* office
+      const [firstLine] = String(yield* Effect.flip(here.Put({ what: { id: 1.5 } }))).split("\n")
+      assert.include(firstLine, `(Encoding): field "what.id" of the payload of "Put": Expected an integer`)
+      assert.include(yield* here.Remind(), `field "what.id" of the payload of "Put"`)
+    })))
+
   itVirtual("as a payload: the error has the message, the field and the expected type, on any node", () => {
     const test = Effect.gen(function* () {
       const { a, here, there } = yield* office

@@ -108,7 +108,7 @@ describe("a process that has moved without its state, and whose init runs only a
     const logged = warnings()
     await cluster.leave("a")
     await cluster.leave("b")
-    expect(logged.filter((line) => line.includes("could not move"))).toEqual([])
+    expect(logged.filter((line) => line.includes("doesn't fit its schema"))).toEqual([])
   })
 
   it("gets no call of its stop hook during a retry of init", async () => {
