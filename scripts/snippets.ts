@@ -74,13 +74,23 @@ const filesIn = (folder: string, ending: string): Array<string> =>
       .map((path) => `${folder}/${path.replaceAll("\\", "/")}`).filter((path) => path.endsWith(ending)).sort()
     : []
 
+/** The store that the guide to backends names as its example, and imports in its test. */
+const exampleStore = (): Snippet => ({
+  where: "docs/custom-backend.md:1",
+  file: "docs/custom-backend/sqlite.ts",
+  code: readFileSync(join(root, "test/engine/membership/strict/sqlite.ts"), "utf8"),
+  runs: true,
+  prints: undefined
+})
+
 /** The blocks of README.md, of all pages except generated ones, and of the docstrings. */
 export const findSnippets = (): Array<Snippet> => {
   const pages = pagesIn("docs")
   const sources = ["mod.ts", ...filesIn("src", ".ts"), ...filesIn("adapters", ".ts")]
   return [
     ...["README.md", ...pages].flatMap((path) => snippetsOf(path, readFileSync(join(root, path), "utf8"))),
-    ...sources.flatMap((path) => docstringsOf(path, readFileSync(join(root, path), "utf8")))
+    ...sources.flatMap((path) => docstringsOf(path, readFileSync(join(root, path), "utf8"))),
+    exampleStore()
   ]
 }
 

@@ -9,8 +9,6 @@ import * as Discovery from "../../src/Discovery.ts"
 import { LocalMessages } from "../../src/messaging/calls/localMessageChecks.ts"
 import * as NameStore from "../../src/NameStore.ts"
 import * as Node from "../../src/Node.ts"
-import { IsInMemoryCluster } from "../../src/node/coreParts.ts"
-import { IsAnnounced } from "../../src/services/lifecycleLog.ts"
 import { IsOnlyNode } from "../../src/services/unmetOptions.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
@@ -20,6 +18,7 @@ import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import * as Gossip from "../gossip/mod.ts"
+import { layerInMemory } from "./inMemory.ts"
 
 /** The options of `Memory.layerNode`. */
 export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
@@ -82,8 +81,7 @@ export const layerNode = (
     Layer.provide([VirtualNetwork.layerTransport, Discovery.layer(seeds), NameStoreLayer]),
     Layer.provide([
       Layer.succeed(LocalMessages)(options.localMessages ?? "checked"),
-      Layer.succeed(IsAnnounced)(false),
-      Layer.succeed(IsInMemoryCluster)(true)
+      layerInMemory()
     ]),
     Layer.provideMerge(Node.layer(pickKnownOptions(Known.node, options)))
   )

@@ -1,5 +1,5 @@
 /** One run of a node in a test cluster, from its start until it is killed or has stopped. */
-import { Cause, Context, Effect, Exit, type Fiber } from "effect"
+import { Cause, Context, Effect, Exit, Fiber } from "effect"
 import { projectionsByClient } from "../../src/model/hosted/projections.ts"
 import { Registry } from "../../src/Registry.ts"
 import type { NodeRun } from "../../src/testing/simulation/World.ts"
@@ -16,6 +16,9 @@ export class NodeUnderTest<Services> {
   readonly #test: TestRun
   /** For each effect of the test that runs on this node, the function that makes the test's side of it fail. */
   readonly #aborts = new Set<() => void>()
+  /** The fibers of those effects. They outlive a kill, and are interrupted only when the test has ended. */
+  readonly #fibers = new Set<Fiber.Fiber<unknown, unknown>>()
+  #hasTestEnded = false
 
   constructor(test: TestRun, run: NodeRun<Services>, id: string) {
     this.name = run.id
@@ -65,14 +68,26 @@ export class NodeUnderTest<Services> {
         this.#aborts.add(abort)
         if (machine.isDead) abort()
         machine.soon(() => {
-          fiber = Effect.runForkWith(Context.merge(machine.context, services!))(effect)
-          fiber.addObserver(finish)
+          if (this.#hasTestEnded) return
+          const started = fiber = Effect.runForkWith(Context.merge(machine.context, services!))(effect)
+          this.#fibers.add(started)
+          started.addObserver((exit) => {
+            this.#fibers.delete(started)
+            finish(exit)
+          })
         })
         return Effect.sync(() => {
           this.#aborts.delete(abort)
           machine.soon(() => fiber?.interruptUnsafe())
         })
       }))
+  }
+
+  /** Cancels the effects of the test that have yet to begin. The result interrupts the others, and waits for them. */
+  cancelEffects(): Effect.Effect<void> {
+    this.#hasTestEnded = true
+    this.#aborts.clear()
+    return Fiber.interruptAll([...this.#fibers])
   }
 
   /** Fails the effects of the test that were running on the node, whose machine has died. */

@@ -8,6 +8,20 @@
 import type { Scheduler } from "effect"
 import process from "node:process"
 
+const ADVICE = "Use Effect.sleep instead of setTimeout, and replace services that do I/O with layers in memory."
+
+/** Matches an error of Sworm with the reason `Timeout`, a start that has timed out, and the error of `Effect.timeout`. */
+const TIMEOUT = /\(Timeout\)|took longer than \d+ ms|\bTimeoutError\b/
+
+/**
+ * Returns a hint if the report of a failed test mentions a timeout. I/O that outlasts the test resumes no fiber, so
+ * `RealIoWatch` can't notice it.
+ */
+export const hintForTimeout = (report: ReadonlyArray<string>): string | undefined =>
+  report.some((line) => TIMEOUT.test(line))
+    ? `If the code that timed out was waiting for real I/O or a real timer, virtual time has run ahead of it. ${ADVICE}`
+    : undefined
+
 export class RealIoWatch {
   #isInStep = true
   #isEndScheduled = false
@@ -38,7 +52,6 @@ export class RealIoWatch {
   get message(): string | undefined {
     return this.#culprit &&
       `Code of ${this.#culprit} has waited for real I/O or a real timer. Virtual time doesn't wait for those, so calls ` +
-        "may time out, and the seed may not repeat the test. Use Effect.sleep instead of setTimeout, and replace " +
-        "services that do I/O with layers in memory."
+        `may time out, and the seed may not repeat the test. ${ADVICE}`
   }
 }

@@ -1,25 +1,31 @@
 /** Implements the `Cluster` of a test on a `World`. */
 import { Cause, Context, Duration, Effect, Layer, Logger, Option, Scheduler, Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
+import { makeMemory } from "../../src/NameStore.ts"
 import type { ProcessRef } from "../../src/SwormError.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { NodeStores } from "../../src/testing/simulation/Stores.ts"
 import { World } from "../../src/testing/simulation/World.ts"
 import { EtcdMemory } from "../etcd/mod.ts"
-import { layerOfNode, timeoutsOf } from "./backends.ts"
+import { layerOfNode, type NodeStart, timeoutsOf } from "./backends.ts"
 import { bind } from "./boundClient.ts"
 import { NodeUnderTest } from "./nodeUnderTest.ts"
-import { summaryOf, TestRun, textOf } from "./testRun.ts"
-import type { BackendName, Cluster, Program, TestNodeOptions, TestNodeServices, TestNodeSettings } from "./types.ts"
+import { ClusterRelease } from "./release.ts"
+import { printWarning, summaryOf, TestRun, textOf } from "./testRun.ts"
+import type { Cluster, Program, TestNodeOptions, TestNodeServices, TestNodeSettings } from "./types.ts"
 
 const DATABASE = "database"
 /** The name of the node that exists only during a deploy. */
 const SPARE = "spare"
 const ETCD_LATENCY = { slow: "3 millis" } as const
+const NODE_OF_ADVICE =
+  "nodeOf neither starts nor wakes a process, so check its name, and call it first if it may sleep."
+/** Matches the warning with which a node reports that a finalizer of a process has failed. */
+const FINALIZER_WARNING = /^A finalizer of "/
 
 /** The options of a test cluster, with their defaults applied. */
 export interface ClusterPlan {
-  readonly backend: BackendName
+  readonly backend: NodeStart["backend"]
   readonly nodes: ReadonlyArray<string>
   readonly hasDatabase: boolean
   readonly settings: TestNodeSettings
@@ -37,6 +43,12 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   /** The latest run of each node that was ever started. */
   readonly #nodes = new Map<string, NodeUnderTest<Services | TestNodeServices>>()
   readonly #startOptions = new Map<string, TestNodeOptions>()
+  /** Every run of every node, including the runs that a restart has replaced. */
+  readonly #allRuns: Array<NodeUnderTest<Services | TestNodeServices>> = []
+  readonly #memoryNames = makeMemory()
+  /** The kinds of messages for which a value that is too large has been reported. */
+  readonly #tooLargeKinds = new Set<string>()
+  readonly #release = new ClusterRelease()
   #program: Program<never>
 
   constructor(program: Program<Services>, plan: ClusterPlan) {
@@ -54,15 +66,16 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     this.#etcd = Effect.runSync(Effect.provideContext(etcd, this.#test.machine.context))
   }
 
-  /** Forms the cluster, runs the test, and kills the nodes. */
-  async runTest<A>(test: Effect.Effect<A, unknown, Scope.Scope>): Promise<A> {
+  /** Forms the cluster, runs the test until it ends or `signal` aborts it, and releases the resources of the nodes. */
+  async runTest<A>(test: Effect.Effect<A, unknown, Scope.Scope>, signal?: AbortSignal): Promise<A> {
     const { backend, nodes, seed } = this.#plan
     const form = Effect.andThen(this.#start(nodes, {}), this.#awaitOneCluster)
-    const describe = (): string => `Backend "${backend}", seed ${seed}. Running: ${this.nodes.join(", ") || "no node"}`
+    const label = typeof backend === "string" ? `Backend "${backend}"` : "Custom backend"
+    const describe = (): string => `${label}, seed ${seed}. Running: ${this.nodes.join(", ") || "no node"}`
     try {
-      return await this.#test.run(Effect.andThen(form, Effect.scoped(test)), describe)
+      return await this.#test.run(Effect.andThen(form, Effect.scoped(test)), describe, signal)
     } finally {
-      for (const machine of this.world.timeline.machines) machine.die()
+      await this.#release.run(this.world, this.#allRuns)
     }
   }
 
@@ -75,21 +88,36 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       peers: () => this.#livingNames.filter((other) => other !== name),
       settings: { ...this.#plan.settings, ...settings },
       stores,
-      etcd: this.#etcd
+      etcd: this.#etcd,
+      isOnlyNode: this.#plan.nodes.length === 1,
+      memoryNames: this.#plan.hasDatabase ? undefined : this.#memoryNames,
+      // A program that is tested on a single node may rely on values that can't be sent, so it only gets warnings.
+      sendableChecks: this.#plan.nodes.length > 1
+        ? { onTooLarge: (...report) => this.#warnOfSize(...report) }
+        : undefined
     })
     const layer = Layer.suspend(() => typeof program === "function" ? program(name) : program)
     return (layer as Layer.Layer<Services, unknown, TestNodeServices>).pipe(
+      Layer.provide(this.#release.layerForProgram(machine)),
       Layer.provideMerge(Layer.tap(node, (services) => Effect.sync(() => this.#nodes.get(name)!.backend = services))),
+      Layer.provide(this.#release.layerForEngine(machine)),
       Layer.provideMerge(Logger.layer([this.#loggerOf(name)])),
       Layer.provideMerge(Layer.succeed(Scheduler.Scheduler)(this.#test.schedulerOf(`node "${name}"`, machine))),
       Layer.tapCause((cause) => Effect.sync(() => this.#nodes.get(name)!.startFailure = cause))
     )
   }
 
+  /** Prints one warning for each kind of message, outside `warnings`, which tests may assert to be empty. */
+  #warnOfSize(kind: string, text: string): void {
+    if (!this.#tooLargeKinds.has(kind)) printWarning(`${text}.`)
+    this.#tooLargeKinds.add(kind)
+  }
+
   #loggerOf(name: string): Logger.Logger<unknown, void> {
     return Logger.make(({ cause, logLevel, message }) => {
       const text = (Array.isArray(message) ? message : [message]).map(textOf).join(" ")
       const line = `${name}: ${text}${cause.reasons.length === 0 ? "" : ` (${summaryOf(cause)})`}`
+      if (this.#release.hasBegun) return FINALIZER_WARNING.test(text) ? printWarning(line) : undefined
       if (logLevel === "Warn" || logLevel === "Error" || logLevel === "Fatal") this.warnings.push(line)
       this.logs.push(line)
       this.#test.note(line)
@@ -169,7 +197,8 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       node?.client(sworm)
     })
     const label = `a node that runs ${JSON.stringify(name)} of ${sworm.key}`
-    return Effect.andThen(requireSworm, this.#test.until(label, () => this.#runningNodes.find(isOnNode)?.name))
+    const found = this.#test.until(label, () => this.#runningNodes.find(isOnNode)?.name, NODE_OF_ADVICE)
+    return Effect.andThen(requireSworm, found)
   }
 
   // ---- nodes
@@ -182,6 +211,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
         this.#startOptions.set(name, options)
         const node = new NodeUnderTest(this.#test, this.world.start(name, []), options.id ?? name)
         this.#nodes.set(name, node)
+        this.#allRuns.push(node)
         return node
       })
       for (const node of nodes) {

@@ -6,7 +6,7 @@ import { Cause, Context, Effect, Exit, type Fiber, Formatter, Logger, Scheduler 
 import { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { Timeline } from "../../src/testing/simulation/Timeline.ts"
 import type { Trace } from "../../src/testing/simulation/Trace.ts"
-import { RealIoWatch } from "./realIo.ts"
+import { hintForTimeout, RealIoWatch } from "./realIo.ts"
 
 const POLL_MS = 10
 const MAX_PAUSE_MS = 500
@@ -20,15 +20,22 @@ const MAX_STEPS_PER_INSTANT = 100_000
 const EARLY_REPORT_MS = 3000
 /** The virtual time that the finalizers of a stuck test get. */
 const CLEANUP_MS = 1000
+const STUCK_ADVICE =
+  "Use advance to let more time pass, or raise the option timeLimit. Virtual time doesn't wait for real I/O."
 
 /** Something that the test waits for. */
 interface PendingWait {
   label: string
+  /** What to do if the test is stuck in this wait. */
+  advice?: string | undefined
   readonly sinceMs: number
   readonly sinceRealMs: number
 }
 
 const secondsOf = (millis: number): string => `${(millis / 1000).toFixed(2)} s`
+
+/** Prints a problem that must not fail the test. */
+export const printWarning = (text: string): void => console.warn(`TestCluster: ${text}`)
 
 /** Describes a logged value or an error. An error without a message is described by its fields. */
 export const textOf = (value: unknown): string => {
@@ -88,11 +95,14 @@ export class TestRun {
     return this.#realIo.watch(subject, Context.get(context, Scheduler.Scheduler))
   }
 
-  /** Runs the test. If the test fails or is stuck, the error begins with the reason, followed by `describeCluster()`. */
-  async run<A>(test: Effect.Effect<A, unknown>, describeCluster: () => string): Promise<A> {
+  /**
+   * Runs the test. If the test fails, is stuck or is aborted by `signal`, the error begins with the reason, followed by
+   * `describeCluster()`.
+   */
+  async run<A>(test: Effect.Effect<A, unknown>, describeCluster: () => string, signal?: AbortSignal): Promise<A> {
     this.#reportEarly = () => {
       this.#reportEarly = undefined
-      console.warn(["TestCluster: the test is slow or stuck.", describeCluster(), ...this.#report()].join("\n"))
+      printWarning(["the test is slow or stuck.", describeCluster(), ...this.#report()].join("\n"))
     }
     // Unlike the nodes, the test logs to the console.
     const context = this.machine.context.pipe(
@@ -100,15 +110,17 @@ export class TestRun {
       Context.add(Scheduler.Scheduler, this.schedulerOf("the test", this.machine))
     )
     const fiber = Effect.runForkWith(context)(Effect.andThen(Effect.yieldNow, test))
-    const exit = await this.#runUntilDeadline(fiber).catch((error: unknown) => Exit.die(error))
+    const exit = await this.#runUntilDeadline(fiber, signal).catch((error: unknown) => Exit.die(error))
     const realIo = this.#realIo.message
     if (Exit.isSuccess(exit)) {
-      if (realIo !== undefined) console.warn(`TestCluster: ${realIo}`)
+      if (realIo !== undefined) printWarning(realIo)
       return exit.value
     }
     const cause = Cause.squash(exit.cause)
     const reason = textOf(cause).replace(/^Error: /, "").trimEnd()
-    const lines = [reason, ...realIo === undefined ? [] : [realIo], describeCluster(), ...this.#report()]
+    const report = this.#report()
+    const hint = realIo ?? hintForTimeout([reason, ...report])
+    const lines = [reason, ...hint === undefined ? [] : [hint], describeCluster(), ...report]
     await this.#interrupt(fiber)
     throw new Error(lines.join("\n"), { cause })
   }
@@ -122,14 +134,15 @@ export class TestRun {
     await this.#timeline.pass(this.#timeline.nowMs + CLEANUP_MS, () => fiber.pollUnsafe() !== undefined).catch(() => {})
   }
 
-  async #runUntilDeadline<A>(fiber: Fiber.Fiber<A, unknown>): Promise<Exit.Exit<A, unknown>> {
-    const hasEnded = (): boolean => fiber.pollUnsafe() !== undefined
+  async #runUntilDeadline<A>(fiber: Fiber.Fiber<A, unknown>, signal?: AbortSignal): Promise<Exit.Exit<A, unknown>> {
+    const hasEnded = (): boolean => fiber.pollUnsafe() !== undefined || signal?.aborted === true
     this.renewDeadline()
     while (!hasEnded() && this.#timeline.nowMs < this.#deadlineMs) await this.#timeline.pass(this.#deadlineMs, hasEnded)
+    const advice = [...this.#waits].find((wait) => wait.advice !== undefined)?.advice ?? STUCK_ADVICE
     return fiber.pollUnsafe() ?? Exit.die(
       new Error(
         `The test is stuck: it has not ended or changed the cluster for ${this.#limitMs / 1000} virtual seconds. ` +
-          "Use advance to let more time pass, or raise the option timeLimit. Virtual time doesn't wait for real I/O."
+          advice
       )
     )
   }
@@ -162,13 +175,16 @@ export class TestRun {
     })
   }
 
-  /** Waits until `find` returns something. */
-  until<A>(label: string, find: () => A | undefined | false): Effect.Effect<A> {
+  /** Waits until `find` returns something. `advice` says what to do if that never happens. */
+  until<A>(label: string, find: () => A | undefined | false, advice?: string): Effect.Effect<A> {
     const poll: Effect.Effect<A> = Effect.suspend(() => {
       const found = find()
       return found === undefined || found === false ? Effect.delay(poll, POLL_MS) : Effect.succeed(found)
     })
-    return this.waitingFor(label, () => poll)
+    return this.waitingFor(label, (wait) => {
+      wait.advice = advice
+      return poll
+    })
   }
 
   eventually<A, E, R>(effect: Effect.Effect<A, E, R>, isDone: (result: A) => boolean): Effect.Effect<A, never, R> {

@@ -39,7 +39,7 @@ const sources: Readonly<Record<string, string>> = {
   node: "src/Node.ts#NodeOptions",
   network: "src/VirtualNetwork.ts#NetworkOptions",
   world: "src/testing/simulation/World.ts#WorldOptions",
-  testCluster: "adapters/testing/types.ts#TestClusterOptions",
+  testCluster: "adapters/testing/types.ts#TestRunOptions",
   backend: BACKENDS,
   memory: `adapters/memory/mod.ts#MemoryOptions ${BACKENDS}`,
   postgres: `adapters/postgres/Options.ts#PostgresBackendOptions ${BACKENDS}`,

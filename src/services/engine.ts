@@ -51,6 +51,7 @@ import { surviveBrokenPipes } from "../util/brokenPipes.ts"
 import { warn } from "../util/log.ts"
 import { watchMistakes } from "../util/options/setupMistakes.ts"
 import { isInRealTime } from "../util/pacing/scheduler.ts"
+import { Abandonments, abandonProcesses } from "./abandonment.ts"
 import { MetricsRecorder } from "./inspection/metricsRecorder.ts"
 import { makeProcessReportCollector, type ProcessReportCollector } from "./inspection/processReports.ts"
 import { checkInternals } from "./internalsProbes.ts"
@@ -78,6 +79,8 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   yield* Effect.addFinalizer((exit) =>
     engine.core.shuttingDown(Effect.ensuring(engine.leave, Scope.close(partsScope, exit)))
   )
+  const abandonments = yield* Abandonments
+  abandonments?.push(abandonProcesses(engine.core))
   if (!engine.core.parts.isVisitor) yield* Effect.forkScoped(engine.recorder.run)
   return engine
 })

@@ -38,6 +38,7 @@ import type { Locator } from "./locator.ts"
 import { CallReceiver } from "./receiver.ts"
 import { RecentCasts } from "./recentCasts.ts"
 import type { RoutingParts } from "./routingParts.ts"
+import { SendableChecks } from "./sendableChecks.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -291,7 +292,10 @@ export const make = Effect.fnUntraced(function* (
         )
   })
   const isHere = (sworm: string, name: string): boolean => processes.getProcessOrAdopted(sworm, name) !== undefined
-  const checks = { isHere, warn, resolve: (sworm: string, name: string) => directory.find(sworm, name)?.name }
+  const sendableChecks = yield* SendableChecks
+  const sendable = sendableChecks && { ...sendableChecks, maxFrameBytes: parts.transport.maxFrameBytes }
+  const resolve = (sworm: string, name: string): string | undefined => directory.find(sworm, name)?.name
+  const checks = { isHere, resolve, sendable, warn }
   const localMessages = yield* LocalMessages
   const observing = makeCallObservation()
   const { call, cast } = withLocalMessageChecks(

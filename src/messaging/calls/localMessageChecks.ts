@@ -14,6 +14,7 @@ import { describe } from "../../util/describe.ts"
 import { catchAsFailure, errorOf } from "../../util/effect/exits.ts"
 import { asRepeatable } from "./repeatableErrors.ts"
 import { decodeResponse, describeUndeclaredError, encodeExit, encodingError } from "./responses.ts"
+import { type Report, type SendableChecks, withSendableChecks } from "./sendableChecks.ts"
 
 /**
  * How messages are passed within a node.
@@ -38,7 +39,9 @@ interface CheckFunctions {
   readonly resolve: (sworm: string, name: string) => string | undefined
   /** Whether this node runs a process. */
   readonly isHere: (sworm: string, name: string) => boolean
-  readonly warn: (kind: string, text: string) => void
+  readonly warn: Report
+  /** The value of `SendableChecks`, and the size limit of the transport. Only the mode `"checked"` uses them. */
+  readonly sendable: (SendableChecks & { readonly maxFrameBytes: number }) | undefined
 }
 
 /** Wraps `direct`, which passes messages by reference, with the checks of the given mode. */
@@ -46,8 +49,14 @@ export const withLocalMessageChecks = (
   mode: LocalMessages,
   direct: MessageDispatch,
   checks: CheckFunctions
-): MessageDispatch =>
-  mode === "direct" ? direct : mode === "encoded" ? withEncoding(direct, checks) : withChecks(direct, checks)
+): MessageDispatch => {
+  if (mode !== "checked") return mode === "direct" ? direct : withEncoding(direct, checks)
+  const { sendable, warn } = checks
+  const checked = withChecks(direct, checks)
+  return sendable === undefined
+    ? checked
+    : { ...checked, call: withSendableChecks(checked.call, { ...sendable, warn }) }
+}
 
 /** Returns the value as it would arrive on another node. */
 const roundTrip = (codec: PlainCodec, value: unknown): Exit.Exit<unknown, unknown> => {
@@ -130,12 +139,13 @@ const roundTripElements = (
 
 // ---- checked
 
-const withChecks = (direct: MessageDispatch, { isHere, warn }: CheckFunctions): MessageDispatch => {
+const withChecks = (direct: MessageDispatch, { isHere, sendable, warn }: CheckFunctions): MessageDispatch => {
   const check = (message: Message, part: string, codec: PlainCodec, value: unknown): void => {
     if (!message.unchecked) return
     const exit = catchAsFailure(() => roundTrip(codec, value))
     const changed = exit._tag === "Success" ? describeDifference(value, exit.value, codec.schema) : undefined
-    if (exit._tag === "Success" && changed === undefined) return
+    // With `sendable`, a rejected value fails its call, and so needs no warning.
+    if (changed === undefined && (exit._tag === "Success" || sendable !== undefined)) return
     message.unchecked = 0
     const problem = changed === undefined ? `refused: ${describe(exit)}` : `changed: in its ${part}, ${changed}`
     const text = `On its way to another node "${labelOf(message)}" of "${message.type}" would be ${problem}`

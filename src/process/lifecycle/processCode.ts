@@ -367,6 +367,11 @@ export class ProcessCode {
     return this.#stopHook !== undefined || this.#resources?.isEmpty === false
   }
 
+  /** Keeps the `stop` hook of this instance from running. */
+  skipStopHook(): void {
+    this.#isSelfIncomplete = true
+  }
+
   get #stopHook(): ErasedImplementation["stop"] {
     const { options, type } = this.#process
     return options.shutdownTimeoutMs === 0 || this.#isSelfIncomplete ? undefined : type.implementation?.stop

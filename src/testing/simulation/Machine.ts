@@ -32,6 +32,8 @@ export class Machine {
   readonly #timeline: MachineTimeline
   readonly #random: () => number
   #tasks: Array<Task> = []
+  /** The tasks that have not run because the machine is dead. */
+  #lostTasks: Array<Task> = []
   #suspendedSinceMs: number | undefined
   #suspendedMs = 0
   /** The simulation time until which this machine's processor is busy. */
@@ -105,7 +107,16 @@ export class Machine {
   /** Kills all code on the machine, like SIGKILL. */
   die(): void {
     this.#isDead = true
+    this.#lostTasks = this.#lostTasks.concat(this.#tasks)
     this.#tasks = []
+  }
+
+  /** Lets a dead machine run `firstTask` and then its lost tasks, so that a test can release its resources. @internal */
+  revive(firstTask: Task): void {
+    this.hold(false)
+    this.#busyUntilMs = 0
+    this.#isDead = false
+    this.#tasks = [firstTask, ...this.#lostTasks.splice(0)]
   }
 
   /** Sets the wall clock forward or back. */
@@ -130,12 +141,16 @@ export class Machine {
   turn(): void {
     const tasks = this.#tasks
     this.#tasks = []
-    for (const task of tasks) if (!this.#isDead) task()
+    for (const task of tasks) {
+      if (this.#isDead) this.#lostTasks.push(task)
+      else task()
+    }
   }
 
   /** Schedules a task for the next turn. */
   soon(task: Task): void {
-    if (!this.#isDead) this.#tasks.push(task)
+    if (this.#isDead) this.#lostTasks.push(task)
+    else this.#tasks.push(task)
   }
 
   /** Schedules a task after this many ms of the machine's own time. */

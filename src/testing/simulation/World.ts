@@ -2,7 +2,7 @@
  * Simulates a cluster in one program, with machines and a network that one seed controls. A seed produces the same
  * history in each run and on every runtime.
  */
-import { Cause, Context, Effect, Exit, Layer, Scope } from "effect"
+import { Cause, Context, Effect, Exit, type Fiber, Layer, Scope } from "effect"
 import { ComparesSettings } from "../../process/definition/settings.ts"
 import { mix32 } from "../../protocol/rules/hash.ts"
 import { seededRandom } from "../../protocol/rules/random.ts"
@@ -57,6 +57,8 @@ export interface NodeRun<A> {
   readonly id: string
   readonly machine: Machine
   readonly scope: Scope.Closeable
+  /** The fiber that builds the node's layer. @internal */
+  starting?: Fiber.Fiber<void>
   /** The services of the node's layer, once the layer is built. */
   services: Context.Context<A> | undefined
   /** The node's graceful shutdown, once it has been requested. */
@@ -129,7 +131,7 @@ export class World<A, E = never> {
       onFailure: (cause) => Effect.sync(() => void machine.warnings.push(`did not start: ${Cause.pretty(cause)}`)),
       onSuccess: (services) => Effect.sync(() => void (run.services = services))
     })
-    machine.soon(() => void Effect.runForkWith(machine.context)(build))
+    machine.soon(() => void (run.starting = Effect.runForkWith(machine.context)(build)))
     return run
   }
 

@@ -35,6 +35,12 @@ describe("the report of TestCluster", { timeout: TIMEOUT_MS }, () => {
     expect(report).toContain("last attempt failed with not yet")
   })
 
+  it("advises a call, and not more time, if nodeOf waits for a process that doesn't run", async () => {
+    const report = await reportOf((cluster) => cluster.nodeOf(Counters, "one"), { nodes: ["a"] })
+    expect(report).toContain("nodeOf neither starts nor wakes a process")
+    expect(report).not.toContain("advance")
+  })
+
   it("has the last result of a condition that never holds", async () => {
     const options = { nodes: ["a"], timeLimit: "5 seconds" } as const
     expect(await reportOf((cluster) => cluster.eventually(Effect.succeed(false)), options)).toContain(
@@ -99,6 +105,17 @@ describe("the report of TestCluster", { timeout: TIMEOUT_MS }, () => {
     const report = await reportOf(add, { nodes: ["a"] }, withHandler(waitsInRealTime))
     expect(report + warn.mock.calls.join()).toContain('Code of node "a" has waited for real I/O or a real timer')
     warn.mockRestore()
+  })
+
+  it("suspects real I/O that outlasts a timeout, in a handler and in init", async () => {
+    const request = Effect.promise(() => new Promise<number>(() => {}))
+    const hint = /^Error: .*\nIf the code that timed out was waiting for real I\/O/
+    expect(await reportOf(add, { nodes: ["a"] }, withHandler(() => request))).toMatch(hint)
+    const slowInit = Counters.toLayer(Counter, { init: () => request, handlers: { Add: () => request } })
+    const register: Test = (cluster) => cluster.client(Counters).register("one", Counter, {})
+    for (const test of [add, register]) {
+      expect(await reportOf(test, { nodes: ["a"] }, Layer.provide(Counters.layer, slowInit))).toMatch(hint)
+    }
   })
 
   it("suspects no real I/O behind a promise that resolves by itself", async () => {

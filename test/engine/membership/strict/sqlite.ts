@@ -1,6 +1,6 @@
 /** A store in one SQLite file, for nodes on one machine: written from docs/custom-backend.md alone. */
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite"
-import { Effect, Option, Stream } from "effect"
+import { Clock, Effect, Option, Stream } from "effect"
 import type { Compare, Keys, KeyValue, SharedStore, Step, StepResult, StoreError } from "@sworm/sworm/backend"
 
 /** No flush per change: a power failure of the machine ends all of its nodes, too. */
@@ -61,23 +61,27 @@ export const openStore = (file: string): { readonly store: SharedStore; readonly
     run("DELETE FROM leases WHERE id = ?", lease)
   }
 
-  /** Runs a change as one transaction, after removing expired leases. */
-  const change = <A>(act: () => A): Effect.Effect<A, StoreError> =>
-    Effect.try({
-      try: () => {
-        db.exec("BEGIN IMMEDIATE")
-        try {
-          for (const { id } of asked("SELECT id FROM leases WHERE until < ?").all(Date.now())) end(String(id))
-          const answer = act()
-          db.exec("COMMIT")
-          return answer
-        } catch (error) {
-          db.exec("ROLLBACK")
-          throw error
-        }
-      },
-      catch: (error) => ({ reason: error === NO_LEASE ? NO_LEASE : "Unexpected", message: `SQLite: ${String(error)}` })
-    })
+  /** Runs a change as one transaction, after removing expired leases. Effect's clock lets leases follow a test's time. */
+  const change = <A>(act: (nowMs: number) => A): Effect.Effect<A, StoreError> =>
+    Effect.flatMap(Clock.currentTimeMillis, (nowMs) =>
+      Effect.try({
+        try: () => {
+          db.exec("BEGIN IMMEDIATE")
+          try {
+            for (const { id } of asked("SELECT id FROM leases WHERE until < ?").all(nowMs)) end(String(id))
+            const answer = act(nowMs)
+            db.exec("COMMIT")
+            return answer
+          } catch (error) {
+            db.exec("ROLLBACK")
+            throw error
+          }
+        },
+        catch: (error) => ({
+          reason: error === NO_LEASE ? NO_LEASE : "Unexpected",
+          message: `SQLite: ${String(error)}`
+        })
+      }))
 
   const isTrue = (compare: Compare): boolean => {
     const row = find("key = ?", compare.key)[0]
@@ -86,10 +90,10 @@ export const openStore = (file: string): { readonly store: SharedStore; readonly
     const changed = row?.revision ?? 0
     return compare.is === "<" ? changed < compare.modRevision : changed === compare.modRevision
   }
-  const renew = (id: string): number => {
+  const renew = (id: string, nowMs: number): number => {
     const lease = asked("SELECT ttl FROM leases WHERE id = ?").get(id) as { readonly ttl: number } | undefined
     if (lease === undefined) throw NO_LEASE
-    run("UPDATE leases SET until = ? WHERE id = ?", Date.now() + lease.ttl * 1000, id)
+    run("UPDATE leases SET until = ? WHERE id = ?", nowMs + lease.ttl * 1000, id)
     return lease.ttl
   }
   const step = (at: number, one: Step): StepResult => {
@@ -118,10 +122,10 @@ export const openStore = (file: string): { readonly store: SharedStore; readonly
     name: "SQLite",
     grant: (ttlSeconds) =>
       Effect.map(
-        change(() => run("INSERT INTO leases VALUES (NULL, ?, ?)", ttlSeconds, Date.now() + ttlSeconds * 1000)),
+        change((nowMs) => run("INSERT INTO leases VALUES (NULL, ?, ?)", ttlSeconds, nowMs + ttlSeconds * 1000)),
         (id) => ({ id: String(id), ttlSeconds })
       ),
-    keepAlive: (id) => Effect.map(change(() => renew(id)), (ttlSeconds) => ({ id, ttlSeconds })),
+    keepAlive: (id) => Effect.map(change((nowMs) => renew(id, nowMs)), (ttlSeconds) => ({ id, ttlSeconds })),
     revoke: (lease) => change(() => end(lease)),
     txn: ({ otherwise = [], then, when = [] }) =>
       change(() => {
