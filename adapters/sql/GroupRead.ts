@@ -4,6 +4,7 @@
  */
 import { Cause, Effect, Exit } from "effect"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
+import * as Fiberless from "../../src/util/effect/fiberless.ts"
 import { BatchSize, TIMEOUT_DIVISOR } from "./BatchSize.ts"
 import { isRowError, isTimedOut } from "./errors.ts"
 
@@ -14,11 +15,9 @@ export const OMITTED: unique symbol = Symbol("left out")
 
 export type BatchResults<Out> = Effect.Effect<ReadonlyArray<Out | typeof OMITTED>, SnapshotStoreError>
 
-type ResumeRead<Out> = (result: Exit.Exit<Out, SnapshotStoreError>) => void
-
 interface WaitingRead<In, Out> {
   readonly row: In
-  readonly resume: ResumeRead<Out>
+  readonly requester: Fiberless.Requester<Out, SnapshotStoreError>
   isRepeated?: boolean
   isCancelled?: boolean
 }
@@ -48,19 +47,22 @@ export class GroupRead<In, Out> {
   }
 
   get(row: In): Effect.Effect<Out, SnapshotStoreError> {
-    return Effect.callback<Out, SnapshotStoreError>((resume) => {
-      const pendingRead: WaitingRead<In, Out> = { row, resume }
-      this.#queuedReads.push(pendingRead)
-      if (!this.#isReading) {
-        this.#isReading = true
-        // The microtask lets other reads that begin in this turn of the event loop join the batch.
-        queueMicrotask(() => this.#readNextBatch())
-      }
-      return Effect.sync(() => {
-        pendingRead.isCancelled = true
-        this.#queuedReads = this.#queuedReads.filter((other) => other !== pendingRead)
-      })
-    })
+    return Fiberless.request(this, this.#enqueue, row)
+  }
+
+  #enqueue(requester: Fiberless.Requester<Out, SnapshotStoreError>, row: In): Fiberless.Interruptible {
+    const pendingRead: WaitingRead<In, Out> = { row, requester }
+    this.#queuedReads.push(pendingRead)
+    if (!this.#isReading) {
+      this.#isReading = true
+      // The microtask lets other reads that begin in this turn of the event loop join the batch.
+      queueMicrotask(() => this.#readNextBatch())
+    }
+    const cancel = (): void => {
+      pendingRead.isCancelled = true
+      this.#queuedReads = this.#queuedReads.filter((other) => other !== pendingRead)
+    }
+    return { interrupt: () => Effect.sync(cancel) }
   }
 
   #readNextBatch(): void {
@@ -102,8 +104,8 @@ export class GroupRead<In, Out> {
       }
       const omittedReads: Array<WaitingRead<In, Out>> = []
       for (const [at, pendingRead] of batch.entries()) {
-        if (exit._tag === "Failure") pendingRead.resume(Exit.failCause(exit.cause))
-        else if (exit.value[at] !== OMITTED) pendingRead.resume(Exit.succeed(exit.value[at] as Out))
+        if (exit._tag === "Failure") pendingRead.requester.answer(Exit.failCause(exit.cause))
+        else if (exit.value[at] !== OMITTED) pendingRead.requester.answer(Exit.succeed(exit.value[at] as Out))
         else if (pendingRead.isCancelled !== true) omittedReads.push(pendingRead)
       }
       return omittedReads.length === 0 ? Effect.void : this.#readBatch(omittedReads)

@@ -96,6 +96,8 @@ export interface CoreParts {
   readonly waitedForCallsMs: (() => number) | undefined
   /** Runs an effect that logs. Unlike `fork`, it still works after the node has closed, since user code can outlive its node. */
   readonly forkLog: (effect: Effect.Effect<void>) => void
+  /** The services with which the node runs its own effects. */
+  readonly context: Context.Context<never>
   /** Runs an effect in the background, in the backend's scope. */
   readonly fork: (effect: Effect.Effect<unknown>) => void
 }

@@ -106,6 +106,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   rows?.requests.use.setBackendNameInMark(yield* OwnBackend, checksOtherBackends && (yield* HeartbeatAtStart))
   const rowEraser = rows && new RowEraser(core, rows, durable)
   const lastWrites = [
+    durable.nameLookups.close,
     durable.durable.close,
     rowEraser?.finish,
     rows?.requests.adaptiveTimeout.keepTimeoutsRunning,

@@ -29,7 +29,7 @@ export interface SupervisionParts {
 
 export const makeSupervision = Effect.fnUntraced(function* (
   core: Core,
-  { durable, sleepScheduler, waker }: Pick<DurableParts, "durable" | "sleepScheduler" | "waker">,
+  { durable, sleepScheduler, startWoken, waker }: DurableParts,
   snapshots: SnapshotParts,
   { changes, deletionSequence, deletions, leases, registerClient }: RegistrationParts
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
@@ -39,7 +39,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
   const resolver = new ConflictResolver(core, merger, sharing)
   const reconciler = new Reconciler({ ...snapshots, core, resolver, leases, deletionSequence, durable })
   const { takeovers } = reconciler
-  waker.starter.connect((sworm, name) => takeovers.startWoken(sworm, name))
+  startWoken.connect((sworm, name) => takeovers.startWoken(sworm, name))
   const permanentFailures = new PermanentFailures(core)
   return {
     reconciler,

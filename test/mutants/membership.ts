@@ -105,7 +105,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
         `({ status }) => status !== "leaving"`
       ),
       ...edit(
-        "src/registry/register.ts",
+        "src/registry/attempts.ts",
         "return sections.synced && members.self().synced ?",
         "return sections !== undefined ?"
       ),

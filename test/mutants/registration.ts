@@ -91,8 +91,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H12",
     edits: edit(
       "src/registry/register.ts",
-      "pendingAttempt ?? this.#attempt(pending, undefined)",
-      "pendingAttempt ?? this.#attempt({ ...pending, reg: `${++this.#lastSeq}${pending.reg}` }, undefined)"
+      "undefined) ?? this.#attempts.begin(pending)",
+      "undefined) ?? this.#attempts.begin({ ...pending, reg: `${++this.#lastSeq}${pending.reg}` })"
     ),
     seeds: [33],
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H12]"]
@@ -251,9 +251,9 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "the first caller of a new name gets its response before the store has the claim",
     rule: "R1",
     edits: edit(
-      "src/messaging/calls/caller.ts",
-      "Effect.flatMap(register, (isRegistered) => {",
-      "Effect.flatMap(Effect.raceFirst(register, Effect.as(Fiber.await(fiber), true)), (isRegistered) => {"
+      "src/messaging/calls/firstCalls.ts",
+      "Effect.flatMap(register!(), (isRegistered) => {",
+      "Effect.flatMap(Effect.raceFirst(register!(), Effect.as(Fiber.await(fiber), true)), (isRegistered) => {"
     ),
     test: [firstCalls, "only once the registry entry is stored as well"]
   },
@@ -261,14 +261,18 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     id: "committed-turn-denied",
     what: "a first call whose turn is committed fails with the error of its registration",
     rule: "R1",
-    edits: edit("src/messaging/calls/caller.ts", "if (hasBegun) return", "if (hasBegun && isRegistered) return"),
+    edits: edit("src/messaging/calls/firstCalls.ts", "if (hasBegun) return", "if (hasBegun && isRegistered) return"),
     test: [firstCalls, "if the registration fails afterwards"]
   },
   {
     id: "first-call-outlives-caller",
     what: "the first call of a new name goes on after its caller has left",
     rule: "R1",
-    edits: edit("src/messaging/calls/caller.ts", "(response, () => fiber.interruptUnsafe())", "(response, () => {})"),
+    edits: edit(
+      "src/messaging/calls/firstCalls.ts",
+      "(response, () => fiber.interruptUnsafe())",
+      "(response, () => {})"
+    ),
     test: [firstCalls, "is interrupted as soon as its caller leaves"]
   }
 ]

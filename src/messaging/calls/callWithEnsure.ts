@@ -2,22 +2,23 @@
  * Implements calls through `ensure`. Such a call registers its name if necessary, and is retried if the process stops
  * or is deleted before a handler has begun.
  */
-import { Context, Effect, Exit, Random } from "effect"
+import { Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
 import { isUndeliveredCallError, notRun } from "../../process/messages/notRunErrors.ts"
 import type { CallError } from "../../SwormError.ts"
+import {
+  CurrentEnsuringCall,
+  type EnsuringCall,
+  type RegisterForCall,
+  type UndecidedRegistration
+} from "../../model/hosted/ensuringCall.ts"
 import type { CallEffect } from "./localCall.ts"
 
 const PAUSE_MIN_MS = 10
 export const PAUSE_MAX_MS = 500
 
-/**
- * `true` while a call through `ensure` is registering its name. An overloaded store may reject the lookup that precedes
- * the registration, but it lets a call finish once the registration has begun.
- */
-export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/IsAdmitted", {
-  defaultValue: () => false
-})
+/** An early registration that ends before its request, such as for invalid args, says nothing about the name. */
+const NOT_SENT: UndecidedRegistration = { reg: undefined, spentMs: 0, isAcknowledged: true }
 
 /**
  * Retries the call until a handler has begun or the timeout has passed. As with `register`, the first start doesn't
@@ -37,14 +38,23 @@ export const callWithEnsure = (
    * the call, which would mistake a start error for the error of a handler.
    */
   let firstStart: Exit.Exit<boolean, unknown> | undefined
-  const register = Effect.suspend(() => {
+  let undecided: UndecidedRegistration | undefined
+  const register: RegisterForCall = (earlyTimeoutMs) => {
     const sinceMs = nowMs()
-    return Effect.map(Effect.exit(Effect.provideService(start, IsAdmitted, true)), (exit) => {
+    const ensuringCall: EnsuringCall = {
+      sworm,
+      name,
+      earlyTimeoutMs,
+      undecided: earlyTimeoutMs === undefined ? undecided : NOT_SENT
+    }
+    return Effect.map(Effect.exit(Effect.provideService(start, CurrentEnsuringCall, ensuringCall)), (exit) => {
+      undecided = earlyTimeoutMs === undefined ? undefined : ensuringCall.undecided
+      if (undecided?.isAcknowledged !== false) deadlineMs += nowMs() - sinceMs
+      if (undecided !== undefined) return undecided
       firstStart = exit
-      deadlineMs += nowMs() - sinceMs
       return Exit.isSuccess(exit)
     })
-  })
+  }
   /**
    * Fails a call that has run out of time. If the call's only attempt did not find the name, the error is `Timeout`.
    * Otherwise the error is `Stopped`, since the process has stopped before each attempt was handled.
@@ -70,7 +80,7 @@ export const callWithEnsure = (
           duration: Math.max(0, deadlineMs - nowMs()),
           orElse: () => failOutOfTime(tries + 1, rejection)
         })
-      } else if (!(yield* register)) return yield* firstStart!
+      } else if (!(yield* register())) return yield* firstStart!
       const remainingMs = deadlineMs - nowMs()
       if (remainingMs <= 0) return yield* failOutOfTime(tries + 1, rejection)
       return yield* attempt(call({ sworm, name, timeoutMs: remainingMs }), tries + 1)

@@ -13,7 +13,7 @@ import type { ProcessReportCollector } from "./processReports.ts"
 
 export interface InspectedParts
   extends
-    Pick<DurableParts, "durable" | "sleepScheduler" | "waker">,
+    Pick<DurableParts, "durable" | "nameLookups" | "sleepScheduler">,
     Pick<SnapshotParts, "finalStates" | "merger" | "rows"> {
   readonly core: Core
   readonly names: DurableSworms

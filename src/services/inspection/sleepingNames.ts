@@ -36,14 +36,18 @@ type ReadAsleep = (engine: InspectedParts, sworm: string, name: string) => Effec
  * name's record in the name store is combined with the process's row in the snapshot store, because the record may lack
  * the latest changes of timers.
  */
-export const readSleepingName: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waker }, sworm, name) {
-  if (!durable.storesNamesOf(sworm)) return `the node has stopped hosting "${sworm}"`
-  const ownClaim = core.names.entry(sworm, name)?.claim
-  if (ownClaim?.mode === "live") return summaryOf(name, ownClaim)
-  const stored = yield* waker.find(sworm, name)
-  const row = stored && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: stored.name }), () => undefined))
-  return stored && summaryOf(stored.name, withTimersOfRow(rowOfLastInstance(row, stored.record), stored.claim))
-}, Effect.catch(Effect.succeed))
+export const readSleepingName: ReadAsleep = Effect.fnUntraced(
+  function* ({ core, durable, nameLookups, rows }, sworm, name) {
+    if (!durable.storesNamesOf(sworm)) return `the node has stopped hosting "${sworm}"`
+    const ownClaim = core.names.entry(sworm, name)?.claim
+    if (ownClaim?.mode === "live") return summaryOf(name, ownClaim)
+    const stored = yield* nameLookups.find(sworm, name)
+    const row = stored && rows &&
+      (yield* Effect.orElseSucceed(rows.read({ sworm, name: stored.name }), () => undefined))
+    return stored && summaryOf(stored.name, withTimersOfRow(rowOfLastInstance(row, stored.record), stored.claim))
+  },
+  Effect.catch(Effect.succeed)
+)
 
 /**
  * Reads the summary of a sleeping process's stored claim. Returns `undefined` both if the name doesn't exist and if the

@@ -2,6 +2,7 @@
 import { Deferred, Effect, Exit } from "effect"
 import type { StartLookup, StoredParts } from "../../model/rows/transactions.ts"
 import type { StoredName } from "../../NameStore.ts"
+import * as Fiberless from "../../util/effect/fiberless.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { inGroups } from "../../util/pacing/timeSlicing.ts"
 import type { RecentRecords } from "./recentRecords.ts"
@@ -49,7 +50,10 @@ export class NameReader {
       return Effect.all({ own: this.read(sworm, name), aliased }, { concurrency: 2 })
     }
     const found = this.#access.use("read names", () => lookUp(sworm, name, withRow))
-    return Effect.tap(found, ({ own }) => Exit.succeed(this.#recentRecords.note(sworm, name, own)))
+    return Fiberless.flatMap(found, (parts) => {
+      this.#recentRecords.note(sworm, name, parts.own)
+      return Exit.succeed(parts)
+    })
   }
 
   readonly #readAll = Effect.suspend(() => {

@@ -1,7 +1,7 @@
 /**
  * Runs operations of the name store with a time limit. Their errors say what failed, and are logged with a rate limit.
  */
-import { Effect, Exit } from "effect"
+import { type Cause, type Effect, Exit } from "effect"
 import type { CountQuery, NameCount, NameStore, StoredName } from "../../NameStore.ts"
 import { AdaptiveTimeout } from "../../node/adaptiveTimeout.ts"
 import type { CoreParts } from "../../node/coreParts.ts"
@@ -9,6 +9,7 @@ import type { EventReporter } from "../../node/eventReporter.ts"
 import { decodeDurableName, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
 import { describe } from "../../util/describe.ts"
+import * as Fiberless from "../../util/effect/fiberless.ts"
 
 const TIMEOUT_MS = 5000
 
@@ -44,18 +45,25 @@ export class StoreAccess {
 
   /** Runs an operation. `what` names it in errors, as in "read names". */
   use<A, E>(what: string, operation: (store: NameStore) => Effect.Effect<A, E>): Effect.Effect<A, string> {
-    return Effect.matchCauseEffect(this.adaptiveTimeout.run({ begin: () => operation(this.#store) }), {
-      onFailure: (cause) => {
-        const failure = `${what}: ${describe(Exit.failCause(cause))}`
-        this.#lastFailure = `the store of names failed to ${failure}`
-        this.#reports.storeFailures.report("names", `The store of names failed to ${failure}`, `names: ${what}`)
-        return Effect.fail(this.#lastFailure)
-      },
-      onSuccess: (value) => {
-        this.#lastFailure = undefined
-        return Effect.succeed(value)
-      }
-    })
+    const response = this.adaptiveTimeout.run({ begin: () => operation(this.#store) })
+    return Fiberless.andThen(
+      Fiberless.orElse(response, this, this.#reportFailure, what),
+      this,
+      this.#noteSuccess<A>,
+      what
+    )
+  }
+
+  #reportFailure(cause: Cause.Cause<unknown>, what: string): Exit.Exit<never, string> {
+    const failure = `${what}: ${describe(Exit.failCause(cause))}`
+    this.#lastFailure = `the store of names failed to ${failure}`
+    this.#reports.storeFailures.report("names", `The store of names failed to ${failure}`, `names: ${what}`)
+    return Exit.fail(this.#lastFailure)
+  }
+
+  #noteSuccess<A>(value: A): Exit.Exit<A> {
+    this.#lastFailure = undefined
+    return Exit.succeed(value)
   }
 
   due(sworm: string, query: Parameters<NameStore["due"]>[1]): Effect.Effect<ReadonlyArray<StoredName>, string> {

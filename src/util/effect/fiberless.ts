@@ -210,6 +210,12 @@ export const andThen = <A, E, Owner, Argument, B>(
     : Effect.flatMap(self, bindMethod(owner, next, argument))
 }
 
+/** `andThen` with a closure, for steps that are not on the path of every call. */
+export const flatMap = <A, E, B>(
+  self: Effect.Effect<A, E>,
+  next: (value: A) => Effect.Effect<B, E>
+): Effect.Effect<B, E> => andThen(self, undefined, next, undefined)
+
 /** Runs `self`, and recovers from its failure. If `self` can run without a fiber, so can the returned effect. */
 export const orElse = <A, E, Owner, Argument, E2>(
   self: Effect.Effect<A, E>,

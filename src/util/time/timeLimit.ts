@@ -1,11 +1,12 @@
 /** Time limits for effects. */
 import { type Context, Effect, Fiber } from "effect"
+import * as Fiberless from "../effect/fiberless.ts"
 import { type Alarms, later } from "./alarms.ts"
 
 /**
  * Runs an effect until `watch` calls `abort` with a fallback. The effect is then interrupted, and the fallback runs
  * instead. `watch` is called only if the effect has to wait, and returns a function that stops the watching. This takes
- * one fiber, where a race takes two.
+ * at most one fiber, where a race takes two.
  */
 export const runAbortable = <A, E, L>(
   effect: Effect.Effect<A, E>,
@@ -13,19 +14,18 @@ export const runAbortable = <A, E, L>(
 ): Effect.Effect<A, E | L> =>
   Effect.withFiber(({ context }) =>
     Effect.callback<A, E | L>((resume) => {
-      const fiber = Effect.runForkWith(context)(effect)
-      const immediateExit = fiber.pollUnsafe()
-      if (immediateExit !== undefined) return resume(immediateExit)
       let replacement: Effect.Effect<A, L> | undefined
-      const unwatch = watch((fallback) => {
-        replacement = fallback
-        fiber.interruptUnsafe()
-      })
-      fiber.addObserver((exit) => {
-        unwatch()
+      let unwatch: (() => void) | undefined = undefined
+      const work = Fiberless.start(context, effect, undefined, (exit) => {
+        unwatch?.()
         resume(replacement ?? exit)
+      }, undefined)
+      if (work === undefined) return
+      unwatch = watch((fallback) => {
+        replacement = fallback
+        Effect.runForkWith(context)(Fiberless.interrupt(work))
       })
-      return Fiber.interrupt(fiber)
+      return Fiberless.interrupt(work)
     })
   )
 
@@ -48,10 +48,13 @@ export const within = <A, E, L>(
 /**
  * Works like `within`, except that neither a timeout nor an interruption waits for the effect's finalizers, which
  * continue in the background. Without `alarms`, the limit gets its own timer.
+ *
+ * For an operation whose stages have different limits, `limit` is a function that returns the remaining time. It is
+ * called again whenever that time has passed, and the effect is abandoned once no time remains.
  */
 export const abandonAfter = <A, E, L>(
   alarms: Alarms | undefined,
-  limitMs: number,
+  limit: number | (() => number),
   effect: Effect.Effect<A, E>,
   onTimeout: Effect.Effect<A, L>
 ): Effect.Effect<A, E | L> =>
@@ -67,10 +70,13 @@ export const abandonAfter = <A, E, L>(
         stopObserving()
         fiber.interruptUnsafe()
       }
-      const cancelLimit = setTimer(alarms, context, limitMs, () => {
+      const onTimer = (): void => {
+        const remainingMs = typeof limit === "number" ? 0 : limit()
+        if (remainingMs > 0) return void (cancelLimit = setTimer(alarms, context, remainingMs, onTimer))
         abandon()
         resume(onTimeout)
-      })
+      }
+      let cancelLimit = setTimer(alarms, context, typeof limit === "number" ? limit : Math.max(0, limit()), onTimer)
       return Effect.sync(() => {
         cancelLimit()
         abandon()

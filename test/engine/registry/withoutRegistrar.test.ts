@@ -4,6 +4,7 @@ import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import type { Core } from "../../../src/node/core.ts"
 import { RegisterClient } from "../../../src/registry/register.ts"
+import { startOnGossip } from "../../../src/registry/startOnGossip.ts"
 import { stub, timeParts } from "../../support/stubs.ts"
 import { forkNow } from "../../support/testClock.ts"
 
@@ -24,7 +25,14 @@ const begin = Effect.fnUntraced(function* (status: string, others: ReadonlyArray
     }
   })
   const serve = () => Effect.succeed({ section: "1/a", epoch: 1, version: 1 })
-  const client = new RegisterClient(core, stub({ serve }), stub({ isStoredBy: () => Effect.succeed(true) }), stub({}))
+  const client = new RegisterClient(
+    core,
+    stub({
+      backend: startOnGossip(core),
+      registrar: { serve },
+      storedDeletions: { isStoredBy: () => Effect.succeed(true) }
+    })
+  )
   const fiber = yield* forkNow(client.register(stub({ sworm: "Things", name: "p" })))
   return { fiber, activate: () => view.active.push({ id: "a", hash: 1, weight: 1 }) }
 })

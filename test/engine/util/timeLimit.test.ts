@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
+import { SharedResult } from "../../../src/util/concurrency/sharedResult.ts"
 import { afterInScope, Alarms } from "../../../src/util/time/alarms.ts"
 import { monotonicMs } from "../../../src/util/time/clocks.ts"
 import { abandonAfter, keepAlarmsRunning, withGrace, within } from "../../../src/util/time/timeLimit.ts"
@@ -60,6 +61,31 @@ it.effect.each([[999, "done", 1499], [1501, "late", 1500]] as const)(
       assert.deepStrictEqual(yield* Fiber.joinAll(fibers), [[result, endMs], [result, endMs]])
     })
 )
+
+it.effect("a limit that is a function is asked again whenever its time has passed", () =>
+  Effect.gen(function* () {
+    const { alarms } = yield* start
+    const stages = [100, 400, 50, 0]
+    const limited = abandonAfter(alarms, () => stages.shift()!, Effect.never, LATE)
+    const fiber = yield* forkNow(Effect.all([limited, Clock.currentTimeMillis]))
+    yield* TestClock.adjust(5000)
+    assert.deepStrictEqual(yield* Fiber.join(fiber), ["late", 550])
+  }))
+
+it.effect("the wait for a shared result needs no fiber under a time limit, and its timeout leaves other waits alone", () =>
+  Effect.gen(function* () {
+    const { alarms } = yield* start
+    const result = new SharedResult<string>()
+    const early = yield* forkNow(within(alarms, 100, result.await(), LATE))
+    const patient = yield* forkNow(within(alarms, 1000, result.await(), LATE))
+    assert.strictEqual(Effect.runFork(Effect.void).id, patient.id + 1)
+    const lazy = result.await()
+    yield* TestClock.adjust(500)
+    result.complete(Exit.succeed("first"))
+    result.complete(Exit.succeed("second"))
+    assert.deepStrictEqual(yield* Fiber.joinAll([early, patient]), ["late", "first"])
+    assert.deepStrictEqual([yield* lazy, result.await()], ["first", Exit.succeed("first")])
+  }))
 
 it.effect.each([[1200, 1200], [9000, 1500]] as const)(
   "an interruption waits for work of %i ms, but only for the grace period that begins then",

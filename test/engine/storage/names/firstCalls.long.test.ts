@@ -194,6 +194,12 @@ it("a look-up that finds a process which has just started doesn't reserve its na
   ])
 }, TIMEOUT_MS)
 
+it("a first call from another node reserves the name on its home during the lookup", async () => {
+  const { add, cluster, name, trips } = await open()
+  assert.deepStrictEqual(await cluster.ended(add("a", name)), Exit.succeed(1))
+  assert.deepStrictEqual(trips, [["lookUp", "txn"], ["commit"], ["txn"], ["commit"]])
+}, TIMEOUT_MS)
+
 describe("looking up a name doesn't reserve it in the strict backend", { timeout: TIMEOUT_MS }, () => {
   it("for a call without `ensure`", async () => {
     const { cluster, name, trips } = await open()

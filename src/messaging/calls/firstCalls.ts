@@ -1,0 +1,105 @@
+/**
+ * The first steps of a call through `ensure` whose name this node doesn't know: the lookup and the registration.
+ * `registry/register.ts` has the order of all steps of a start.
+ */
+import { Effect, Fiber } from "effect"
+import { isTraced } from "../../process/load/tracing.ts"
+import { notRun } from "../../process/messages/notRunErrors.ts"
+import { onExitOfBegun } from "../../util/effect/effectInternals.ts"
+import type { CallEffect, OutgoingCall } from "./localCall.ts"
+import type { Located } from "./locator.ts"
+import type { RoutingParts } from "./routingParts.ts"
+
+/** The steps that a first call shares with all other calls. */
+export interface OrdinaryCalls {
+  /** Looks a call's name up once, and fails at the deadline. */
+  readonly lookUp: (call: OutgoingCall, deadlineMs: number) => Effect.Effect<Located, unknown>
+  /** Continues a call whose lookup has returned `located`. */
+  readonly send: (call: OutgoingCall, encoded: unknown, deadlineMs: number, located: Located) => CallEffect
+  /** Begins a call anew, now that its name is registered. */
+  readonly begin: (call: OutgoingCall, timeoutMs: number) => CallEffect
+}
+
+/** Registers the names of calls through `ensure`. A call's timeout pauses during its registration. */
+export class FirstCalls {
+  readonly #parts: RoutingParts
+  readonly #calls: OrdinaryCalls
+
+  constructor(parts: RoutingParts, calls: OrdinaryCalls) {
+    this.#parts = parts
+    this.#calls = calls
+  }
+
+  /** Begins with the registration if that can replace the lookup, and otherwise with the lookup. */
+  begin(call: OutgoingCall, encoded: unknown): CallEffect {
+    const { name, register, sworm, timeoutMs } = call
+    // A trace would show an early registration as a failed one whenever the name has to be looked up after all.
+    const isEarly = !isTraced(Fiber.getCurrent()) && this.#parts.directory.mayRegisterEarly?.(sworm, name) === true
+    if (!isEarly) return this.#lookUp(call, encoded, timeoutMs)
+    return Effect.flatMap(
+      register!(timeoutMs),
+      (outcome) =>
+        typeof outcome === "boolean"
+          ? this.#callIfRegistered(call, timeoutMs, outcome)
+          : this.#lookUp(call, encoded, outcome.isAcknowledged ? timeoutMs : timeoutMs - outcome.spentMs)
+    )
+  }
+
+  #lookUp(call: OutgoingCall, encoded: unknown, timeoutMs: number): CallEffect {
+    const { nowMs, processes } = this.#parts
+    const deadlineMs = nowMs() + timeoutMs
+    return Effect.flatMapEager(
+      this.#calls.lookUp(call, deadlineMs),
+      (located) =>
+        located === undefined && processes.getProcessOrAdopted(call.sworm, call.name) === undefined
+          ? this.onAbsentName(call, deadlineMs - nowMs())
+          : this.#calls.send(call, encoded, deadlineMs, located)
+    )
+  }
+
+  /** Handles a name that is not registered. A call through `ensure` registers the name, and any other call fails. */
+  onAbsentName(call: OutgoingCall, timeoutMs: number): CallEffect {
+    const { message, name, register, sworm } = call
+    if (register === undefined) return this.#callIfRegistered(call, timeoutMs, false)
+    // A stream is opened only after the registration has finished, since nobody would close the stream if its caller
+    // left during the registration. Other calls begin during the registration if the process starts on this node.
+    return message.isStream || this.#parts.directory.wouldCreateHere?.(sworm, name, message.type) !== true
+      ? Effect.flatMap(register(), (outcome) => this.#callIfRegistered(call, timeoutMs, outcome === true))
+      : this.#callDuringRegistration(call, timeoutMs)
+  }
+
+  #callIfRegistered(call: OutgoingCall, timeoutMs: number, isRegistered: boolean): CallEffect {
+    return isRegistered ? this.#calls.begin(call, timeoutMs) : Effect.fail(notRun(call.name, "NotRegistered", ""))
+  }
+
+  /**
+   * Begins the first call to a new process as soon as the process serves, so that the call's turn and the process's
+   * claim are stored concurrently. The response waits for both, so that all nodes can find the process afterwards.
+   *
+   * Once the call has begun, its outcome counts even if the registration fails. By then the store has the durable name,
+   * and may have the turn, whereas a registration error would tell the caller that no handler has run.
+   */
+  #callDuringRegistration(call: OutgoingCall, timeoutMs: number): CallEffect {
+    const { name, register, sworm } = call
+    const { directory, processes } = this.#parts
+    let hasBegun = false
+    // The fiber yields once before it looks at the process, because the registry reports the change in the middle of
+    // the process's start, which has to finish its current step first.
+    const earlyCall = Effect.flatMap(Effect.andThen(directory.changed(sworm, name), Effect.yieldNow), () => {
+      const process = processes.getProcessOrAdopted(sworm, name)
+      hasBegun = process?.isServing === true && process.owner.storage?.isTransactional(process) === true
+      return hasBegun ? this.#calls.begin(call, timeoutMs) : Effect.never
+    })
+    return Effect.withFiber(({ context }) => {
+      const fiber = Effect.runForkWith(context)(earlyCall)
+      const response = Effect.flatMap(register!(), (isRegistered) => {
+        if (hasBegun) return Fiber.join(fiber)
+        fiber.interruptUnsafe()
+        return this.#callIfRegistered(call, timeoutMs, isRegistered === true)
+      })
+      // The fiber of the early call is interrupted explicitly. As a child fiber, it would be interrupted only after the
+      // caller's own finalizers, which may wait for the same process.
+      return onExitOfBegun(response, () => fiber.interruptUnsafe())
+    })
+  }
+}

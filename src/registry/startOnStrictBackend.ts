@@ -1,0 +1,55 @@
+/**
+ * A start on a strict backend, where the store grants each name, and must accept each claim. Every step needs this
+ * node's lease.
+ */
+import { Effect, Exit } from "effect"
+import type { Authority, Refused } from "../membership/backend.ts"
+import type { Core } from "../node/core.ts"
+import { RETRY, tryAgain } from "../node/retries.ts"
+import { withExtras } from "../protocol/rules/claimExtras.ts"
+import { LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
+import type { NameLookups } from "../storage/names/nameLookups.ts"
+import type { RegisterError } from "../SwormError.ts"
+import { onRefused, type StartAttempt } from "./start.ts"
+import type { StartBackend } from "./startBackend.ts"
+
+export const startOnStrictBackend = (core: Core, authority: Authority, nameLookups: NameLookups): StartBackend => {
+  const retryIfLeaseLost = (error: RegisterError): StartAttempt =>
+    error._tag === "Unavailable" && !authority.holds() ? tryAgain : Exit.fail(error)
+  const retryIfUnowned = (error: RegisterError | Refused): StartAttempt =>
+    error._tag === "Refused" ? tryAgain : retryIfLeaseLost(error)
+  return {
+    untilReady: () => Exit.void,
+    usesStore: () => true,
+    sendsRequestsAhead: false,
+    deadlines: authority.deadlines,
+    watchLease: () => authority.watchLease(),
+    // The name is acquired first. Otherwise another node could start the process and put it to sleep between this node's
+    // reads of the store and its start.
+    asOwner: ({ isLife, registration: { name, sworm } }, minEpoch, start) => {
+      if (core.parts.directory.isClaimed(sworm, name)) return start()
+      if (isLife === true) nameLookups.readAhead(sworm, name)
+      return Effect.catch(authority.owning(sworm, name, minEpoch, Effect.suspend(start)), retryIfUnowned)
+    },
+    // Each start has a higher epoch here, so the name store would accept any write but that of a transaction.
+    isConditional: ({ isLife }) => isLife === true,
+    grantAdopted: ({ registration: { name, sworm } }, minEpoch, claim) =>
+      Effect.catch(
+        Effect.flatMap(authority.acquire(sworm, name, minEpoch), ({ epoch }) => claim(epoch)),
+        (error) => error._tag === "Refused" ? onRefused(error) : retryIfLeaseLost(error)
+      ),
+    release: (sworm, name) => authority.release(sworm, name),
+    lacksLease: () => !authority.holds(),
+    // The first commit would otherwise add the `replicas` field, at the cost of one more write to the registry and to the
+    // name store. A failover learns from the empty row in the snapshot store that nothing is stored.
+    firstClaimOfLife: (claim) => withExtras(claim, { replicas: { ...LOST_REPLICAS, epoch: claim.epoch } }),
+    awaitAcceptance: (started) =>
+      Effect.flatMapEager(
+        started,
+        (registered): StartAttempt =>
+          registered === RETRY
+            ? tryAgain
+            : Effect.mapEager(authority.accepted(registered.version), (isAccepted) => isAccepted ? registered : RETRY)
+      )
+  }
+}
