@@ -70,7 +70,9 @@ const distant = ["distant.first", "distant.wake"]
 export const families: ReadonlyArray<Family> = [
   {
     name: "core",
-    ids: ["start", "call", "failover", "handoff", "failover.majority", "failover.postgres"].map((id) => `core.${id}`),
+    ids: ["start", "call", "failover", "handoff", "handoff.5000", "failover.majority", "failover.postgres"].map((id) =>
+      `core.${id}`
+    ),
     limitSeconds: 600,
     isLong: true,
     load: loadOn("postgres", async () => {

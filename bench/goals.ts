@@ -68,6 +68,12 @@ const core: Workloads = {
     goal: atMost(0.1)
   },
   "core.handoff": { what: "the same if the node leaves", unit: "ms", yardstick: TUNED, goal: atMost(0.1) },
+  "core.handoff.5000": {
+    what: "the same for a third of 15,000 processes",
+    unit: "ms",
+    yardstick: TUNED,
+    goal: atMost(0.1)
+  },
   "core.failover.majority": { what: "the failover with `keepMajority`", unit: "s" },
   "core.failover.postgres": { what: "the failover on PostgreSQL, if the node freezes", unit: "s" }
 }

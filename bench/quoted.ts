@@ -29,6 +29,7 @@ const coreRows: ReadonlyArray<Row> = [
   ...rows("core.start", "starts with a first call, 100 callers", TUNED),
   ...rows("core.call", "calls to another node, 100 callers", TUNED),
   ...rows("core.handoff", "handoff: a node leaves", TUNED),
+  ...rows("core.handoff.5000", "handoff of 5,000 processes", TUNED),
   ...rows("core.failover", "failover: a node is killed", TUNED),
   ...rows("core.failover.majority", "failover with `keepMajority`"),
   ...rows("core.failover.postgres", "failover on PostgreSQL: a node freezes")

@@ -20,14 +20,14 @@ interface Member {
 export class Cluster {
   readonly #round: Round<CoreCommands>
   readonly #args: ReadonlyArray<string>
-  readonly #names: number
+  readonly names: number
   /** The oldest member comes first. */
   readonly #members: Array<Member> = []
 
   constructor(script: "swormNode.ts" | "entityNode.ts", names: number, args: ReadonlyArray<string> = []) {
     this.#round = new Round(fileURLToPath(new URL(script, import.meta.url)))
     this.#args = args
-    this.#names = names
+    this.names = names
     // A frozen node wouldn't notice that its parent has ended.
     endAtExit(() => this.#round.children.filter((child) => !child.isOver).forEach((child) => child.kill()))
   }
@@ -50,7 +50,7 @@ export class Cluster {
 
     let before: ReadonlyArray<string> = []
     const hasSettled = async (): Promise<boolean> => {
-      const nodes = await this.caller.ask("locate", this.#names, LIMIT_MS)
+      const nodes = await this.caller.ask("locate", this.names, LIMIT_MS)
       const isUnchanged = nodes.every((node, at) => node === before[at])
       before = nodes
       const hasShare = ({ id }: Member): boolean =>

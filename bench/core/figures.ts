@@ -6,6 +6,8 @@ import type { Recovery } from "./caller.ts"
 import { Cluster, NODES, type Removal } from "./cluster.ts"
 
 const YARDSTICK = "effect-cluster"
+/** The number of processes that a large handoff moves. */
+const LARGE_HANDOFF = 5000
 
 const column = (rounds: ReadonlyArray<Recovery>, key: keyof Recovery): Array<number> => rounds.map((one) => one[key])
 
@@ -17,38 +19,47 @@ export const coreFigures: Figures = async (wanted, options) => {
   await using sworm = new Cluster("swormNode.ts", names)
   await using entities = new Cluster("entityNode.ts", names, onPostgres)
 
-  const fillBoth = async (): Promise<void> => {
+  const fillBoth = async (...clusters: readonly [Cluster, Cluster]): Promise<void> => {
     await options.nextTurn?.()
-    await Promise.all([sworm.fill(), entities.fill()])
+    await Promise.all(clusters.map((cluster) => cluster.fill()))
   }
 
   const compareRates = async (id: string, command: "starts" | "calls"): Promise<void> => {
-    await fillBoth()
+    await fillBoth(sworm, entities)
     const roundOf = ({ caller }: Cluster) => afterWarmUp(options, (ms) => caller.ask(command, ms))
     const params = { ...common, roundMs: roundMsOf(options) }
     const yardsticks = [{ name: YARDSTICK, round: roundOf(entities) }]
     await measure({ id, unit: "ops/s", params, round: roundOf(sworm), yardsticks }, options)
   }
 
-  const compareRemovals = async (id: string, removal: Removal): Promise<void> => {
+  const compareRemovals = async (id: string, removal: Removal, own = sworm, other = entities): Promise<void> => {
     const [ours, theirs] = [new Array<Recovery>(), new Array<Recovery>()]
     while (ours.length < Math.min(roundsOf(options), options.quick ? 1 : PUBLISHED.removals)) {
-      await fillBoth()
-      const recovery = await sworm.remove(removal)
+      await fillBoth(own, other)
+      const recovery = await own.remove(removal)
       if (removal === "terminate" && recovery.lostStates > 0) {
         throw new Error(`The handoff has lost ${recovery.lostStates} of ${recovery.moved} states`)
       }
       ours.push(recovery)
-      theirs.push(await entities.remove(removal))
+      theirs.push(await other.remove(removal))
     }
     const params = {
       ...common,
+      names: own.names,
       removal,
       moved: median(column(ours, "moved")),
       yardstickMoved: median(column(theirs, "moved")),
       yardstickLostStates: median(column(theirs, "lostStates"))
     }
     print(lineOf({ id, unit: "ms", params }, column(ours, "ms"), { name: YARDSTICK, values: column(theirs, "ms") }))
+  }
+
+  /** Measures a handoff whose fixed cost is small. The runners of effect/cluster need a database of their own. */
+  const compareLargeHandoffs = async (id: string): Promise<void> => {
+    const count = options.quick ? 10 * names : NODES * LARGE_HANDOFF
+    await using own = new Cluster("swormNode.ts", count)
+    await using other = new Cluster("entityNode.ts", count, ["--database", (await openDatabases("postgres"))().url!])
+    await compareRemovals(id, "terminate", own, other)
   }
 
   /** Measures a failover that mostly waits for a timer, and therefore has a single round. */
@@ -65,6 +76,7 @@ export const coreFigures: Figures = async (wanted, options) => {
     "core.failover.majority": () => failOverOnce("core.failover.majority", "kill", ["--majority"]),
     // On one machine, a killed node is provably dead. Only a frozen node makes the others wait for its lease.
     "core.failover.postgres": () => failOverOnce("core.failover.postgres", "freeze", onPostgres),
+    "core.handoff.5000": () => compareLargeHandoffs("core.handoff.5000"),
     "core.call": () => compareRates("core.call", "calls"),
     "core.handoff": () => compareRemovals("core.handoff", "terminate"),
     "core.failover": () => compareRemovals("core.failover", "kill"),
