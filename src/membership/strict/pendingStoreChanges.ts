@@ -1,11 +1,12 @@
 /** Tracks the changes that are waiting for a result from the store. They fail when the node's session ends. */
 import { Effect, Exit } from "effect"
+import { PendingSet } from "../../util/concurrency/pendingSet.ts"
 
 export const leaseLost = (store: string): string => `this node has lost its lease in ${store}`
 
 /** Tracks the operations that wait for a response from the store, and fails them when this node loses its lease. */
 export class PendingStoreChanges {
-  readonly #endCallbacks = new Set<() => void>()
+  readonly #endCallbacks = new PendingSet<() => void>()
 
   /**
    * Sends a change and waits for its result. Fails with `sessionEndError` if the session ends first, since a result may
@@ -16,17 +17,16 @@ export class PendingStoreChanges {
     begin: (done: (result: Exit.Exit<A, E>) => void) => () => void
   ): Effect.Effect<A, E> {
     return Effect.callback((resume) => {
-      const end = (): void => {
+      const unlisten = this.onEnd(() => {
         cancel()
         resume(Exit.fail(sessionEndError()))
-      }
+      })
       const cancel = begin((result) => {
-        this.#endCallbacks.delete(end)
+        unlisten()
         resume(result)
       })
-      this.#endCallbacks.add(end)
       return Effect.sync(() => {
-        this.#endCallbacks.delete(end)
+        unlisten()
         cancel()
       })
     })
@@ -34,15 +34,12 @@ export class PendingStoreChanges {
 
   /** Calls `end` when the session ends. The returned function cancels the registration. */
   onEnd(end: () => void): () => void {
-    this.#endCallbacks.add(end)
-    return () => void this.#endCallbacks.delete(end)
+    return this.#endCallbacks.add(end)
   }
 
   /** Fails all operations that wait for the store, because this node has lost its lease. */
   failAll(): void {
-    const callbacks = [...this.#endCallbacks]
-    this.#endCallbacks.clear()
     // The callbacks run after the set has been cleared, since a callback may immediately send a new request.
-    for (const end of callbacks) end()
+    for (const end of this.#endCallbacks.takeAll()) end()
   }
 }

@@ -1,8 +1,9 @@
 /** Fibers that wait for conditions, which are checked again at each `wake`. */
 import { Effect } from "effect"
+import { PendingSet } from "../../util/concurrency/pendingSet.ts"
 
 export class Waiters {
-  readonly #waiters = new Set<{ readonly isReady: () => boolean; readonly resume: () => void }>()
+  readonly #waiters = new PendingSet<{ readonly isReady: () => boolean; readonly resume: () => void }>()
 
   until(isReady: () => boolean): Effect.Effect<void> {
     return Effect.callback<void>((done) => {
@@ -13,16 +14,10 @@ export class Waiters {
 
   /** Calls `resume` at the first `wake` that finds the condition true. Returns the function that cancels the wait. */
   add(isReady: () => boolean, resume: () => void): () => void {
-    const waiter = { isReady, resume }
-    this.#waiters.add(waiter)
-    return () => void this.#waiters.delete(waiter)
+    return this.#waiters.add({ isReady, resume })
   }
 
   wake(): void {
-    for (const waiter of this.#waiters) {
-      if (!waiter.isReady()) continue
-      this.#waiters.delete(waiter)
-      waiter.resume()
-    }
+    this.#waiters.takeEach(({ isReady }) => isReady(), ({ resume }) => resume())
   }
 }

@@ -29,6 +29,9 @@ export class NameWaiters {
     const waiters = this.#waiters.get(key)
     if (waiters === undefined) return
     this.#waiters.delete(key)
-    for (const waiter of waiters) waiter()
+    for (const waiter of waiters) {
+      waiters.delete(waiter)
+      waiter()
+    }
   }
 }

@@ -9,6 +9,7 @@ import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import type { DurableName } from "../../protocol/rules/durableNames.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
+import { PendingSet } from "../../util/concurrency/pendingSet.ts"
 import { ReadAhead } from "../../util/concurrency/readAhead.ts"
 import { SharedResult } from "../../util/concurrency/sharedResult.ts"
 import * as Fiberless from "../../util/effect/fiberless.ts"
@@ -41,7 +42,7 @@ export class NameLookups {
   readonly #restorer: StateRestorer
   readonly #rows: RowStore | undefined
   readonly #recentLookups: ReadAhead<SharedResult<LookUpResult, string>>
-  readonly #running = new Map<SharedResult<LookUpResult, string>, Fiberless.Interruptible>()
+  readonly #running = new PendingSet<Fiberless.Interruptible>()
 
   constructor(core: Core, durable: DurableNames, restorer: StateRestorer, rows: RowStore | undefined) {
     this.#core = core
@@ -75,25 +76,25 @@ export class NameLookups {
         Effect.suspend(() => Effect.flatMapEager(Effect.exit(result.await()), load))
       )
     } else this.#restorer.readAhead(sworm, name, isHere)
+    let forget: (() => void) | undefined = undefined
+    const finish = (exit: Exit.Exit<LookUpResult, string>): void => {
+      forget?.()
+      result.complete(Exit.hasInterrupts(exit) ? Exit.fail(SHUTTING_DOWN) : exit)
+    }
     const work = Fiberless.start(
       this.#core.parts.context,
       this.#read(sworm, name, lookUp, withRow),
-      this,
-      this.#finish,
-      result
+      undefined,
+      finish,
+      undefined
     )
-    if (work !== undefined) this.#running.set(result, work)
+    if (work !== undefined) forget = this.#running.add(work)
     return result.await()
-  }
-
-  #finish(exit: Exit.Exit<LookUpResult, string>, result: SharedResult<LookUpResult, string>): void {
-    this.#running.delete(result)
-    result.complete(Exit.hasInterrupts(exit) ? Exit.fail(SHUTTING_DOWN) : exit)
   }
 
   /** Interrupts the running lookups, when the node shuts down. */
   readonly close: Effect.Effect<void> = Effect.suspend(() =>
-    Effect.forEach([...this.#running.values()], Fiberless.interrupt, { discard: true })
+    Effect.forEach(this.#running.takeAll(), Fiberless.interrupt, { discard: true })
   )
 
   /** Begins a lookup for a name that is about to be registered here, unless one has just begun. */

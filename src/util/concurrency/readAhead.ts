@@ -13,7 +13,7 @@ export class ReadAhead<A> {
   readonly #nowMs: () => number
   readonly #maxAgeMs: number
   /** The cached results, oldest first. */
-  readonly #entries = new OrderedMap<string, { readonly value: A; readonly atMs: number }>(MAX_ENTRIES)
+  readonly #entries = new OrderedMap<string, { value: A | undefined; readonly atMs: number }>(MAX_ENTRIES)
 
   constructor(nowMs: () => number, maxAgeMs: number = MAX_AGE_MS) {
     this.#nowMs = nowMs
@@ -34,7 +34,11 @@ export class ReadAhead<A> {
     if (this.#entries.size === 0) return undefined
     const key = keyOf(sworm, name)
     const entry = this.#entries.get(key)
+    if (entry === undefined) return undefined
+    const { atMs, value } = entry
     this.#entries.delete(key)
-    return entry !== undefined && this.#nowMs() - entry.atMs < this.#maxAgeMs ? entry.value : undefined
+    // A deleted entry can outlive a garbage collection (see `pendingSet.ts`), and must not keep its value alive.
+    entry.value = undefined
+    return this.#nowMs() - atMs < this.#maxAgeMs ? value : undefined
   }
 }

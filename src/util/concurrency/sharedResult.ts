@@ -15,8 +15,10 @@ export class SharedResult<A, E = never> {
   complete(exit: Exit.Exit<A, E>): void {
     if (this.#exit !== undefined) return
     this.#exit = exit
-    for (const waiter of this.#waiters) waiter.answer(exit)
-    this.#waiters.clear()
+    for (const waiter of this.#waiters) {
+      this.#waiters.delete(waiter)
+      waiter.answer(exit)
+    }
   }
 
   #addWaiter(waiter: Fiberless.Requester<A, E>): Fiberless.Interruptible | undefined {
