@@ -23,6 +23,8 @@ const EXCHANGE_INTERVAL_MS = 200
 const DISCOVERY_DEBOUNCE_MS = 200
 /** How long a node waits before it logs why it is still not synced. */
 const WARNING_DELAY_MS = 10_000
+/** A peer that has just accepted a connection gets this long to respond, before it is logged as silent. */
+const SILENCE_LOG_DELAY_MS = 1000
 const MAX_LISTED_ADDRESSES = 5
 
 /** Joins or forms a cluster. A visitor has no `search`, since it never forms a cluster. */
@@ -58,7 +60,10 @@ export const join = Effect.fnUntraced(function* (
   )
   if (search === undefined) yield* Effect.forkScoped(logWaitingVisitor(replication))
   else if (options.expect !== 1) yield* Effect.forkScoped(logWaiting(members, replication, options))
-  else yield* Effect.forkScoped(Effect.andThen(firstDialRoundLatch.await, logSilentPeers(members, search, options)))
+  else {
+    const log = Effect.delay(logSilentPeers(members, search, options), SILENCE_LOG_DELAY_MS)
+    yield* Effect.forkScoped(Effect.andThen(firstDialRoundLatch.await, log))
+  }
   yield* catchUp(members, replication, options, clock, firstDialRoundLatch, search)
 })
 
