@@ -28,7 +28,7 @@ import type { Waker } from "../storage/names/waker.ts"
 import { runAbortable } from "../util/time/timeLimit.ts"
 import { registrarOf } from "./registrarOf.ts"
 import type { StartBackend } from "./startBackend.ts"
-import type { StartAttempt } from "./start.ts"
+import type { StartAttempt } from "./startCommand.ts"
 
 /** A request for an acknowledgement, which the early registrations of one microtask share. */
 interface Acknowledgement {

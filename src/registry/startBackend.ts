@@ -1,9 +1,9 @@
 /** The steps of a start that depend on the kind of backend. `register.ts` has the order of all steps. */
 import type { Effect } from "effect"
-import type { LeaseWatch } from "../membership/backend.ts"
+import type { LeaseCountdown } from "../membership/backend.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { Alarms } from "../util/time/alarms.ts"
-import type { StartAttempt, StartCommand } from "./start.ts"
+import type { StartAttempt, StartCommand } from "./startCommand.ts"
 
 /** `startOnGossip.ts` and `startOnStrictBackend.ts` implement these steps, which are listed in the order of a start. */
 export interface StartBackend {
@@ -21,7 +21,7 @@ export interface StartBackend {
   /** The timers that registrations share, if the backend has any. */
   readonly deadlines: Alarms | undefined
   /** Begins to watch this node's lease, without which a registration can't succeed. */
-  readonly watchLease?: () => LeaseWatch
+  readonly watchLease?: () => LeaseCountdown
 
   // ---- on the host
 

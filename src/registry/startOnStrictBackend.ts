@@ -10,7 +10,7 @@ import { withExtras } from "../protocol/rules/claimExtras.ts"
 import { LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
 import type { NameLookups } from "../storage/names/nameLookups.ts"
 import type { RegisterError } from "../SwormError.ts"
-import { onRefused, type StartAttempt } from "./start.ts"
+import { onRefused, type StartAttempt } from "./startCommand.ts"
 import type { StartBackend } from "./startBackend.ts"
 
 export const startOnStrictBackend = (core: Core, authority: Authority, nameLookups: NameLookups): StartBackend => {
