@@ -485,6 +485,14 @@ export class ProcessSnapshots {
       (this.isAtomic && this.#mayStoreBeAhead ? this.lock.write(() => Exit.void) : undefined)
   }
 
+  /**
+   * Like `awaitWrites`, but only while the process has no snapshot. A wake waits for that write, which `initialized` would
+   * otherwise abandon, so that the store would reject the next turn.
+   */
+  awaitFirstWrite(): Effect.Effect<unknown> | undefined {
+    return this.packed === undefined ? this.awaitWrites() : undefined
+  }
+
   /** Called when the process restarts or is closed. The calls that wait for their commit fail with `OutcomeUnknown`. */
   abandonWrites(): void {
     if (this.isCommitting || (this.isAtomic && this.#mayStoreBeAhead)) this.#disownCommits()
