@@ -5,7 +5,8 @@
  * scope. The engine runs as usual meanwhile, because finalizers rely on its timers. The other code of the program stays
  * asleep until it is interrupted.
  */
-import { type Cause, Clock, Context, Deferred, Effect, Exit, Fiber, Layer, Scope } from "effect"
+import { type Cause, Clock, Context, Deferred, Effect, Exit, Fiber, Layer, Scope, Stream } from "effect"
+import { Dispatch } from "../../src/Dispatch.ts"
 import { Abandonments } from "../../src/services/abandonment.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { World } from "../../src/testing/simulation/World.ts"
@@ -98,13 +99,27 @@ export class ClusterRelease {
     return Layer.succeed(Abandonments)(this.#abandonments.get(machine))
   }
 
-  /** The layer below the program of a node: a clock that, after the test, wakes only finalizers and their new fibers. */
-  layerForProgram(machine: Machine): Layer.Layer<never> {
+  /**
+   * The layer below the program of a node. After the test, a timer or a failed call wakes only finalizers and their new
+   * fibers, so that the program doesn't report errors that the release itself has caused.
+   */
+  layerForProgram(machine: Machine): Layer.Layer<Dispatch, never, Dispatch> {
     const clock = clockOf(machine)
     const wake = Effect.withFiber(({ id }) =>
       id < (this.#firstLateFiberId ?? 0) && !isUninterruptible() ? Effect.never : Effect.void
     )
-    return Layer.succeed(Clock.Clock)({ ...clock, sleep: (duration) => Effect.andThen(clock.sleep(duration), wake) })
+    const wakeAndFail = (cause: Cause.Cause<unknown>): Effect.Effect<never, unknown> =>
+      Effect.andThen(wake, Effect.failCause(cause))
+    const wrap = (dispatch: Dispatch): Dispatch => ({
+      ...dispatch,
+      call: (...args) => Effect.catchCause(dispatch.call(...args), wakeAndFail),
+      ensure: (...args) => Effect.catchCause(dispatch.ensure(...args), wakeAndFail),
+      stream: (...args) => Stream.catchCause(dispatch.stream(...args), (cause) => Stream.fromEffect(wakeAndFail(cause)))
+    })
+    return Layer.merge(
+      Layer.succeed(Clock.Clock)({ ...clock, sleep: (duration) => Effect.andThen(clock.sleep(duration), wake) }),
+      Layer.effect(Dispatch)(Effect.map(Dispatch, wrap))
+    )
   }
 
   /** Kills all machines, and runs the finalizers of `nodes`. A finalizer that fails or hangs only causes a warning. */

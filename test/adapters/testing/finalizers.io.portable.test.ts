@@ -1,5 +1,5 @@
 /** Tests that `TestCluster` releases the resources of all nodes when a test has ended. */
-import { Effect, Layer } from "effect"
+import { Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { Rpc } from "effect/rpc"
 import { once } from "node:events"
@@ -10,7 +10,9 @@ import { TestCluster } from "@sworm/sworm/testing"
 import * as Web from "@sworm/sworm/web"
 import { TIMEOUT_MS } from "../../engine/support.ts"
 
-const Shop = Process.make("Shop", { protocol: [Rpc.make("Open"), Rpc.make("Slow")] })
+const Shop = Process.make("Shop", {
+  protocol: [Rpc.make("Open"), Rpc.make("Slow"), Rpc.make("Watch", { success: Schema.Int, stream: true })]
+})
 class Shops extends Sworm.Service<Shops>()("Shops", { processes: [Shop] }) {}
 
 const realPause = Effect.promise(() => new Promise((resolve) => setTimeout(resolve, 1)))
@@ -30,6 +32,7 @@ const makeProgram = (pause: Effect.Effect<unknown> = Effect.void) => {
     stop: () => note("stop"),
     handlers: {
       Open: () => Effect.void,
+      Watch: () => Stream.never,
       Slow: () => Effect.scoped(Effect.andThen(resource("handler"), Effect.delay(note("handler"), "2 seconds")))
     }
   })
@@ -69,6 +72,28 @@ describe("the end of a test on TestCluster", { timeout: TIMEOUT_MS }, () => {
     })
     expect(seen.released.filter((name) => name !== "on")).toEqual(["handler", "run", "init", "acquire", "layer"])
     expect([seen.open, seen.otherCode, historyOf(), printed()]).toEqual([0, [], history, ""])
+  })
+
+  it.each(TestCluster.backends)("doesn't fail the calls that the program still waits for, on %s", async (backend) => {
+    const printed = spyOnWarnings()
+    const errors: Array<unknown> = []
+    const calls = Shops.use((shops) =>
+      Effect.forEach(
+        [
+          Stream.runDrain(shops.client(Shop, "x").Watch()),
+          shops.client(Shop, "x").Slow(),
+          shops.ensure(Shop, "x", {}).Slow()
+        ],
+        (call: Effect.Effect<unknown, unknown>) => Effect.catch(call, (error) => Effect.sync(() => errors.push(error))),
+        { concurrency: "unbounded" }
+      )
+    )
+    const Caller = Layer.effectDiscard(Effect.forkScoped(Effect.delay(calls, "5 seconds")))
+    await TestCluster.run(Layer.provideMerge(Caller, makeProgram().Live), { backend }, function* (cluster) {
+      yield* cluster.client(Shops).ensure(Shop, "x", {}).Open()
+      yield* cluster.advance("6 seconds")
+    })
+    expect([errors, printed()]).toEqual([[], ""])
   })
 
   it("releases the running nodes and the runs that a restart has replaced, even if the test fails", async () => {
@@ -152,7 +177,7 @@ describe("the end of a test on TestCluster", { timeout: TIMEOUT_MS }, () => {
     let isReleased = false
     const ShopLayer = Shops.toLayer(Shop, {
       init: () => Effect.addFinalizer(() => finalizer),
-      handlers: { Open: () => Effect.void, Slow: () => Effect.void }
+      handlers: { Open: () => Effect.void, Watch: () => Stream.never, Slow: () => Effect.void }
     })
     const Live = Layer.provide(Shops.layer, [ShopLayer, withFinalizer(Effect.sync(() => isReleased = true))])
     await TestCluster.run(Live, { nodes: ["a"] }, (cluster) => cluster.client(Shops).ensure(Shop, "x", {}).Open())
