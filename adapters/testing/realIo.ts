@@ -15,11 +15,12 @@ const TIMEOUT = /\(Timeout\)|took longer than \d+ ms|\bTimeoutError\b/
 
 /**
  * Returns a hint if the report of a failed test mentions a timeout. I/O that outlasts the test resumes no fiber, so
- * `RealIoWatch` can't notice it.
+ * `RealIoWatch` can't notice it. A timeout has other causes too, so the hint names them first.
  */
 export const hintForTimeout = (report: ReadonlyArray<string>): string | undefined =>
   report.some((line) => TIMEOUT.test(line))
-    ? `If the code that timed out was waiting for real I/O or a real timer, virtual time has run ahead of it. ${ADVICE}`
+    ? "Something timed out during this test. If neither a fault nor a long Effect.sleep explains that, " +
+      "the cause may be real I/O or a real timer, which virtual time doesn't wait for. Replace those with layers in memory."
     : undefined
 
 export class RealIoWatch {

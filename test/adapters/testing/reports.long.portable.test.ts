@@ -109,13 +109,19 @@ describe("the report of TestCluster", { timeout: TIMEOUT_MS }, () => {
 
   it("suspects real I/O that outlasts a timeout, in a handler and in init", async () => {
     const request = Effect.promise(() => new Promise<number>(() => {}))
-    const hint = /^Error: .*\nIf the code that timed out was waiting for real I\/O/
+    const hint = /^Error: .*\nSomething timed out .* may be real I\/O/
     expect(await reportOf(add, { nodes: ["a"] }, withHandler(() => request))).toMatch(hint)
     const slowInit = Counters.toLayer(Counter, { init: () => request, handlers: { Add: () => request } })
     const register: Test = (cluster) => cluster.client(Counters).register("one", Counter, {})
     for (const test of [add, register]) {
       expect(await reportOf(test, { nodes: ["a"] }, Layer.provide(Counters.layer, slowInit))).toMatch(hint)
     }
+  })
+
+  it("names the other causes of a timeout before real I/O", async () => {
+    const report = await reportOf(add, { nodes: ["a"] }, withHandler(() => Effect.delay(Effect.succeed(1), "1 hour")))
+    expect(report).toMatch(/a fault nor a long Effect\.sleep .* may be real I\/O/)
+    expect(report).not.toContain("Use Effect.sleep")
   })
 
   it("suspects no real I/O behind a promise that resolves by itself", async () => {
