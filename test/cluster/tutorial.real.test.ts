@@ -8,6 +8,7 @@ import { findRuntime } from "../../scripts/runtimes.ts"
 import { checkSnippets, type Snippet, snippetsOf, writeSnippets } from "../../scripts/snippets.ts"
 import { run } from "../../scripts/run.ts"
 import { startServers, withEtcd } from "../adapters/etcd/servers.ts"
+import { startServer, withPostgres } from "../adapters/postgres/servers.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { assertKeepsCounting, makePortReplacer, Terminal } from "../support/terminals.ts"
 
@@ -71,6 +72,18 @@ needing(onNode).describe("the tutorial", () => {
     const { code, output } = await run(command, ["--test", join(folder, "counter.test.ts")], { capture: true })
     assert.strictEqual(code, 0, output)
   }, TIMEOUT_MS)
+
+  needing(withPostgres).live(
+    "keeps counting on PostgreSQL, where the nodes find each other without peers",
+    () =>
+      Effect.flatMap(startServer(), ({ url }) =>
+        Effect.promise(async () => {
+          const toUrl: Edit = ['"counters.db"', JSON.stringify(url)]
+          const peersToSecret: Edit = [toEtcd[0], '  secret: "the same secret on all nodes of the tutorial"']
+          await assertKeepsCounting((await prepare(toDurable, toDatabase, toUrl, peersToSecret)).open)
+        })),
+    TIMEOUT_MS
+  )
 
   it("uses a service in a handler", async () => {
     const terminal = (await prepare(toDurable, toDatabase, toReporting)).open(4101)
