@@ -9,6 +9,15 @@ const reportFailure = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
     ? Effect.void
     : Effect.logError(cause)
 
+const OUTPUT_WAIT_MS = 1000
+
+/** Exits once the output is written. A pipe may still hold back the error, which `process.exit` would discard. */
+const exitAfterOutput = (code: number): void => {
+  const exit = (): never => process.exit(code)
+  setTimeout(exit, OUTPUT_WAIT_MS)
+  process.stdout.write("", () => process.stderr.write("", exit))
+}
+
 /**
  * Runs an effect as the whole program. SIGTERM and SIGINT interrupt the effect, so that its nodes hand over their
  * processes, and the program then exits with code 0. Signals follow the same rules as with the option `signals` of
@@ -31,6 +40,6 @@ export const runMain = <A, E>(program: Effect.Effect<A, E>): void =>
       stopListening()
       if (Exit.isSuccess(exit) || (isSignalled && Cause.hasInterruptsOnly(exit.cause))) return
       // After a signal, the program's other nodes may still be closing, and the signal's listener exits when they have.
-      teardown(exit, (code) => isSignalled ? void (process.exitCode = code) : process.exit(code))
+      teardown(exit, (code) => isSignalled ? void (process.exitCode = code) : exitAfterOutput(code))
     })
   })(Effect.onError(program, reportFailure), { disableErrorReporting: true })

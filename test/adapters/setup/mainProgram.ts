@@ -11,6 +11,7 @@ const openHandle = Effect.sync(() => setInterval(() => {}, 1000))
 const endings: Readonly<Record<string, Effect.Effect<unknown, string>>> = {
   "succeeds": Effect.void,
   "fails": Effect.andThen(openHandle, Effect.fail("out of coffee")),
+  "fails after much output": Effect.andThen(Console.log("x".repeat(2_000_000)), Effect.fail("out of coffee")),
   "waits": Effect.andThen(openHandle, wait),
   "fails to close": Effect.ensuring(Effect.andThen(openHandle, wait), Effect.die("out of coffee"))
 }

@@ -14,6 +14,7 @@ describe("Setup.runMain", () => {
   const cases = [
     ["succeeds", undefined, 0],
     ["fails", undefined, 1],
+    ["fails after much output", undefined, 1],
     ["waits", "SIGTERM", 0],
     ["fails to close", "SIGINT", 1]
   ] as const
