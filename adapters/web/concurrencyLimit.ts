@@ -9,6 +9,9 @@
  * A rise that fills a pool's queue for a whole timeout makes the source seem to hang, since each run gets its connection
  * too late. So the limit of slow runs begins with a smaller rise, and the earlier limit applies again while a round waits
  * for its last results.
+ *
+ * Runs that hang, or that are slow from the start, deliver no measurement for seconds. The limit then rises with time instead,
+ * since nothing shows that it helps.
  */
 
 const INITIAL_LIMIT = 8
@@ -22,6 +25,8 @@ const [MIN_ROUND_SIZE, MAX_ROUND_SIZE] = [8, 32]
 const MAX_PAUSE_ROUNDS = 32
 /** The share of a round in the usual duration. That duration rises slowly, so that a gradual slowdown is noticed too. */
 const [FALLING_WEIGHT, RISING_WEIGHT] = [1 / 4, 1 / 32]
+/** Runs have stalled if they make no progress for this time, and for this multiple of their usual or latest duration. */
+const [MIN_STALL_MS, STALL_FACTOR] = [500, 2]
 
 const halfOf = (limit: number): number => Math.max(MIN_LIMIT, Math.floor(limit / 2))
 
@@ -64,6 +69,8 @@ export class ConcurrencyLimit {
   #round = new MeasuringRound(INITIAL_LIMIT)
   /** The median duration of runs that don't slow each other down. */
   #usualMs: number | undefined
+  /** The duration of the latest run that has succeeded. */
+  #lastSuccessMs = 0
   #trial: LimitTrial | undefined
   #growth = INITIAL_GROWTH
   #pauseRounds = 0
@@ -76,6 +83,18 @@ export class ConcurrencyLimit {
   get value(): number {
     const isAwaitingResults = this.#round.runCount === this.#round.size
     return isAwaitingResults ? Math.min(this.#value, this.#trial?.limit ?? Infinity) : this.#value
+  }
+
+  /** How long the runs that occupy all places may make no progress before `onStall` applies. */
+  get stallMs(): number {
+    return Math.max(MIN_STALL_MS, STALL_FACTOR * Math.max(this.#usualMs ?? 0, this.#lastSuccessMs))
+  }
+
+  /** Makes room beside runs that have stalled, and measures the new limit from scratch. */
+  onStall(inFlight: number): void {
+    this.#value = INITIAL_GROWTH * inFlight
+    this.#trial = undefined
+    this.#round = new MeasuringRound(this.#value)
   }
 
   /** Records the start of a run, which `inFlight` includes. Returns the round that measures this run, if one does. */
@@ -93,6 +112,7 @@ export class ConcurrencyLimit {
   /** Records the end of a run. A run that has failed has no duration, since a failure says nothing about the load. */
   onEnd(nowMs: number, measuredBy: MeasuringRound | undefined, durationMs: number | undefined): void {
     const round = this.#round
+    if (durationMs !== undefined && durationMs < Infinity) this.#lastSuccessMs = durationMs
     if (measuredBy === round) {
       if (durationMs === undefined) round.runCount--
       else round.durationsMs.splice(round.durationsMs.findLastIndex((other) => other <= durationMs) + 1, 0, durationMs)

@@ -5,9 +5,12 @@
  * The runs wait in three lanes. A free place goes to the lane with the fewest runs in flight, and a lane without any may
  * always start one. So new names, refreshes and names that keep failing can't starve each other.
  *
+ * A lane makes progress when one of its runs begins, or a run ahead of that one succeeds, as in the queue of a pool. A lane
+ * without progress raises the limit, so that names that hang don't hold up the others.
+ *
  * A run waits for at most one timeout during which no run succeeds. The source may be down, and the followers must learn
  * of that. The run then starts in spite of the limit, since its own name may be fine. Only a name that has failed before
- * fails without a run, because such runs would keep the pool full when the source returns.
+ * raises no limit, and fails without a run, because such runs would keep the pool full when the source returns.
  */
 import { Effect, Latch } from "effect"
 import { ConcurrencyLimit, type MeasuringRound } from "./concurrencyLimit.ts"
@@ -18,6 +21,8 @@ export type RunOutcome = "succeeded" | "failed" | "timed out"
 interface LaneState {
   readonly waiting: Set<QueryTurn>
   inFlight: number
+  lastBeganMs: number
+  lastProgressMs: number
 }
 
 export interface QueryTurn {
@@ -28,7 +33,7 @@ export interface QueryTurn {
   measuredBy?: MeasuringRound | undefined
 }
 
-const emptyLane = (): LaneState => ({ waiting: new Set(), inFlight: 0 })
+const emptyLane = (): LaneState => ({ waiting: new Set(), inFlight: 0, lastBeganMs: 0, lastProgressMs: 0 })
 
 export class QueryTurns {
   readonly #nowMs: () => number
@@ -60,11 +65,13 @@ export class QueryTurns {
   /** Waits until a turn begins. Returns `false` if the run must fail instead, because the source is down. */
   wait(turn: QueryTurn): Effect.Effect<boolean> {
     return Effect.suspend(() => {
-      if (turn.begun.isOpen()) return Effect.succeed(true)
       const hasFailedBefore = turn.lane === "after failure"
+      if (!turn.begun.isOpen() && this.#untilStallMs(turn) < 1) this.#raiseLimit(turn.lane)
+      if (turn.begun.isOpen()) return Effect.succeed(true)
       const sinceMs = hasFailedBefore ? Math.max(turn.requestedMs, this.#silentSinceMs) : this.#silentSinceMs
       const remainingMs = sinceMs + this.#timeoutMs - this.#nowMs()
-      if (remainingMs >= 1) return Effect.andThen(Effect.timeoutOption(turn.begun.await, remainingMs), this.wait(turn))
+      const pauseMs = Math.min(remainingMs, this.#untilStallMs(turn))
+      if (remainingMs >= 1) return Effect.andThen(Effect.timeoutOption(turn.begun.await, pauseMs), this.wait(turn))
       if (!hasFailedBefore) this.#begin(turn)
       return Effect.succeed(!hasFailedBefore)
     })
@@ -75,9 +82,24 @@ export class QueryTurns {
     const [lane, nowMs] = [this.#lanes[turn.lane], this.#nowMs()]
     if (turn.beganMs === undefined) return void lane.waiting.delete(turn)
     lane.inFlight--
-    if (outcome === "succeeded") this.#silentSinceMs = nowMs
+    if (outcome === "succeeded") this.#noteSuccess(turn.beganMs, nowMs)
     const durationMs = outcome === "succeeded" ? nowMs - turn.beganMs : outcome === "timed out" ? Infinity : undefined
     this.#limit.onEnd(nowMs, turn.measuredBy, durationMs)
+    this.#fillPlaces()
+  }
+
+  #noteSuccess(beganMs: number, nowMs: number): void {
+    this.#silentSinceMs = nowMs
+    for (const lane of Object.values(this.#lanes)) if (beganMs <= lane.lastBeganMs) lane.lastProgressMs = nowMs
+  }
+
+  #untilStallMs({ lane }: QueryTurn): number {
+    return lane === "after failure" ? Infinity : this.#lanes[lane].lastProgressMs + this.#limit.stallMs - this.#nowMs()
+  }
+
+  #raiseLimit(stalled: QueryLane): void {
+    this.#lanes[stalled].lastProgressMs = this.#nowMs()
+    this.#limit.onStall(this.#count(({ inFlight }) => inFlight))
     this.#fillPlaces()
   }
 
@@ -99,7 +121,7 @@ export class QueryTurns {
     const lane = this.#lanes[turn.lane]
     lane.waiting.delete(turn)
     lane.inFlight++
-    turn.beganMs = this.#nowMs()
+    turn.beganMs = lane.lastBeganMs = lane.lastProgressMs = this.#nowMs()
     const [inFlight, waiting] = [this.#count(({ inFlight }) => inFlight), this.#count(({ waiting }) => waiting.size)]
     turn.measuredBy = this.#limit.onStart(turn.beganMs, inFlight, waiting)
     turn.begun.openUnsafe()

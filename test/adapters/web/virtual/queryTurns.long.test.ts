@@ -29,7 +29,8 @@ describe.each([1, 4, 10, 30])("400 names with a run of 0.3 s and a pool of %i", 
         assert.isEmpty(followers.filter(hasFailed))
         assert.isAbove(resultsPerSecond, 0.9 * poolSize * 1000 / RUN_MS)
         assert.isBelow(longestGapMs, 1.3 * roundMs)
-        assert.isBelow(poolWaitMs, 1500)
+        // A trial of a higher limit may fill the pool's queue for up to half a timeout.
+        assert.isBelow(poolWaitMs, TIMEOUT_MS / 2)
       }))
   }
 })
@@ -153,7 +154,7 @@ describe.each(interruptions)("with runs that %s", (_, withInterruption) => {
 
   for (const count of [8, 50]) {
     itVirtual(
-      `${count} names that hang delay the first values of others by one timeout, and nothing later`,
+      `${count} names that hang delay the first values of others by a second at most, and nothing later`,
       () =>
         Effect.gen(function* () {
           const { followAll, observe, untilAll } = yield* serveLoad((name) =>
@@ -161,7 +162,7 @@ describe.each(interruptions)("with runs that %s", (_, withInterruption) => {
           )
           const hanging = yield* followAll(namesOf(count, "hanging"))
           const healthy = yield* followAll(namesOf(20))
-          assert.isBelow(yield* untilAll(healthy), TIMEOUT_MS + MARGIN_MS)
+          assert.isBelow(yield* untilAll(healthy), 1000 + MARGIN_MS)
           assert.isBelow(yield* untilAll(hanging, hasFailed), TIMEOUT_MS + MARGIN_MS)
           assert.isBelow((yield* observe(healthy, 90_000)).longestGapMs, 1.5 * EVERY_MS)
           assert.isBelow(yield* untilAll(yield* followAll(namesOf(5, "new"))), 500)

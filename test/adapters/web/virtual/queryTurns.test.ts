@@ -6,6 +6,8 @@ import { itVirtual } from "../../../support/virtualTime.ts"
 import { EVERY_MS, type Follower, namesOf, serveLoad, TIMEOUT_MS } from "./queryLoad.ts"
 
 const RUN_MS = 300
+/** The time without progress after which the limit of the runs rises. */
+const STALL_MS = 500
 /** This margin covers the steps of virtual time, and the interval at which the tests poll. */
 const MARGIN_MS = 100
 
@@ -85,7 +87,7 @@ itVirtual("quick failures of one name don't hide an outage from the names that w
   }))
 
 itVirtual(
-  "names that hang delay the first values of others by one timeout, and nothing later",
+  "names that hang delay the first values of others by half a second, and nothing later",
   () =>
     Effect.gen(function* () {
       const { followAll, observe, untilAll } = yield* serveLoad((name) =>
@@ -93,10 +95,38 @@ itVirtual(
       )
       yield* followAll(namesOf(20, "hanging"))
       const healthy = yield* followAll(namesOf(3))
-      assert.isBelow(yield* untilAll(healthy), TIMEOUT_MS + MARGIN_MS)
+      assert.isBelow(yield* untilAll(healthy), STALL_MS + MARGIN_MS)
       assert.isBelow((yield* observe(healthy, 3 * TIMEOUT_MS)).longestGapMs, 1.5 * EVERY_MS)
       assert.isBelow(yield* untilAll(yield* followAll(["new"])), 500)
       assert.isEmpty(healthy.filter(hasFailed))
+    })
+)
+
+itVirtual("names that begin to hang don't hold up the refreshes of the others", () =>
+  Effect.gen(function* () {
+    const { followAll, observe, source, untilAll } = yield* serveLoad(() => Effect.sleep(20))
+    const [hanging, healthy] = [yield* followAll(namesOf(20, "hanging"), 30), yield* followAll(namesOf(5), 30)]
+    yield* untilAll([...hanging, ...healthy])
+    source.work = (name) => name.startsWith("hanging") ? Effect.never : Effect.sleep(20)
+    assert.isBelow((yield* observe(healthy, 3 * TIMEOUT_MS)).longestGapMs, EVERY_MS + STALL_MS + MARGIN_MS)
+  }))
+
+itVirtual("new names that hang don't hold up another new name while refreshes succeed", () =>
+  Effect.gen(function* () {
+    const { followAll, untilAll } = yield* serveLoad((name) =>
+      name.startsWith("hanging") ? Effect.never : Effect.sleep(20)
+    )
+    yield* untilAll(yield* followAll(namesOf(5), 200))
+    yield* followAll(namesOf(20, "hanging"))
+    assert.isBelow(yield* untilAll(yield* followAll(["new"])), STALL_MS + MARGIN_MS)
+  }))
+
+itVirtual(
+  "many slow names without a pool all start before the first of them has a result",
+  () =>
+    Effect.gen(function* () {
+      const { followAll, untilAll } = yield* serveLoad(() => Effect.sleep(2000))
+      assert.isBelow(yield* untilAll(yield* followAll(namesOf(200))), 3 * STALL_MS + 2000 + MARGIN_MS)
     })
 )
 
