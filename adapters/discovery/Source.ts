@@ -32,8 +32,8 @@ export class SourceError extends SourceErrorBase {
 }
 
 /**
- * The name or the file that a source reads doesn't exist. Unlike other failures, that is an answer: a starting node
- * concludes that the source has no peers.
+ * The name, the file or the Kubernetes pod that a source needs doesn't exist. Unlike other failures, that is an answer: a
+ * starting node concludes that the source has no peers.
  */
 export const absentSource = (source: string, detail: string): SourceError =>
   Object.defineProperty(new SourceError({ source, detail }), ABSENT, { value: true })

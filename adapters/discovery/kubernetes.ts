@@ -10,7 +10,7 @@ import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { hostsOf, Resource, ResourceEvent, ResourceList } from "./kubernetesResponses.ts"
 import { checkedPort } from "./port.ts"
-import { type Source, SourceError } from "./Source.ts"
+import { absentSource, type Source, SourceError } from "./Source.ts"
 
 /**
  * Selects pods by labels or by a service. The pod's service account needs the `list` and `watch` permissions for the
@@ -98,11 +98,12 @@ export const kubernetes = (options: KubernetesOptions): Source => {
   const readCredential = (file: string) =>
     Effect.tryPromise({
       try: async () => (await readFile(join(credentials, file), "utf8")).trim(),
-      catch: (error) =>
-        sourceError(
-          `there is no "${join(credentials, file)}" to read (${(error as NodeJS.ErrnoException).code}): ` +
-            "run in a pod whose service account is mounted, or say where its files are: credentials"
-        )
+      catch: (error) => {
+        const { code } = error as NodeJS.ErrnoException
+        const detail = `there is no "${join(credentials, file)}" to read (${code}): ` +
+          "run in a pod whose service account is mounted, or say where its files are: credentials"
+        return code === "ENOENT" ? absentSource(name, detail) : sourceError(detail)
+      }
     })
 
   const serverUrl = Effect.suspend(() => {
@@ -110,7 +111,7 @@ export const kubernetes = (options: KubernetesOptions): Source => {
     if (options.url !== undefined) return Effect.succeed(options.url)
     return host === undefined
       ? Effect.fail(
-        sourceError("KUBERNETES_SERVICE_HOST is not set: run in a pod, or say where the API server is: url")
+        absentSource(name, "KUBERNETES_SERVICE_HOST is not set: run in a pod, or say where the API server is: url")
       )
       : Effect.succeed(`https://${formatAddress({ host, port: Number(port) })}`)
   })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"
-import { dns, dnsSrv, file, from, type Source } from "@sworm/sworm/discovery"
+import { dns, dnsSrv, file, from, kubernetes, type Source } from "@sworm/sworm/discovery"
 import { folder } from "../../support/certificates.ts"
 import { logged } from "../../support/logged.ts"
 import { A, ipv4, startDns } from "./dnsServer.ts"
@@ -39,5 +39,12 @@ describe("`hasFailed` of a discovery", () => {
       const absent = file(join(path, "peers.txt"))
       expect(yield* yield* makeLookup(absent)).toBe(false)
       expect(yield* yield* makeLookup(absent, file(path))).toBe(true)
+    }))
+
+  it.live("is false for Kubernetes outside a pod, so that the program starts without a delay on a laptop", () =>
+    Effect.gen(function* () {
+      const options = { service: "sworm", credentials: yield* folder }
+      expect(yield* yield* makeLookup(kubernetes(options))).toBe(false)
+      expect(yield* yield* makeLookup(kubernetes({ ...options, url: "https://127.0.0.1:1" }))).toBe(false)
     }))
 })
