@@ -32,6 +32,14 @@ const secret = (name: string): Config.Config<Redacted.Redacted | undefined> =>
 
 const text = (name: string): Config.Config<string | undefined> => valueOf(name, Values.word)
 
+/** Reads an address for other nodes. A wrong value only causes a warning, because a single node never uses the address. */
+const nodeAddress = (name: string): Config.Config<string | undefined> =>
+  Config.mapEffect(text(name), (value) => {
+    const isBoolean = value !== undefined && Values.address.read(value) === undefined
+    const warning = `${name} is "${value}", which counts as a host's name. Expected ${Values.address.expected}`
+    return Effect.as(isBoolean ? warnOfMistake(warning) : Effect.void, value)
+  })
+
 /**
  * Reads `SWORM_PEERS`. The list is ignored if it equals `SWORM_DEFAULT_PEERS`, because `sworm run` has then supplied
  * it, and such a default must not select the gossip backend.
@@ -95,8 +103,8 @@ const observeOptionFromVariables = Effect.fnUntraced(function* ({ listen, states
 export const configWithoutDatabase: Config.Config<ClusterOptions> = Config.all({
   peers: Config.mapEffect(peers, (list) => Effect.as(warnOfNoPeers(list), list)),
   etcd: valueOf("SWORM_ETCD", Values.list),
-  listen: valueOf("SWORM_LISTEN", Values.address),
-  advertise: valueOf("SWORM_ADVERTISE", Values.address),
+  listen: nodeAddress("SWORM_LISTEN"),
+  advertise: nodeAddress("SWORM_ADVERTISE"),
   secret: secret("SWORM_SECRET"),
   tls,
   observe: Config.mapEffect(

@@ -135,7 +135,17 @@ it.each(["\r", " ", ","])(
 
 const BOOLEANS = ["true", "False", "on", "OFF", "yes", "no", "1", "0", " true\r"]
 
-it.each(["SWORM_OBSERVE", "SWORM_SHOWN_AT", "SWORM_LISTEN", "SWORM_ADVERTISE"])(
+it.each([["SWORM_LISTEN", "listen"], ["SWORM_ADVERTISE", "advertise"]])(
+  "the config warns of a boolean in %s, which a single node ignores",
+  async (name, option) => {
+    const lines: Array<string> = []
+    expect(await read({ [name]: "a:1" }, lines)).toMatchObject({ [option]: "a:1" })
+    expect(await read({ [name]: "off" }, lines)).toMatchObject({ [option]: "off" })
+    expect(lines).toEqual([expect.stringMatching(`${name} is "off", .* an address like`)])
+  }
+)
+
+it.each(["SWORM_OBSERVE", "SWORM_SHOWN_AT"])(
   "the config rejects a boolean in %s, and names the expected form",
   async (name) => {
     for (const text of BOOLEANS) {
