@@ -7,7 +7,7 @@
 import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
 import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./protocol/rules/mayHaveRun.ts"
-import { withFieldFirst } from "./protocol/wire/sanitizeText.ts"
+import { fieldSentenceOf } from "./protocol/wire/sanitizeText.ts"
 import { type ErrorClass, TaggedError } from "./util/effect/taggedError.ts"
 import { isInstanceOf, registerClass } from "./util/registeredClasses.ts"
 
@@ -76,7 +76,7 @@ const InvalidInputBase: ErrorClass<
 /** An input, such as a name, args, a group or an option, is invalid. Nothing was changed. */
 export class InvalidInput extends InvalidInputBase {
   override get message(): string {
-    return `Invalid ${this.what}: ${withFieldFirst(this.detail)}`
+    return `${fieldSentenceOf(this.detail)}Invalid ${this.what}: ${this.detail}`
   }
 }
 
@@ -312,8 +312,8 @@ export class CallError extends CallErrorBase {
   override get message(): string {
     const { detail, name, reason } = this
     const hint = adviceByReason[reason]
-    const what = withFieldFirst(detail) || meanings[reason]
-    return `Call to "${name}" failed (${reason}): ${what}${hint === undefined ? "" : `. ${hint}`}`
+    const what = `${detail || meanings[reason]}${hint === undefined ? "" : `. ${hint}`}`
+    return `${fieldSentenceOf(detail)}Call to "${name}" failed (${reason}): ${what}`
   }
 }
 
@@ -384,7 +384,7 @@ export class Repeatable extends CallError {
   override get message(): string {
     const { detail, name, reason } = this
     const advice = "Its message has a primary key: repeat it, and it is executed once"
-    return `Call to "${name}" failed (${reason}): ${withFieldFirst(detail) || meanings[reason]}. ${advice}`
+    return `${fieldSentenceOf(detail)}Call to "${name}" failed (${reason}): ${detail || meanings[reason]}. ${advice}`
   }
 }
 

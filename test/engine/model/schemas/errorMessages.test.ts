@@ -72,8 +72,9 @@ describe("a value that doesn't fit its schema", () => {
     Effect.scoped(Effect.gen(function* () {
       const { here } = yield* office
       const [firstLine] = String(yield* Effect.flip(here.Put({ what: { id: 1.5 } }))).split("\n")
-      assert.include(firstLine, `(Encoding): field "what.id" of the payload of "Put": Expected an integer`)
-      assert.include(yield* here.Remind(), `field "what.id" of the payload of "Put"`)
+      assert.include(firstLine, `The field "what.id" doesn't fit its schema. Call to `)
+      assert.include(firstLine, `failed (Encoding): payload of "Put": Expected an integer`)
+      assert.include(yield* here.Remind(), `The field "what.id" doesn't fit its schema. Invalid `)
     })))
 
   itVirtual("as a payload: the error has the message, the field and the expected type, on any node", () => {
