@@ -252,8 +252,10 @@ export const makeRebalancer = (
   }
 
   /** A suspected process stays where its evidence is, and a resumed `temporary` process where its crash deletes nothing. */
-  const stayMsOf = ({ name, remainingUnaskedMs, sworm }: LocalProcess): number =>
-    Math.max(remainingUnaskedMs, remainingStayMs(core.names.extras(sworm, name)?.suspicion, core.parts.wallMs()))
+  const stayMsOf = ({ name, remainingUnaskedMs, sworm }: LocalProcess): number => {
+    const suspicion = core.names.extras(sworm, name)?.suspicion
+    return Math.max(remainingUnaskedMs, remainingStayMs(suspicion, members.view().present, core.parts.wallMs()))
+  }
 
   /**
    * Returns the processes that may move now, and the milliseconds until the next process may move, or `Infinity` if no
@@ -323,7 +325,7 @@ export const makeRebalancer = (
     if (members.self().status !== "alive" || budget.isPaused) return false
     const all = yield* findMisplacedProcesses
     const [moving, residenceWaitMs] = yield* selectReadyToMove(all)
-    // A suspected process stays for minutes, so it must not hold up the balancing of the others.
+    // A suspected process can stay for minutes, so it must not hold up the balancing of the others.
     const hasMisplaced = all.some((process) => stayMsOf(process) === 0)
     const [excess, excessWaitMs] = yield* selectReadyToMove(hasMisplaced ? [] : yield* selectExcessProcesses)
     const round = new RebalancingRound()

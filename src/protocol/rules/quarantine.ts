@@ -18,6 +18,8 @@
  */
 const SUCCESSIVE_WITHIN_MS = 15 * 60_000
 const TAKEOVERS_BEFORE_MARKING = 2
+/** The uptime after which a restarted node gets back the processes that have failed over twice. */
+const MIN_PROVEN_UPTIME_MS = 30_000
 const DEATHS_BEFORE_QUARANTINE = 2
 const MIN_TRIAL_MS = 5000
 /**
@@ -112,11 +114,21 @@ export const needsMarks = ({ takeovers }: Suspicion): boolean => takeovers >= TA
 export const avoidsLastNode = (before: Suspicion | undefined, nowMs: number): boolean =>
   before !== undefined && nowMs - before.atMs < SUCCESSIVE_WITHIN_MS
 
-/** Returns how much longer rebalancing leaves a process where it is after successive failovers. */
-export const remainingStayMs = (suspicion: Suspicion | undefined, nowMs: number): number =>
-  suspicion === undefined || !needsMarks(suspicion)
-    ? 0
-    : Math.max(0, Math.min(SUCCESSIVE_WITHIN_MS, suspicion.atMs + SUCCESSIVE_WITHIN_MS - nowMs))
+/**
+ * Returns how much longer rebalancing leaves a process where it is after successive failovers. The youngest member may be
+ * in a crash loop, so it has to survive for a time that doubles with each failover.
+ */
+export const remainingStayMs = (
+  suspicion: Suspicion | undefined,
+  members: ReadonlyArray<{ readonly boot: number }>,
+  nowMs: number
+): number => {
+  if (suspicion === undefined || !needsMarks(suspicion)) return 0
+  const youngestBootMs = Math.max(...members.map(({ boot }) => boot))
+  const provenAtMs = youngestBootMs + MIN_PROVEN_UPTIME_MS * 2 ** (suspicion.takeovers - TAKEOVERS_BEFORE_MARKING)
+  const endMs = Math.min(provenAtMs, Math.min(suspicion.atMs, nowMs) + SUCCESSIVE_WITHIN_MS)
+  return Math.max(0, endMs - nowMs)
+}
 
 /**
  * Whether the suspected work may be about to run again, so that the evidence must be kept. A send comes back only with

@@ -136,7 +136,8 @@ export const localExplanation = (
   const process = processes.get(sworm, registeredName)
   const status = statusOf(core, top, claims.length > 0)
   const isHolderCordoned = core.hosts.of(sworm).some(({ id, isCordoned }) => id === holder?.node && isCordoned)
-  const isStaying = remainingStayMs(top?.claim.extras?.suspicion, core.parts.wallMs()) > 0
+  const isStaying =
+    remainingStayMs(top?.claim.extras?.suspicion, core.parts.members.view().present, core.parts.wallMs()) > 0
   const moveTarget = isStaying
     ? undefined
     : process === undefined
@@ -204,7 +205,7 @@ const placementReason = (
   if (isFull(core, sworm, home)) return `${choice}, which is full: it stays where it is until that node has room`
   if (hosted.redistribution === "passive") return `${choice}, but redistribution is passive: it stays where it is`
   return isStaying
-    ? `${choice}, but it has failed over repeatedly: it stays where it is until 15 minutes after its last failover`
+    ? `${choice}, but it has failed over repeatedly: it stays where it is until all nodes have been up for a while`
     : `${choice}: it is about to move, unless its process type keeps it`
 }
 
