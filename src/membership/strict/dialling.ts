@@ -1,6 +1,6 @@
 /** Connects a node of a strict backend to the other members, and logs those that it can't reach. */
 import { Effect } from "effect"
-import { CHECK_ADDRESS, DialFailures } from "../../messaging/transport/dialFailures.ts"
+import { CHECK_ADDRESS, DialFailures, MEMBER_LOG_DELAY_MS } from "../../messaging/transport/dialFailures.ts"
 import { Dialler } from "../../messaging/transport/dialler.ts"
 import { SharedAddresses } from "../../messaging/transport/sharedAddresses.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
@@ -17,6 +17,9 @@ const DIAL_TIMEOUT_MS = 2000
  */
 const LOG_DELAY_MS = 5000
 
+/** A member that refuses connections has usually been killed, and its lease is about to expire. */
+const logDelayFor = ({ reason }: TransportError): number => reason === "Refused" ? MEMBER_LOG_DELAY_MS : LOG_DELAY_MS
+
 /** Returns an effect that dials every member to which this node has no connection. */
 export const makeDial = (transport: Transport, members: Members, nowMs: () => number): Effect.Effect<void> => {
   const dialler = new Dialler(transport, nowMs, REDIAL_MS)
@@ -28,7 +31,7 @@ export const makeDial = (transport: Transport, members: Members, nowMs: () => nu
   const dial = ({ address, id }: MemberRecord): Effect.Effect<void> =>
     Effect.catch(
       dialler.dial(address, DIAL_TIMEOUT_MS),
-      (error) => failures.failed(error, LOG_DELAY_MS, consequenceFor(id))
+      (error) => failures.failed(error, logDelayFor(error), consequenceFor(id))
     )
 
   /** An open connection can be silent for longer than ten seconds before the transport closes it. */

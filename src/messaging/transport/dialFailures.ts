@@ -7,7 +7,7 @@ import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 const MAX_ADDRESSES = 1000
 
 /**
- * How long the connection attempts to a relayed member must fail before the failure is logged. A member that has simply died is
+ * How long the connection attempts to a member must fail before the failure is logged. A member that has simply died is
  * usually removed from the cluster by then.
  */
 export const MEMBER_LOG_DELAY_MS = 10_000

@@ -25,6 +25,16 @@ it.each(variants(["postgres", "etcd"] as const))(
     })
 )
 
+it.each(variants(["postgres", "etcd"] as const))(
+  "on %s, a killed node is not logged as unreachable",
+  (backend) =>
+    TestCluster.run(Layer.empty, { backend }, function* (cluster) {
+      yield* cluster.kill("c")
+      yield* cluster.advance("30 seconds")
+      expect(cluster.warnings.filter((line) => line.includes("Cannot reach"))).toEqual([])
+    })
+)
+
 describe("an open WebSocket connection with the `silenceTimeout` of `Setup`", () => {
   const TICK_MS = TIMINGS.silenceTimeout / 16
   const PEER = { id: "b", boot: 1, address: "b.example:4100" }
