@@ -95,6 +95,7 @@ export const make = Effect.fnUntraced(function* (
   const refuse = makeConnectionRejecter(nowMs, forkScoped)
   const recentCasts = new RecentCasts({
     nowMs,
+    lastCallSeq: () => caller.lastSeq,
     directory,
     silenceTimeoutMs: transport.silenceTimeoutMs,
     warn: (text) => warn("possibly lost casts", text)

@@ -73,6 +73,10 @@ export class PendingCalls {
     return this.#calls.size
   }
 
+  get lastSeq(): number {
+    return this.#lastSeq
+  }
+
   /** Returns the number of a new call. */
   next(): number {
     return ++this.#lastSeq

@@ -1,7 +1,7 @@
 /**
  * Remembers the latest casts to each node, and logs them as possibly lost when the connection breaks. An open connection
- * is no proof of a delivery, and a cast has no acknowledgement. A later frame from the node is the only evidence that the
- * connection still worked. These casts may have been handled, so they are not reported as `CastDropped`.
+ * is no proof of a delivery, and a cast has no acknowledgement. The evidence is the response to a later call, or a
+ * much later frame from the node. The other casts may have been handled, so they are not reported as `CastDropped`.
  */
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import type { Locator } from "./locator.ts"
@@ -18,6 +18,8 @@ interface RecentCast {
   sworm: string
   name: string
   atMs: number
+  /** The sequence number of this node's last call before the cast. */
+  afterSeq: number
 }
 
 /** The latest casts to one node, in a ring. */
@@ -27,10 +29,13 @@ interface CastsToNode {
   count: number
   lastCastMs: number
   lastFrameMs: number
+  /** The highest sequence number of a call to which the node has responded. */
+  repliedSeq: number
 }
 
 export interface RecentCastsParts {
   readonly nowMs: () => number
+  readonly lastCallSeq: () => number
   readonly silenceTimeoutMs?: number | undefined
   readonly directory: Pick<Locator, "find" | "isLeaving" | "lastHeardMs">
   readonly warn: (text: string) => void
@@ -51,15 +56,23 @@ export class RecentCasts {
     const atMs = this.#parts.nowMs()
     let casts = this.#castsByNode.get(node)
     if (casts === undefined) {
-      this.#castsByNode.set(node, casts = { ring: [], count: 0, lastCastMs: atMs, lastFrameMs: -Infinity })
+      this.#castsByNode.set(
+        node,
+        casts = { ring: [], count: 0, lastCastMs: atMs, lastFrameMs: -Infinity, repliedSeq: 0 }
+      )
     }
-    casts.ring[casts.count++ % MAX_RECENT_CASTS] = { sworm, name, atMs }
+    casts.ring[casts.count++ % MAX_RECENT_CASTS] = { sworm, name, atMs, afterSeq: this.#parts.lastCallSeq() }
     casts.lastCastMs = atMs
   }
 
   onFrame(node: string): void {
     const casts = this.#castsByNode.size === 0 ? undefined : this.#castsByNode.get(node)
     if (casts !== undefined) casts.lastFrameMs = this.#parts.nowMs()
+  }
+
+  onReply(node: string, seq: number): void {
+    const casts = this.#castsByNode.size === 0 ? undefined : this.#castsByNode.get(node)
+    if (casts !== undefined) casts.repliedSeq = Math.max(casts.repliedSeq, seq)
   }
 
   /** Called when the connection to a node has broken, or could not be opened. */
@@ -73,7 +86,9 @@ export class RecentCasts {
     // A leaving node forwards the casts of the processes that it has handed over.
     const isHandedOver = ({ name, sworm }: RecentCast): boolean =>
       directory.isLeaving?.(node) === true && nodeOf(directory.find(sworm, name)?.section ?? "") !== node
-    const doubtful = casts.ring.filter((cast) => cast.atMs >= sinceMs && !isHandedOver(cast))
+    const doubtful = casts.ring.filter((cast) =>
+      cast.atMs >= sinceMs && cast.afterSeq >= casts.repliedSeq && !isHandedOver(cast)
+    )
     if (doubtful.length > 0) warn(describeDoubtfulCasts(node, doubtful, casts.count > MAX_RECENT_CASTS))
   }
 

@@ -45,7 +45,6 @@ describe.each(variants(["gossip", "etcd"] as const))("on %s, `publish`", { timeo
   it("logs nothing if a node has responded to a later call before it dies", () =>
     run(Effect.fnUntraced(function* (cluster, lists) {
       yield* publish(cluster, lists)
-      yield* cluster.advance("2 seconds")
       expect(yield* lists.read(cluster, "a", "two@c")).toEqual([1])
       yield* cluster.kill("c")
       yield* cluster.advance("1 second")
@@ -67,7 +66,12 @@ describe("RecentCasts", () => {
     const directory = stub<ConstructorParameters<typeof RecentCasts>[0]["directory"]>({
       lastHeardMs: () => lastHeardMs
     })
-    const casts = new RecentCasts({ nowMs: () => nowMs, directory, warn: (text) => void warnings.push(text) })
+    const casts = new RecentCasts({
+      nowMs: () => nowMs,
+      lastCallSeq: () => 7,
+      directory,
+      warn: (text) => void warnings.push(text)
+    })
     const cast = (count = 1) => void times(count, (at) => casts.record("b", "Lists", `list-${at}`))
     history({ casts, cast, pass: (ms) => void (nowMs += ms) })
     times(2, () => casts.onConnectionLost("b"))
@@ -87,6 +91,7 @@ describe("RecentCasts", () => {
       /^1 /
     ],
     ["only casts since a frame", ({ cast, casts, pass }) => [cast(), pass(1001), casts.onFrame("b"), cast(2)], /^2 /],
+    ["a cast before the response to an earlier call", ({ cast, casts }) => [cast(), casts.onReply("b", 7)], /^1 /],
     ["at most 20 receivers", ({ cast }) => cast(25), /^25 casts.*"list-19" of "Lists" and 5 more$/],
     ["a full buffer", ({ cast }) => cast(MAX_RECENT_CASTS), /^1024 casts/],
     ["only the latest casts", ({ cast }) => cast(3 * MAX_RECENT_CASTS), /^At least 1024 casts.*receivers: "list-2048"/]
@@ -95,6 +100,11 @@ describe("RecentCasts", () => {
   it.each<[string, (controls: Controls) => unknown, lastHeardMs: number | undefined]>([
     ["a later frame", ({ cast, casts, pass }) => [cast(), pass(1001), casts.onFrame("b")], undefined],
     ["a later message to the backend", ({ cast, pass }) => [cast(), pass(1001)], 1001],
+    [
+      "the response to a later call",
+      ({ cast, casts }) => [cast(), casts.onReply("b", 8), casts.onReply("b", 6)],
+      undefined
+    ],
     ["two minutes", ({ cast, pass }) => [cast(), pass(120_001)], undefined],
     ["the buffer has expired", ({ cast, casts }) => [cast(), casts.expire(120_001)], undefined]
   ])("reports nothing after %s", (_, history, lastHeardMs) => expect(warningsAfter(history, lastHeardMs)).toEqual([]))
