@@ -6,7 +6,6 @@ import { type IndexEntry, type IndexField, whyNoKey } from "../../protocol/rules
 import type { ProjectionIdentity } from "../../protocol/rules/projectionIdentity.ts"
 import { PROJECTED } from "../../protocol/rules/projections.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
-import { outsideRequests } from "../../util/effect/asyncContext.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
 import type { HostedType } from "./hostedSworm.ts"
 
@@ -69,14 +68,15 @@ export const indexesOf = ({ declared }: HostedType): ReadonlyArray<DeclaredIndex
 
 /**
  * Returns the index key of a state, `undefined` if the state is not indexed, or a string that says why the key is
- * invalid. One commit or build can serve many requests, so the function runs outside all of them.
+ * invalid. One commit or build can serve many requests, so the function runs in the context of the type's layer.
  */
 export const indexKeyOf = (
+  type: HostedType,
   { keyOf }: DeclaredIndex,
   state: unknown
 ): ReadonlyArray<IndexField> | undefined | string => {
   try {
-    const key = outsideRequests(() => keyOf(state as never))
+    const key = type.enterLayerContext(() => keyOf(state as never))
     return key === undefined ? undefined : whyNoKey(key) ?? key as ReadonlyArray<IndexField>
   } catch (error) {
     return `the function has thrown: ${textOf(error)}`
@@ -92,7 +92,7 @@ export const whyUnindexable = (
   for (const index of indexesOf(type)) {
     // A mistake in a projection never rejects a change. The projection's writer reports the mistake.
     if (isProjection(index)) continue
-    const key = indexKeyOf(index, state)
+    const key = indexKeyOf(type, index, state)
     if (typeof key === "string" && !isExempt(index)) return `in the index "${index.name}", ${key}`
   }
   return undefined

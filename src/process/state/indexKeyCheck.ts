@@ -16,7 +16,7 @@ export const rejectIfUnindexable = (process: ProcessBase, writer: Writer | undef
     // handler count as new, too.
     const before = writer === image.history.turns[0] ? writer?.checkpoint : image.stored ?? writer?.checkpoint
     return before !== undefined &&
-      typeof indexKeyOf(index, (image.decode(before.packed) ?? before.image).state) === "string"
+      typeof indexKeyOf(type, index, (image.decode(before.packed) ?? before.image).state) === "string"
   }
   const reason = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)
   if (reason === undefined) return

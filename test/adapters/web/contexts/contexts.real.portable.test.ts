@@ -22,12 +22,8 @@ it("a live query sees no context, although requests have imported Sworm, started
   assert.deepStrictEqual(sightings["query's read"], ["nothing"])
 })
 
-it.each(["view", "index"])("the function of a %s sees no context", (place) => {
-  assert.deepStrictEqual(sightings[place], ["nothing"])
-})
-
-it("a projection's select sees no context in a commit, and its layer's context in the writer", () => {
-  assert.sameMembers(sightings["projection's select"]!, ["nothing", STARTER])
+it("the function of a view sees no context", () => {
+  assert.deepStrictEqual(sightings["view"], ["nothing"])
 })
 
 it("a fiber that any of this code forks has the context of its parent", () => {
@@ -35,6 +31,8 @@ it("a fiber that any of this code forks has the context of its parent", () => {
 })
 
 it.each([
+  "index",
+  "projection's select",
   "projection's write",
   "projection's names",
   "room's close (Kicked)",
