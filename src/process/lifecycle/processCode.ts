@@ -67,7 +67,6 @@ interface StartingProcess extends CallingProcess, RunningProcess {
   readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
   readonly handlers: CallingProcess["handlers"] & { commitPartially(): void }
   retireInstance(): void
-  noteRunFinished(hasFinished: boolean): void
 }
 
 /** Runs the `acquire`, `init`, `run` and `stop` functions of one process, and owns the resources that they open. */
@@ -253,14 +252,11 @@ export class ProcessCode {
   startRun(): void {
     const process = this.#process
     const { probation, type: { implementation } } = process
-    const runs = implementation?.run && this.#openResources?.runs
-    if (implementation === undefined || runs === undefined) return
+    if (implementation?.run === undefined) return
     const run = probation === undefined
       ? Effect.suspend(() => implementation.run!(process.self))
       : runOnProbation(process, probation, implementation)
-    process.noteRunFinished(false)
-    runs.start(run, (exit) => {
-      if (exit._tag === "Success") return process.noteRunFinished(runs.isEmpty)
+    this.#openResources?.runs.start(run, (exit) => {
       if (process.status === "running") return process.crash(exit)
       if (process.status !== "frozen") return
       // A frozen process doesn't crash, since the freeze itself can make `run` fail, by delaying or rejecting its calls

@@ -73,8 +73,8 @@ export class RunHookExecutor {
     return Math.max(this.#process.options.shutdownTimeoutMs, MIN_WAIT_MS)
   }
 
-  /** Starts `run`, unless it is active already. `onEnd` is called if `run` ends without having been interrupted. */
-  start(run: RunCode, onEnd: (exit: Exit.Exit<unknown, unknown>) => void): void {
+  /** Starts `run`, unless it is active already. `onFailure` is called if `run` fails without having been interrupted. */
+  start(run: RunCode, onFailure: (exit: Exit.Failure<unknown, unknown>) => void): void {
     if (this.#activeFiber !== undefined) return
     const begin = () => this.#trackAsLast(Effect.provideService(run, Scope.Scope, this.#scope = Scope.makeUnsafe()))
     // The fiber is recorded in its first step, since `run` may stop its process before `fork` returns.
@@ -85,7 +85,7 @@ export class RunHookExecutor {
     fiber.addObserver((exit) => {
       if (this.#activeFiber !== fiber) return warnOfDeadFinalizer(this.#process, exit)
       this.#activeFiber = undefined
-      onEnd(exit)
+      if (exit._tag === "Failure") onFailure(exit)
     })
   }
 

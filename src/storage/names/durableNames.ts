@@ -241,24 +241,15 @@ export class DurableNames {
    * Whether a process has to start again after all nodes have ended, although no message asks for it. A strict backend
    * does that itself, since it stores the claims of all processes in memory.
    */
-  resumes(process: LocalProcess): boolean {
-    return this.#mayResume(process) && !process.hasRunFinished
-  }
-
-  /** Stores whether a process is resumed. */
-  onRunFinishedChanged(process: LocalProcess): void {
-    if (this.#mayResume(process)) this.claimed(process.sworm, process.name, this.#core.names.claimOf(process))
+  resumes({ options, type }: LocalProcess): boolean {
+    return type.implementation?.run !== undefined && options.idleTimeoutMs === undefined &&
+      this.#core.parts.authority === undefined
   }
 
   /** Whether a process starts from a stored claim that was due only in order to resume its `run`. */
   isResumedBy(process: LocalProcess, claim: Claim): boolean {
     const { timers } = extrasOf(claim)
-    return this.#mayResume(process) && withoutWakeTimer(timers).length < timers.length
-  }
-
-  #mayResume({ options, type }: LocalProcess): boolean {
-    return type.implementation?.run !== undefined && options.idleTimeoutMs === undefined &&
-      this.#core.parts.authority === undefined
+    return this.resumes(process) && withoutWakeTimer(timers).length < timers.length
   }
 
   #withResumption(sworm: string, name: string, storedClaim: Claim): Claim {

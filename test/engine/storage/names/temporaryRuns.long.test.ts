@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest"
 import { Process } from "@sworm/sworm"
 import type { TestCluster } from "@sworm/sworm/testing"
 import { TIMEOUT_MS } from "../../support.ts"
-import { failAfter, KEPT_WARNING, listen, NAME, type Run, withChat } from "./temporaryRunsFixtures.ts"
+import { failAfter, KEPT_WARNING, listen, NAME, withChat } from "./temporaryRunsFixtures.ts"
 
 /** Returns a list that collects the methods of all later writes that concern the process. */
 const recordWrites = ({ world }: Pick<TestCluster.Cluster<never>, "world">): Array<string> => {
@@ -125,28 +125,5 @@ describe("a `temporary` process is still deleted if its `run` fails", { timeout:
         yield* leavesMemory
         expect(yield* say).toBe("NotRegistered")
       })
-  )
-})
-
-describe("a `run` that returns", { timeout: TIMEOUT_MS }, () => {
-  const countWrites = async (backend: TestCluster.BackendName, restart: "permanent" | "temporary", run: Run) => {
-    let count = 0
-    await withChat({ backend, restart, run }, function* ({ cluster, say }) {
-      const writes = recordWrites(cluster)
-      yield* cluster.advance("5 seconds")
-      for (let message = 0; message < 5; message++) yield* say
-      yield* cluster.advance("5 seconds")
-      count = writes.length
-    })
-    return count
-  }
-
-  it.each([["gossip", "temporary", 1], ["gossip", "permanent", 0], ["postgres", "temporary", 0]] as const)(
-    "costs on %s, for a %s process, %i more writes than one that continues",
-    async (backend, restart, extraWrites) => {
-      const ofListener = await countWrites(backend, restart, listen)
-      expect(ofListener).toBeGreaterThanOrEqual(5)
-      expect(await countWrites(backend, restart, () => Effect.sleep("2 seconds"))).toBe(ofListener + extraWrites)
-    }
   )
 })

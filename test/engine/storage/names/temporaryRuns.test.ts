@@ -91,33 +91,20 @@ describe.each(variants(["permanent", "transient"] as const))("a %s process", { t
       yield* cluster.eventually(Effect.sync(() => script.starts === 2))
       expect([yield* say, cluster.warnings.join().includes(KEPT_WARNING)]).toEqual([2, false])
     }))
-
-  it("is resumed although its `run` had returned", () =>
-    withChat({ restart, run: () => Effect.void }, function* ({ cluster, resume, script }) {
-      yield* cluster.advance("2 seconds")
-      yield* resume()
-      expect(script.starts).toBe(1)
-    }))
 })
 
-describe.each(variants(["kill", "stop"] as const))(
-  "after a %s, a `temporary` process",
+describe.each(variants(["permanent", "transient", "temporary"] as const))(
+  "a %s process whose `run` had returned",
   { timeout: TIMEOUT_MS },
-  (how) => {
-    it("is not resumed if its `run` had returned", () =>
-      withChat({ run: () => Effect.sleep(500) }, function* ({ cluster, restartAll, say, script }) {
-        yield* say
-        yield* cluster.advance("2 seconds")
-        yield* restartAll(undefined, how)
-        yield* cluster.advance("20 seconds")
-        expect([script.starts, yield* say]).toEqual([0, 2])
-      }))
-
-    it("is resumed if its `run` had returned, but had forked into its scope", () =>
-      withChat({ run: () => Effect.forkScoped(Effect.never) }, function* ({ cluster, resume, script }) {
-        yield* cluster.advance("2 seconds")
-        yield* resume(undefined, how)
-        expect(script.starts).toBe(1)
-      }))
+  (restart) => {
+    it.each(["kill", "stop"] as const)(
+      "is resumed after a %s",
+      (how) =>
+        withChat({ restart, run: () => Effect.void }, function* ({ cluster, resume, script }) {
+          yield* cluster.advance("2 seconds")
+          yield* resume(undefined, how)
+          expect(script.starts).toBe(1)
+        })
+    )
   }
 )
