@@ -50,3 +50,10 @@ export const knownOutcomeOf = (
     epoch: topClaim.claim.epoch
   })
 }
+
+/** Fails a registration because of the process that another registration has started. */
+export const failWithNameTaken = (
+  sworm: string,
+  name: string,
+  { epoch, section }: Registered
+): Exit.Exit<never, NameTaken> => Exit.fail(new NameTaken({ ref: { sworm, name, node: nodeOf(section), epoch } }))

@@ -1,14 +1,20 @@
 /**
- * Start requests that have timed out. The host may still be starting the process, and would then take the name. Until
+ * Start requests without a response: those that have timed out or were interrupted, and those of a previous registrar.
+ * The host may still be starting the process, and would then take the name. Until
  * the outcome is known, the registrar grants the name to no other registration, and starts this registration on no
  * other host, since either could create a second instance (failure history H14 in protocol.md).
  */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
-import { tryQuickRequest } from "../node/retries.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../node/retries.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
+
+/** How long a search waits for a host. */
+export const SEARCH_TIMEOUT_MS = 1000
+/** Stands for the registration of a start that a search has found. */
+const UNKNOWN_REGISTRATION: RegistrationId = ""
 
 interface TimedOutStart {
   readonly reg: RegistrationId
@@ -25,14 +31,38 @@ export class TimedOutStarts {
 
   constructor(core: Core) {
     this.#core = core
-    core.parts.requests.answer(
-      Method.starting,
-      ({ name, sworm }) =>
-        Effect.sync(() => core.nameLocks.isLocked(sworm, name) || core.names.entry(sworm, name)?.claim !== undefined)
-    )
+    core.parts.requests.answer(Method.starting, ({ name, sworm }) => Effect.sync(() => this.#isStarting(sworm, name)))
+  }
+
+  #isStarting(sworm: string, name: string): boolean {
+    return this.#core.nameLocks.isLocked(sworm, name) || this.#core.names.entry(sworm, name)?.claim !== undefined
+  }
+
+  #askHost(section: SectionId, sworm: string, name: string, timeoutMs: number): Effect.Effect<boolean | undefined> {
+    const { node, requests } = this.#core.parts
+    return section === node.section
+      ? Effect.sync(() => this.#isStarting(sworm, name))
+      : Effect.orElseSucceed(requests.ask(nodeOf(section), Method.starting, { sworm, name }, timeoutMs), () =>
+        undefined)
+  }
+
+  /** Asks all hosts for a start that a previous registrar has requested and can't report, and notes such a start. */
+  search(sworm: string, name: string, startTimeoutMs: number): Effect.Effect<void> {
+    const { hosts, parts: { nowMs } } = this.#core
+    const ask = ({ section }: { readonly section: SectionId }): Effect.Effect<void> =>
+      Effect.map(this.#askHost(section, sworm, name, SEARCH_TIMEOUT_MS), (isStarting) => {
+        if (isStarting !== true || this.of(sworm, name) !== undefined) return
+        this.note(sworm, name, { reg: UNKNOWN_REGISTRATION, section, untilMs: nowMs() + startTimeoutMs })
+      })
+    return Effect.suspend(() => Effect.forEach(hosts.of(sworm), ask, { concurrency: "unbounded", discard: true }))
   }
 
   note(sworm: string, name: string, start: TimedOutStart): void {
+    // An entry is otherwise removed only when its name is registered again.
+    for (const [key, { untilMs }] of this.#starts) {
+      if (untilMs > this.#core.parts.nowMs()) break
+      this.#starts.delete(key)
+    }
     this.#starts.set(keyOf(sworm, name), start)
   }
 
@@ -60,7 +90,7 @@ export class TimedOutStarts {
    * is free.
    */
   resolve(sworm: string, name: string, { section }: TimedOutStart): Effect.Effect<void> {
-    const response = tryQuickRequest(this.#core, nodeOf(section), Method.starting, { sworm, name })
+    const response = this.#askHost(section, sworm, name, QUICK_REQUEST_TIMEOUT_MS)
     return Effect.map(response, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)
   }
 }

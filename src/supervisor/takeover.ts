@@ -20,6 +20,7 @@ import { Effect, Exit } from "effect"
 import type { Acquired } from "../membership/backend.ts"
 import type { NoResponse } from "../messaging/requests/requests.ts"
 import { Method, type RequestKind } from "../messaging/requests/table.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Host } from "../node/placement/hosts.ts"
@@ -63,6 +64,7 @@ import type { SnapshotParts } from "../storage/snapshots/wiring.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 import { isSuccessExit } from "../util/effect/exits.ts"
 import { preparedInstanceOf, replacePrepared, servePrepared, statesOfMove } from "./preparedInstances.ts"
+import { PreviousHomes } from "./previousHomes.ts"
 import { countTakeover } from "./probations.ts"
 import { storeOutageReason, UndecodableNames } from "./undecodableNames.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
@@ -140,6 +142,7 @@ type DecodingError = string | undefined
 export class Takeovers {
   readonly #core: Core
   readonly #parts: TakeoverParts
+  readonly #previousHomes: PreviousHomes
   readonly #undecodableNames: UndecodableNames
   readonly #unreachableStates: UnreachableStates
   /** Backoff of names that could not be started. */
@@ -148,6 +151,7 @@ export class Takeovers {
   constructor(reconcilerParts: TakeoverParts) {
     const core = this.#core = reconcilerParts.core
     this.#parts = reconcilerParts
+    this.#previousHomes = new PreviousHomes(core, (sworm, name) => this.#isBusyWith(sworm, name))
     this.#undecodableNames = new UndecodableNames(core)
     this.#unreachableStates = new UnreachableStates(core)
     const { memory, requests } = core.parts
@@ -214,17 +218,28 @@ export class Takeovers {
     })
   }
 
+  /** Starts the process of a name whose home is this node, or whose prepared instance is here. */
+  takeOver(slot: NameSlot, decision: TakeOver): Effect.Effect<void> {
+    const { isTraced, processes } = this.#core.parts
+    const hosted = processes.hosted(slot.sworm)
+    if (hosted === undefined || preparedInstanceOf(this.#core, slot) !== undefined) {
+      return Effect.asVoid(inOperationSpan(isTraced, "takeOver", slot, () => this.#takeOverHere(slot, decision)))
+    }
+    const decideAgain = (): TakeOver | undefined => this.#decideAgain(slot, decision, {})
+    const idle = this.#previousHomes.awaitIdle(hosted, slot, decision.from.spec!, () => decideAgain() !== undefined)
+    return idle === undefined ? this.#startOnSelectedNode(hosted, slot, decision) : Effect.flatMap(idle, () => {
+      const current = decideAgain()
+      return current === undefined ? Exit.void : this.#startOnSelectedNode(hosted, slot, current)
+    })
+  }
+
   /**
    * Starts the process on the node that placement selects: here, or elsewhere if the placement is sticky or this node
    * is full.
    */
-  takeOver(slot: NameSlot, decision: TakeOver): Effect.Effect<void> {
+  #startOnSelectedNode(hosted: Hosted, slot: NameSlot, decision: TakeOver): Effect.Effect<void> {
     const { name, sworm } = slot
-    const { isTraced, memory, node, processes } = this.#core.parts
-    const hosted = processes.hosted(sworm)
-    if (hosted === undefined || preparedInstanceOf(this.#core, slot) !== undefined) {
-      return Effect.asVoid(inOperationSpan(isTraced, "takeOver", slot, () => this.#takeOverHere(slot, decision)))
-    }
+    const { isTraced, memory, node } = this.#core.parts
     const { type } = decision.from.spec!
     const select = (excludedNodes: ReadonlyArray<string>): string | undefined =>
       this.#core.nodeSelector.target(hosted, name, type, node.id, excludedNodes)?.id

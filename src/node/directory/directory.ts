@@ -146,7 +146,7 @@ export class Directory {
     const sworm = this.#getOrAddSworm(parsed.sworm)
     switch (parsed._tag) {
       case "Sworm": {
-        if (value === undefined) sworm.offers.delete(section)
+        if (value === undefined) this.#withdrawOffer(sworm, section)
         else sworm.offers.set(section, value as HostOffer)
         sworm.generation++
         return this.#listener?.onHosts(parsed.sworm)
@@ -557,6 +557,19 @@ export class Directory {
 
   offer(sworm: string, section: SectionId): HostOffer | undefined {
     return this.#findSworm(sworm)?.offers.get(section)
+  }
+
+  #withdrawOffer({ offers, withdrawnAtMs }: SwormNames, section: SectionId): void {
+    offers.delete(section)
+    withdrawnAtMs.set(section, this.#options.nowMs())
+    for (const former of withdrawnAtMs.keys()) if (this.isGone(former)) withdrawnAtMs.delete(former)
+  }
+
+  /** Returns the living nodes that have stopped hosting a sworm within the last `withinMs`. */
+  formerHosts(sworm: string, withinMs: number): ReadonlyArray<SectionId> {
+    const sinceMs = this.#options.nowMs() - withinMs
+    return [...this.#findSworm(sworm)?.withdrawnAtMs ?? []]
+      .flatMap(([section, atMs]) => atMs >= sinceMs && !this.isGone(section) ? section : [])
   }
 
   /**

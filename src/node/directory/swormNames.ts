@@ -37,6 +37,8 @@ export class SwormNames {
   /** The number of processes that each node runs, by the node's section id. Adopted processes don't count as load. */
   readonly loads = new Map<SectionId, number>()
   readonly offers = new Map<SectionId, HostOffer>()
+  /** When each living node that has stopped hosting the sworm did so. */
+  readonly withdrawnAtMs = new Map<SectionId, number>()
   /** This counter increases whenever a node starts or stops hosting the sworm. */
   generation = 0
 

@@ -1,0 +1,70 @@
+// On gossip, a start has no claim until its `init` has ended. No change of the members may start a second instance meanwhile.
+import { describe, expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Placement } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
+import { TIMEOUT_MS } from "../support.ts"
+import { forAllNames, makeDevices } from "./exclusiveDevices.ts"
+
+describe("a resource has one holder", { timeout: TIMEOUT_MS }, () => {
+  it.each(["stop", "add"] as const)("if a process wakes during the `%s` of a node", (change) => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 3000 })
+    return TestCluster.run(Live, {}, function* (cluster) {
+      const addToAll = forAllNames((name) =>
+        cluster.client(Devices, "a").ensure(Device, name, {}, { timeout: "20 seconds" }).Add()
+      )
+      yield* Effect.andThen(addToAll, cluster.advance("2 minutes"))
+      yield* Effect.forkScoped(Effect.delay(change === "stop" ? cluster.stop("c") : cluster.add("d"), 100))
+      expect(new Set(yield* addToAll)).toEqual(new Set([2]))
+      expect(overlaps).toEqual([])
+    })
+  })
+
+  it.each(["stop", "kill"] as const)("after the `%s` of a registrar whose start continues on another node", (how) => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 15_000, placement: Placement.leastLoaded })
+    const program = (node: string) => node === "web" ? Devices.layerClient : Live(node)
+    return TestCluster.run(program, { nodes: ["a", "b", "c", "web"] }, function* (cluster) {
+      yield* cluster.advance("5 seconds")
+      yield* Effect.forkScoped(Effect.delay(cluster[how]("web"), 100))
+      yield* forAllNames((name) => cluster.client(Devices, "a").register(name, Device, {}))
+      expect(overlaps).toEqual([])
+    })
+  })
+
+  it.each([300, 4000])("if a node joins during a slow `init`, and another caller follows after %i ms", (afterMs) => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 8000 })
+    return TestCluster.run(Live, {}, function* (cluster) {
+      const startFrom = (node: string) =>
+        forAllNames((name) => cluster.client(Devices, node).whereisOrRegister(name, Device, {}))
+      const later = Effect.andThen(Effect.delay(cluster.add("d"), 100), Effect.delay(startFrom("b"), afterMs))
+      yield* Effect.all([startFrom("a"), later], { concurrency: 2 })
+      expect(overlaps).toEqual([])
+    })
+  })
+
+  it("if the first caller is interrupted during an `init` on another node", () => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 300, placement: Placement.leastLoaded })
+    return TestCluster.run(Live, {}, function* (cluster) {
+      yield* cluster.advance("5 seconds")
+      yield* forAllNames((name) => {
+        const add = cluster.client(Devices, "a").ensure(Device, name, {}).Add()
+        return Effect.andThen(Effect.timeoutOption(add, 50), add)
+      })
+      expect(overlaps).toEqual([])
+    })
+  })
+
+  it("if a name is unregistered and used again while its moving instance closes", () => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ closeMs: 500 })
+    return TestCluster.run(Live, {}, function* (cluster) {
+      const devices = cluster.client(Devices, "a")
+      const add = (name: string) => devices.ensure(Device, name, {}).Add()
+      yield* forAllNames(add)
+      yield* Effect.andThen(Effect.forkScoped(cluster.stop("c")), cluster.advance(100))
+      expect(new Set(yield* forAllNames((name) => Effect.andThen(devices.unregister(name), add(name))))).toEqual(
+        new Set([1])
+      )
+      expect(overlaps).toEqual([])
+    })
+  })
+})
