@@ -287,7 +287,9 @@ export class StoreSections implements Contract {
     // The rejected entry is removed, but two parts of the previous entry are written back: its tombstone, and its claim
     // if another node still needs that claim to start the process.
     const preservedClaim = mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined
-    this.#acceptedEntries.delete(key)
+    // The tombstone still counts as accepted. Otherwise it would try to free the name again, and be rejected and lost.
+    if (before?.tombstone === undefined) this.#acceptedEntries.delete(key)
+    else this.#acceptedEntries.set(key, { claim: undefined, tombstone: before.tombstone })
     this.#rewriteAsReleased(key, preservedClaim, before?.tombstone)
     this.#parts.onRefused(key)
   }
