@@ -32,7 +32,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a new registrar doesn't ask its predecessor after a change of members",
     rule: "R1, H15",
     edits: edit(
-      registrar,
+      "src/registry/previousRegistrars.ts",
       "for (const view of views) {",
       "for (const view of views.slice(0, 0)) {"
     ),
