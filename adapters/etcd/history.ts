@@ -1,7 +1,8 @@
 /**
  * Checks that each response continues the history that this client has seen: it must come from the same etcd cluster,
  * and its revision must not have gone back. If not, all endpoints are asked which history they have. An endpoint that
- * lacks writes which another one has is merely bad. The writes count as lost only if most endpoints say that they lack them.
+ * lacks writes which another one has is merely bad. The writes count as lost if most endpoints say that they lack them,
+ * or if no member of the earlier cluster has responded for a while.
  */
 import { Deferred, Effect, Exit, Semaphore } from "effect"
 import { isRecord } from "../internal/httpClient/responseBody.ts"
@@ -37,6 +38,12 @@ type Survey = ReadonlyMap<string, Position>
 
 /** The interval at which a choice of a cluster without a majority of the endpoints is checked again. */
 const RECHECK_MS = 5000
+/** How long the earlier cluster must be absent before the client uses a minority of the endpoints, as a new client would. */
+const ABSENCE_MS = 20_000
+/** How long a new client waits for other endpoints before it uses one that has data. */
+const CHOICE_TIMEOUT_MS = 500
+/** The revision of an empty cluster after this client's first write. */
+const MAX_EMPTY_REVISION = 2
 
 export class EtcdHistory {
   readonly #endpoints: ReadonlyArray<string>
@@ -51,6 +58,8 @@ export class EtcdHistory {
   readonly #verdicts = new Map<string, Break>()
   /** When the choice of the cluster is checked again, if too few endpoints have confirmed it. */
   #recheckAtMs = Infinity
+  /** Since when only endpoints that lack writes have responded. */
+  #absentSinceMs: number | undefined
 
   constructor(
     endpoints: ReadonlyArray<string>,
@@ -76,6 +85,7 @@ export class EtcdHistory {
       if (seen === undefined || position.revision < minRevision) return false
       // A proxy may omit the cluster's id from some responses, which is no sign of another cluster.
       if (seen.cluster !== position.cluster && seen.cluster !== "" && position.cluster !== "") return false
+      if (isLinearizable) this.#absentSinceMs = undefined
       this.#seen = { cluster: seen.cluster || position.cluster, revision: Math.max(seen.revision, position.revision) }
       return true
     }
@@ -102,7 +112,9 @@ export class EtcdHistory {
    */
   #findMainCluster(endpoint: string, position: Position): Effect.Effect<readonly [string, Position]> {
     const isDecided = (survey: Survey): boolean => position.cluster === "" || this.#isMajority(survey, position.cluster)
-    return Effect.map(this.#survey(endpoint, position, false, isDecided), (survey) => {
+    // An empty endpoint may have restarted as a cluster of its own, so slow endpoints get their full timeout.
+    const limitMs = this.#seen === undefined && position.revision > MAX_EMPTY_REVISION ? CHOICE_TIMEOUT_MS : Infinity
+    return Effect.map(this.#survey(endpoint, position, false, isDecided, limitMs), (survey) => {
       const sizeOf = ({ cluster }: Position): number => countIn(survey, cluster)
       const main = [...survey].toSorted(([, a], [, b]) => sizeOf(b) - sizeOf(a) || b.revision - a.revision)[0]!
       const isFinal = isDecided(survey) || this.#isMajority(survey, main[1].cluster) ||
@@ -150,19 +162,43 @@ export class EtcdHistory {
         if (holder !== undefined) {
           return isOtherCluster ? Effect.fail(strayFrom(holder)) : behind(`${lack}, unlike that of ${holder}`)
         }
-        if (!this.#isMajority(survey, position.cluster)) {
-          return behind(`${lack}, and the other endpoints may still have the writes. Start most of the listed members`)
-        }
         const detail = `etcd has lost writes, as after a restore from a snapshot or a start without its data: ${lack}`
-        return Effect.andThen(this.#startOver(position, detail), Effect.fail<Break>({ detail, kind: "loss" }))
+        const lose = () =>
+          Effect.andThen(this.#startOver(position, detail), Effect.fail<Break>({ detail, kind: "loss" }))
+        if (this.#isMajority(survey, position.cluster)) return lose()
+        return Effect.flatMap(this.#hasStayedAbsent(endpoint, position), (isAbsent) => {
+          if (!isAbsent) {
+            return behind(
+              `${lack}, and the other endpoints may still have the writes. Start most of the listed members`
+            )
+          }
+          this.#recheckAtMs = this.#nowMs() + RECHECK_MS
+          return lose()
+        })
       }
     )
+  }
+
+  /**
+   * Whether all endpoints that may have the writes have been absent for `ABSENCE_MS`, as after a restore to a single member.
+   * A member without a leader is not absent.
+   */
+  #hasStayedAbsent(endpoint: string, position: Position): Effect.Effect<boolean> {
+    if (this.#nowMs() - (this.#absentSinceMs ??= this.#nowMs()) < ABSENCE_MS) return Exit.succeed(false)
+    const mayHaveWrites = ({ cluster, revision }: Position): boolean =>
+      cluster !== position.cluster || revision >= this.#seen!.revision && cluster === this.#seen!.cluster
+    return Effect.map(this.#survey(endpoint, position, false, () => false), (survey) => {
+      if (![...survey.values()].some(mayHaveWrites)) return true
+      this.#absentSinceMs = undefined
+      return false
+    })
   }
 
   #startOver(position: Position, detail: string): Effect.Effect<void> {
     const loss = this.#nextLoss
     this.#seen = position
     this.#lossCount++
+    this.#absentSinceMs = undefined
     this.#verdicts.clear()
     this.#nextLoss = Deferred.makeUnsafe()
     return Effect.asVoid(Deferred.succeed(loss, detail))
@@ -172,12 +208,13 @@ export class EtcdHistory {
     return 2 * countIn(survey, cluster) > this.#endpoints.length
   }
 
-  /** Collects the positions of the other endpoints, until all have responded or failed, or `isDecided` holds. */
+  /** Collects the positions of the other endpoints, until all have responded or failed, `isDecided` holds, or `limitMs` has passed. */
   #survey(
     endpoint: string,
     position: Position,
     isLinearizable: boolean,
-    isDecided: (survey: Survey) => boolean
+    isDecided: (survey: Survey) => boolean,
+    limitMs = Infinity
   ): Effect.Effect<Survey> {
     const survey = new Map([[endpoint, position]])
     const others = this.#endpoints.filter((other) => other !== endpoint)
@@ -187,7 +224,10 @@ export class EtcdHistory {
         if (found !== undefined) survey.set(other, found)
         return isDecided(survey) ? Effect.fail("decided" as const) : Effect.void
       })
-    return Effect.as(Effect.ignore(Effect.forEach(others, ask, { concurrency: "unbounded" })), survey)
+    return Effect.as(
+      Effect.ignore(Effect.timeout(Effect.forEach(others, ask, { concurrency: "unbounded" }), limitMs)),
+      survey
+    )
   }
 }
 

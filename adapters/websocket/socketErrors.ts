@@ -24,11 +24,6 @@ export const dialFailure = (error: Error): readonly [TransportError["reason"], s
     return ["Refused", "nobody listens there: check that the node runs, and which address and port it listens on"]
   }
   if (is("ETIMEDOUT", /timed out|timeout/i)) return ["Timeout", "no answer in time"]
-  // EAI_AGAIN and EHOSTUNREACH mean that a DNS server or a machine has not responded, so a node may still exist there.
-  if (is("EAI_AGAIN", /temporary failure in name resolution/i)) {
-    return ["Timeout", `no DNS server answers, so ${UNRESOLVED_NAME}`]
-  }
-  if (is("EHOSTUNREACH", /no route to host/i)) return ["Timeout", text]
   if (is("ENOTFOUND", /getaddrinfo|failed to lookup/i)) return ["Closed", UNRESOLVED_NAME]
   if (is("", /server response|101 status/i)) {
     return ["Closed", `something other than a node answers there: check the port (${text})`]

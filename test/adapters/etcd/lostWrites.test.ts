@@ -168,6 +168,52 @@ for (const [title, makeCluster, cause] of losses) {
   })
 }
 
+describe.each(losses)("%s at one of three endpoints", (_, makeCluster) => {
+  const failFor = (seconds: number, revision: Effect.Effect<number, unknown>) =>
+    Effect.timeoutOption(Effect.forever(Effect.delay(Effect.flip(revision), 500)), seconds * 1000)
+  const openAndReplaceFirst = Effect.gen(function* () {
+    const members = threeMembers()
+    const opened = yield* open(members)
+    yield* opened.revision
+    members[0].cluster = makeCluster()
+    return { ...opened, members }
+  })
+
+  itLogging("is a loss once the other members have been down for 20 seconds", () =>
+    Effect.gen(function* () {
+      const { assertNoLoss, loss, members, revision } = yield* openAndReplaceFirst
+      members[1].override = members[2].override = down
+      yield* Effect.andThen(failFor(19, revision), assertNoLoss)
+      yield* waitUntil("the client uses the only member", Effect.isSuccess(revision), "5 seconds", 500)
+      assert.include(yield* Fiber.join(loss), "etcd has lost writes")
+    }))
+
+  itLogging("is no loss while another member waits for a leader", () =>
+    Effect.gen(function* () {
+      const { assertNoLoss, members, revision } = yield* openAndReplaceFirst
+      members[1].hasLeader = false
+      members[2].override = down
+      yield* Effect.andThen(failFor(50, revision), assertNoLoss)
+    }))
+})
+
+describe("a new client beside a slow endpoint", () => {
+  itLogging("uses an endpoint that has data within a second", () =>
+    Effect.gen(function* () {
+      const [first, second] = threeMembers()
+      second.override = Effect.never
+      assert.strictEqual(yield* Effect.timeout((yield* open([first, second])).revision, 1000), 100)
+    }))
+
+  itLogging("waits for that endpoint if the first one is empty", () =>
+    Effect.gen(function* () {
+      const [first, second] = threeMembers()
+      first.cluster = emptyCluster()
+      second.override = Effect.delay(Effect.succeed({ header: { cluster_id: "real", revision: "100" } }), 700)
+      assert.strictEqual(yield* (yield* open([first, second])).revision, 100)
+    }))
+})
+
 itLogging("a read that finds a loss fails, and the log blames no endpoint", (lines) =>
   Effect.gen(function* () {
     const members = threeMembers()
