@@ -14,6 +14,9 @@ describe("a dial that fails", () => {
     [errorOf("ENOTFOUND"), "Closed", /resolve/],
     [errorOf("", "failed to lookup address information: Name or service not known"), "Closed", /resolve/],
     [errorOf("ECONNRESET", "socket\nhang up"), "Closed", /^socket\\nhang up$/],
+    // A first node doesn't wait for peers that are switched off, or whose containers don't exist yet.
+    [errorOf("EHOSTUNREACH"), "Closed", /^EHOSTUNREACH$/],
+    [errorOf("EAI_AGAIN", "getaddrinfo EAI_AGAIN peer"), "Closed", /resolve.*/],
     [errorOf("EPIPE"), "Closed", /^EPIPE$/]
   ] as const
   for (const [error, reason, why] of cases) {
