@@ -71,7 +71,11 @@ export class Followers {
         // be taken only after a message.
         process.snapshots?.schedule(0)
       }
-      this.#published ??= new PublishedViews(this, (run) => void Effect.runForkWith(process.type.context)(run))
+      this.#published ??= new PublishedViews(
+        this,
+        (run) => void Effect.runForkWith(process.type.context)(run),
+        process.type.enterLayerContext
+      )
       return this.#published.open(view, envelope.payload as number, (leave) =>
         onEnd(() => {
           leave()

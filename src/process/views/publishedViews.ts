@@ -7,7 +7,7 @@ import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
 import type { StateView, StopReason } from "../../Process.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { outsideRequests } from "../../util/effect/asyncContext.ts"
+import type { EnterContext } from "../../util/effect/asyncContext.ts"
 import type { OnEnd } from "../../util/effect/openStream.ts"
 import { LatestValue } from "./latestValue.ts"
 import { codecOf, encodeView } from "./viewCodecs.ts"
@@ -44,13 +44,15 @@ export class PublishedViews {
   readonly #process: ShownProcess
   readonly #views = new Map<StateView, PublishedView>()
   readonly #fork: (run: Effect.Effect<void>) => void
+  readonly #enterLayerContext: EnterContext
   /** Reads the state to show. This is `undefined` until the process has such a state. */
   #readState: ReadState | undefined
   /** Whether the state has been written since it was last shown. */
   #hasUnpublishedChange = false
   #isPublishScheduled = false
 
-  constructor(process: ShownProcess, fork: (run: Effect.Effect<void>) => void) {
+  constructor(process: ShownProcess, fork: (run: Effect.Effect<void>) => void, enterLayerContext: EnterContext) {
+    this.#enterLayerContext = enterLayerContext
     this.#process = process
     this.#fork = fork
   }
@@ -128,7 +130,7 @@ export class PublishedViews {
       const readState = this.#readState
       if (readState === undefined) return
       // The reader who is due first computes the value for all readers.
-      const encoded = outsideRequests(() => encodeView(view, readState()))
+      const encoded = this.#enterLayerContext(() => encodeView(view, readState()))
       if (encoded._tag === "Success") return latest.set(encoded.value as Schema.Json)
       latest.end(Exit.fail(this.#error("Encoding", describe(encoded))))
       this.#views.delete(view)

@@ -1,7 +1,7 @@
 /**
  * The context of `AsyncLocalStorage`. A fiber inherits the context in which it starts, and the engine often starts a
  * process's code on the stack of an unrelated request. So the engine first enters the context of the process's layer.
- * Views and the shared work of a web server enter an empty context, since a request may have built their layers.
+ * The shared work of a web server enters an empty context, since a request may have built its layer.
  */
 import { type Context, Effect, Fiber } from "effect"
 import { withoutDenoContext } from "./denoInternals.ts"

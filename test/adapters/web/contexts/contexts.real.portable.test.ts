@@ -22,15 +22,12 @@ it("a live query sees no context, although requests have imported Sworm, started
   assert.deepStrictEqual(sightings["query's read"], ["nothing"])
 })
 
-it("the function of a view sees no context", () => {
-  assert.deepStrictEqual(sightings["view"], ["nothing"])
-})
-
 it("a fiber that any of this code forks has the context of its parent", () => {
   assert.deepStrictEqual(sightings["forked fiber"], ["its user"])
 })
 
 it.each([
+  "view",
   "index",
   "projection's select",
   "projection's write",

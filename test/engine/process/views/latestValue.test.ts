@@ -120,7 +120,7 @@ describe("a process", () => {
   it.effect("serves a view to at most 1,024 nodes, and rejects further nodes", () =>
     Effect.gen(function* () {
       const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
-      const views = new PublishedViews(process, () => {})
+      const views = new PublishedViews(process, () => {}, (run) => run())
       const open = openStream((onEnd) => views.open(Turn, 20, onEnd))
       const readers = yield* Effect.forEach(
         Array.from({ length: 1024 }),

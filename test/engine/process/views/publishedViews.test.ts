@@ -12,7 +12,7 @@ it.effect("a delayed publication backs off to one second, and starts over after 
     const { fork, nowMs } = yield* timeParts
     const attempts: Array<number> = []
     const shownState = () => attempts.push(nowMs()) < 8 ? undefined : () => 1
-    const views = new PublishedViews({ name: "p", nowMs, shownState }, fork)
+    const views = new PublishedViews({ name: "p", nowMs, shownState }, fork, (run) => run())
     views.open(view, 0, () => {})
     times(2, () => views.publishSoon())
     yield* TestClock.adjust(10_000)
@@ -22,7 +22,7 @@ it.effect("a delayed publication backs off to one second, and starts over after 
   }))
 
 it("a view admits 1,024 readers, and is in use until the last reader leaves", () => {
-  const views = new PublishedViews({ name: "p", nowMs: () => 0, shownState: () => undefined }, () => {})
+  const views = new PublishedViews({ name: "p", nowMs: () => 0, shownState: () => undefined }, () => {}, (run) => run())
   const readers: Array<() => void> = []
   times(1025, () => views.open(view, 0, (leave) => void readers.push(leave)))
   expect(readers.length).toEqual(1024)

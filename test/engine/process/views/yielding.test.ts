@@ -83,7 +83,7 @@ describe("a follower whose fiber yields at any step", () => {
     Effect.gen(function* () {
       const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const wrong = yield* atEachStep(() => {
-        const views = new PublishedViews(process, () => {})
+        const views = new PublishedViews(process, () => {}, (run) => run())
         const stream = openStream((onEnd) => views.open(Turn, 20, onEnd))
         return { stream, then: (interrupt) => interrupt(), isRight: () => views.isUnused }
       })
