@@ -7,7 +7,7 @@
 import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
 import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./protocol/rules/mayHaveRun.ts"
-import { fieldSentenceOf } from "./protocol/wire/sanitizeText.ts"
+import { fieldLineOf } from "./protocol/wire/sanitizeText.ts"
 import { type ErrorClass, TaggedError } from "./util/effect/taggedError.ts"
 import { isInstanceOf, registerClass } from "./util/registeredClasses.ts"
 
@@ -76,7 +76,7 @@ const InvalidInputBase: ErrorClass<
 /** An input, such as a name, args, a group or an option, is invalid. Nothing was changed. */
 export class InvalidInput extends InvalidInputBase {
   override get message(): string {
-    return `${fieldSentenceOf(this.detail)}Invalid ${this.what}: ${this.detail}`
+    return `Invalid ${this.what}: ${this.detail}${fieldLineOf(this.detail)}`
   }
 }
 
@@ -313,7 +313,7 @@ export class CallError extends CallErrorBase {
     const { detail, name, reason } = this
     const hint = adviceByReason[reason]
     const what = `${detail || meanings[reason]}${hint === undefined ? "" : `. ${hint}`}`
-    return `${fieldSentenceOf(detail)}Call to "${name}" failed (${reason}): ${what}`
+    return `Call to "${name}" failed (${reason}): ${what}${fieldLineOf(detail)}`
   }
 }
 
@@ -384,7 +384,7 @@ export class Repeatable extends CallError {
   override get message(): string {
     const { detail, name, reason } = this
     const advice = "Its message has a primary key: repeat it, and it is executed once"
-    return `${fieldSentenceOf(detail)}Call to "${name}" failed (${reason}): ${detail || meanings[reason]}. ${advice}`
+    return `Call to "${name}" failed (${reason}): ${detail || meanings[reason]}. ${advice}${fieldLineOf(detail)}`
   }
 }
 

@@ -45,13 +45,13 @@ export const asLine = (text: string): string => {
 const MESSAGE_ISSUE = /^(?:payload of|reply to|element of|error of) ".*\n {2}at ((?:\[[^\]\n]*\])+)/
 
 /**
- * Returns a sentence that names the field of a schema error, or else an empty string. Effect's own path is on the second line,
- * where it looks like a part of the stack trace. The sentence precedes the whole message, which programs may search for.
+ * Returns a last line for the message of a schema error that names its field, or else an empty string. Effect's own path
+ * looks like a part of the stack trace. The line follows the whole message, because programs match the message's beginning.
  */
-export const fieldSentenceOf = (detail: string): string => {
+export const fieldLineOf = (detail: string): string => {
   const path = MESSAGE_ISSUE.exec(detail)?.[1]
   if (path === undefined) return ""
-  return `The field "${path.replace(/\["([^"]*)"\]/g, ".$1").replace(/^\./, "")}" doesn't fit its schema. `
+  return `\nThe field "${path.replace(/\["([^"]*)"\]/g, ".$1").replace(/^\./, "")}" doesn't fit its schema.`
 }
 
 const NON_ASCII = /[\u0080-\uffff]/

@@ -68,13 +68,13 @@ const detailOf = <A>(call: Effect.Effect<A, SwormError.CallError | { readonly co
   })
 
 describe("a value that doesn't fit its schema", () => {
-  itVirtual("has its field on the first line of the error's message", () =>
+  itVirtual("has its field on the last line of the error's message", () =>
     Effect.scoped(Effect.gen(function* () {
       const { here } = yield* office
-      const [firstLine] = String(yield* Effect.flip(here.Put({ what: { id: 1.5 } }))).split("\n")
-      assert.include(firstLine, `The field "what.id" doesn't fit its schema. Call to `)
-      assert.include(firstLine, `failed (Encoding): payload of "Put": Expected an integer`)
-      assert.include(yield* here.Remind(), `The field "what.id" doesn't fit its schema. Invalid `)
+      const lines = (yield* Effect.flip(here.Put({ what: { id: 1.5 } }))).message.split("\n")
+      assert.match(lines[0]!, /^Call to ".*" failed \(Encoding\): payload of "Put": Expected an integer$/)
+      assert.strictEqual(lines.at(-1), `The field "what.id" doesn't fit its schema.`)
+      assert.include(yield* here.Remind(), `The field "what.id" doesn't fit its schema.`)
     })))
 
   itVirtual("as a payload: the error has the message, the field and the expected type, on any node", () => {
