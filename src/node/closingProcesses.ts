@@ -9,7 +9,7 @@
 import { Deferred, Effect, Exit } from "effect"
 import type { StopReason } from "../Process.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { nodeOf } from "../protocol/rules/ids.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { closingKey } from "../protocol/wire/wire.ts"
 import { isSuccessExit } from "../util/effect/exits.ts"
 import type { CoreParts } from "./coreParts.ts"
@@ -19,7 +19,7 @@ const POLL_EVERY_MS = 250
 /** The longest time for which one request waits until the previous instance of a process has closed. */
 const MAX_WAIT_MS = 5000
 
-type ClosingsParts = Pick<CoreParts, "directory" | "fork" | "sections">
+type ClosingsParts = Pick<CoreParts, "directory" | "fork" | "members" | "sections">
 
 /** Closes this node's processes, and blocks their names until the closing has finished. */
 export class ClosingProcesses {
@@ -68,6 +68,21 @@ export class ClosingProcesses {
       Deferred.doneUnsafe(done, Exit.void)
     })
     this.#parts.fork(Effect.ensuring(work, finishTask))
+  }
+
+  /**
+   * Blocks the name of a prepared instance that is being deleted, until the source of its move has closed. The source writes
+   * no mark for a move, and gives up its live claim after the close.
+   */
+  holdForSource({ name, options, sworm }: LocalProcess): void {
+    const { directory, members, sections } = this.#parts
+    const isSourceOpen = (source: SectionId): boolean =>
+      !directory.isGone(source) && directory.slot(sworm, name)?.entryOf(source)?.claim?.mode === "live"
+    const sources = directory.view(sworm, name).claims.map(({ section }) => section)
+      .filter((section) => section !== sections.replica.own && isSourceOpen(section))
+    if (sources.length === 0) return
+    const closed = this.#awaitCondition(sworm, name, () => !sources.some(isSourceOpen))
+    this.hold(sworm, name, Effect.asVoid(Effect.timeoutOption(closed, options.shutdownTimeoutMs + members.backstopMs)))
   }
 
   /** Waits for all background work that `hold` has started for a name. */
@@ -168,8 +183,12 @@ export class ClosingProcesses {
 
   /** Waits until no instance of the name is closing, but no longer than `MAX_WAIT_MS`. The caller then retries. */
   awaitFree(sworm: string, name: string): Effect.Effect<void> {
-    const nextCheck = Effect.raceFirst(this.#parts.directory.changed(sworm, name), Effect.sleep(POLL_EVERY_MS))
-    const untilFree = Effect.repeat(nextCheck, { until: () => this.closingNodeOf(sworm, name) === undefined })
+    const untilFree = this.#awaitCondition(sworm, name, () => this.closingNodeOf(sworm, name) === undefined)
     return Effect.timeoutOrElse(untilFree, { duration: MAX_WAIT_MS, orElse: () => Effect.void })
+  }
+
+  #awaitCondition(sworm: string, name: string, holds: () => boolean): Effect.Effect<void> {
+    const nextCheck = Effect.raceFirst(this.#parts.directory.changed(sworm, name), Effect.sleep(POLL_EVERY_MS))
+    return Effect.repeat(nextCheck, { until: holds })
   }
 }

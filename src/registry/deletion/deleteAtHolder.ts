@@ -139,11 +139,7 @@ export class Deletions {
     ]
     const process = processes.get(sworm, name)
     process?.lifecycle.cancelFreeze()
-    // While a process is moving here, its previous instance may still be closing, and the name is not this node's to free.
-    const isArriving = this.#core.names.entry(sworm, name)?.claim?.mode === "prepared"
-    if (isArriving || nameLocks.isLocked(sworm, name) || lacksHost(sworm) || !mayDecide(sworm)) {
-      return Exit.succeed(null)
-    }
+    if (nameLocks.isLocked(sworm, name) || lacksHost(sworm) || !mayDecide(sworm, name)) return Exit.succeed(null)
     const heldIds = this.#deletableRegistrations(sworm, name)
     if (!heldIds.some((id) => registrations.includes(id))) return Exit.succeed(heldIds.length === 0 ? null : heldIds)
     if (registrations.includes(REPLACING_MARKER) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {

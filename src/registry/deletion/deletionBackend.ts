@@ -16,8 +16,8 @@ export interface DeletionBackend {
   readonly lacksHost: (sworm: string) => boolean
   /** Whether the backend has a name that this node's registry lacks. */
   readonly hasName: (sworm: string, name: string) => Effect.Effect<boolean, Unavailable>
-  /** Whether this node may decide on the names of a sworm now. Otherwise the caller retries. */
-  readonly mayDecide: (sworm: string) => boolean
+  /** Whether this node may decide on a name now. Otherwise the caller retries. */
+  readonly mayDecide: (sworm: string, name: string) => boolean
   /** Runs `expire` if the lease has really expired. */
   readonly confirmExpiry: (
     sworm: string,

@@ -16,8 +16,11 @@ export const deletionOnStrictBackend = (
   lacksHost: () => false,
   hasName: (sworm, name) => Effect.map(authority.registered(sworm, name), (holder) => holder !== undefined),
   // Without a lease, another node may have started a later instance of a durable process, whose pending sends the deletion
-  // would drop.
-  mayDecide: (sworm) => authority.holds() || processes.hosted(sworm)?.names !== "durable",
+  // would drop. While a process is moving here, the database rejects this node's tombstone until the previous node has
+  // passed the name on.
+  mayDecide: (sworm, name) =>
+    (authority.holds() || processes.hosted(sworm)?.names !== "durable") &&
+    names.entry(sworm, name)?.claim?.mode !== "prepared",
   // A node that is cut off may have missed renewals, so it restarts the lease, and leaves the state to the next owner.
   confirmExpiry: (sworm, name, lease, expire) =>
     Effect.flatMap(Effect.isSuccess(authority.registered(sworm, name)), (isReachable) => {

@@ -81,6 +81,7 @@ export class DeletionSequence {
     countProcess()
     const process = processes.get(sworm, name)
     if (process !== undefined) closingProcesses.mark(process)
+    if (process?.status === "prepared") closingProcesses.holdForSource(process)
     const version = names.apply(sworm, name, tombstone)
     if (process !== undefined && isDurable(process)) {
       this.#begin(process, Effect.suspend(() => this.#confirm(process, tombstone, version)))
