@@ -114,7 +114,7 @@ export interface EngineOptions {
    */
   readonly maxMemoryBytes?: number | undefined
   /**
-   * For how long after a membership change a name's new registrar checks with the previous one.
+   * For how long after a membership change a name's new registrar or home checks with the previous one.
    *
    * The registrar is the node that serializes the registrations of a name. Default 2 seconds.
    */

@@ -3,7 +3,8 @@
  *
  * - For `joinGrace`, the new registrar asks the previous ones before it grants the name.
  * - If one of them is gone, or still waits for `init`, the new registrar searches the hosts for that start.
- * - A previous registrar whose start outlasts half of `joinGrace` makes the new one search, for the sake of later callers.
+ * - If a start is still running after half of `joinGrace`, the previous registrar tells the new one, so that later callers
+ *   wait too.
  */
 import { Effect, Exit, Fiber, Option } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"

@@ -1,8 +1,8 @@
 /**
- * Start requests without a response: those that have timed out or were interrupted, and those of a previous registrar.
- * The host may still be starting the process, and would then take the name. Until
- * the outcome is known, the registrar grants the name to no other registration, and starts this registration on no
- * other host, since either could create a second instance (failure history H14 in protocol.md).
+ * Start requests without a response: those that have timed out or were interrupted, and those of a previous registrar. The
+ * host may still be starting the process, and would then take the name. Until the outcome is known, the registrar grants the
+ * name to no other registration, and starts this registration on no other host, since either could create a second instance
+ * (failure history H14 in protocol.md).
  */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
@@ -24,10 +24,11 @@ interface TimedOutStart {
   readonly untilMs: number
 }
 
-/** Remembers the start requests that have timed out, until their outcome is known. */
+/** Remembers the start requests that have no response, until their outcome is known. */
 export class TimedOutStarts {
   readonly #core: Core
   readonly #starts = new Map<string, TimedOutStart>()
+  #sweepAtSize = 0
 
   constructor(core: Core) {
     this.#core = core
@@ -58,19 +59,22 @@ export class TimedOutStarts {
   }
 
   note(sworm: string, name: string, start: TimedOutStart): void {
-    // An entry is otherwise removed only when its name is registered again.
-    for (const [key, { untilMs }] of this.#starts) {
-      if (untilMs > this.#core.parts.nowMs()) break
-      this.#starts.delete(key)
-    }
+    if (this.#starts.size >= this.#sweepAtSize) this.#sweep()
     this.#starts.set(keyOf(sworm, name), start)
+  }
+
+  /** Removes the expired entries, which otherwise stay until their names are registered again. */
+  #sweep(): void {
+    const nowMs = this.#core.parts.nowMs()
+    for (const [key, { untilMs }] of this.#starts) if (untilMs <= nowMs) this.#starts.delete(key)
+    this.#sweepAtSize = 2 * this.#starts.size
   }
 
   answered(sworm: string, name: string): void {
     this.#starts.delete(keyOf(sworm, name))
   }
 
-  /** Returns the timed-out start request for a name, if its outcome is still unknown. */
+  /** Returns the unanswered start request for a name, if its outcome is still unknown. */
   of(sworm: string, name: string): TimedOutStart | undefined {
     if (this.#starts.size === 0) return undefined
     const key = keyOf(sworm, name)

@@ -1,40 +1,58 @@
 /**
  * A failover or a wake on gossip writes its claim only after `init`. If the members change meanwhile, the name gets a new
- * home, which would start a second instance. The new home therefore waits while a previous home is busy with the name.
+ * home, which would start a second instance. So the previous home interrupts its start, and the new home waits until that
+ * start has released its resources.
  */
-import { Effect, Exit } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import { Method } from "../messaging/requests/table.ts"
-import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { startTimeoutMillis } from "../registry/limits.ts"
+import { isCompleted } from "../util/effect/exits.ts"
 
 /** A silent node delays the start only briefly, since that node has probably died. */
 const TIMEOUT_MS = 1000
-const POLL_MS = 200
+const POLL_MS = 100
 
-/** Finds the nodes that may have begun a start before the latest change of the members, and waits for them. */
+interface PendingStart {
+  readonly hasLostHome: () => boolean
+  readonly cancelled: Deferred.Deferred<undefined>
+}
+
+/** Has both sides of a change of a name's home: the cancellation of a start, and the wait for its end. */
 export class PreviousHomes {
   readonly #core: Core
+  readonly #pendingStarts = new Set<PendingStart>()
 
   constructor(core: Core, isBusyWith: (sworm: string, name: string) => boolean) {
     this.#core = core
     core.parts.requests.answer(Method.takingOver, ({ name, sworm }) => Exit.succeed(isBusyWith(sworm, name)))
   }
 
+  /** Runs a start, and returns `undefined` if another node has become the name's home before the start has ended. */
+  whileHome<A, E>(start: Effect.Effect<A, E>, hasLostHome: () => boolean): Effect.Effect<A | undefined, E> {
+    if (this.#core.parts.authority !== undefined || isCompleted(start)) return start
+    const pending: PendingStart = { hasLostHome, cancelled: Deferred.makeUnsafe() }
+    this.#pendingStarts.add(pending)
+    const forget = Effect.sync(() => this.#pendingStarts.delete(pending))
+    return Effect.ensuring(Effect.raceFirst(start, Deferred.await(pending.cancelled)), forget)
+  }
+
+  /** Interrupts the starts whose names have another home now. */
+  clusterChanged(): void {
+    for (const { cancelled, hasLostHome } of [...this.#pendingStarts]) {
+      if (hasLostHome()) Deferred.doneUnsafe(cancelled, Effect.undefined)
+    }
+  }
+
   /**
    * Waits until no previous home is busy with the name, or the start is no longer due. Returns `undefined` if there is no
    * previous home to ask.
    */
-  awaitIdle(
-    hosted: Hosted,
-    { name, sworm }: NameSlot,
-    spec: Spec,
-    isDue: () => boolean
-  ): Effect.Effect<void> | undefined {
-    const nodes = this.#nodesToAsk(hosted, name, spec.type)
+  awaitIdle({ name, sworm }: NameSlot, spec: Spec, isDue: () => boolean): Effect.Effect<void> | undefined {
+    const nodes = this.#nodesToAsk(sworm, spec.type)
     if (nodes.length === 0) return undefined
     const { nowMs, requests } = this.#core.parts
     const untilMs = nowMs() + startTimeoutMillis(spec)
@@ -49,16 +67,15 @@ export class PreviousHomes {
     return Effect.forEach(nodes, awaitNode, { concurrency: "unbounded", discard: true })
   }
 
-  /** Returns the nodes that have just begun to leave or stopped hosting, and the home from before this node's recent join. */
-  #nodesToAsk(hosted: Hosted, name: string, type: string): ReadonlyArray<string> {
-    const { nodeSelector, parts: { authority, directory, members, node, options }, readiness } = this.#core
+  /** Returns the nodes that have just begun to leave or stopped hosting, and all hosts if this node has just joined. */
+  #nodesToAsk(sworm: string, type: string): ReadonlyArray<string> {
+    const { hosts, parts: { authority, directory, members, node, options }, readiness } = this.#core
     if (authority !== undefined) return []
-    const ids = new Set(directory.formerHosts(hosted.id, options.joinGraceMs).map(nodeOf))
+    const ids = new Set(directory.formerHosts(sworm, options.joinGraceMs).map(nodeOf))
     for (const { active } of members.previous()) {
       for (const { id } of active) if (members.member(id)?.status === "leaving") ids.add(id)
     }
-    const home = readiness.viewBeforeJoin === undefined ? undefined : nodeSelector.home(hosted, name, type, [node.id])
-    if (home !== undefined) ids.add(home.id)
+    if (readiness.viewBeforeJoin !== undefined) { for (const { id } of hosts.of(sworm, type)) ids.add(id) }
     ids.delete(node.id)
     return [...ids]
   }

@@ -142,7 +142,7 @@ type DecodingError = string | undefined
 export class Takeovers {
   readonly #core: Core
   readonly #parts: TakeoverParts
-  readonly #previousHomes: PreviousHomes
+  readonly previousHomes: PreviousHomes
   readonly #undecodableNames: UndecodableNames
   readonly #unreachableStates: UnreachableStates
   /** Backoff of names that could not be started. */
@@ -151,7 +151,7 @@ export class Takeovers {
   constructor(reconcilerParts: TakeoverParts) {
     const core = this.#core = reconcilerParts.core
     this.#parts = reconcilerParts
-    this.#previousHomes = new PreviousHomes(core, (sworm, name) => this.#isBusyWith(sworm, name))
+    this.previousHomes = new PreviousHomes(core, (sworm, name) => this.#isBusyWith(sworm, name))
     this.#undecodableNames = new UndecodableNames(core)
     this.#unreachableStates = new UnreachableStates(core)
     const { memory, requests } = core.parts
@@ -226,7 +226,7 @@ export class Takeovers {
       return Effect.asVoid(inOperationSpan(isTraced, "takeOver", slot, () => this.#takeOverHere(slot, decision)))
     }
     const decideAgain = (): TakeOver | undefined => this.#decideAgain(slot, decision, {})
-    const idle = this.#previousHomes.awaitIdle(hosted, slot, decision.from.spec!, () => decideAgain() !== undefined)
+    const idle = this.previousHomes.awaitIdle(slot, decision.from.spec!, () => decideAgain() !== undefined)
     return idle === undefined ? this.#startOnSelectedNode(hosted, slot, decision) : Effect.flatMap(idle, () => {
       const current = decideAgain()
       return current === undefined ? Exit.void : this.#startOnSelectedNode(hosted, slot, current)
@@ -540,7 +540,9 @@ export class Takeovers {
       const starting = core.launcher.start(sworm, name, spec, epoch, restored, timers)
       // If `init` was synchronous and the registry is unchanged, the failover needn't be checked again.
       if (isSuccessExit(starting) && slot.changes === changes) return taken(starting.value, decided)
-      return Effect.matchEffect(starting, {
+      const hasLostHome = (): boolean =>
+        decideAgain() === undefined && this.#decideAgain(slot, decision, { isHome: () => true }) !== undefined
+      return Effect.matchEffect(this.previousHomes.whileHome(starting, hasLostHome), {
         onFailure: (error): Effect.Effect<DecodingError> => {
           // The failure isn't reported if it is expected, because another node has just taken the name, or this node
           // has lost its lease.
@@ -549,6 +551,7 @@ export class Takeovers {
           return this.#retryLater(slot, error._tag === "Refused" ? undefined : error.message)
         },
         onSuccess: (process) => {
+          if (process === undefined) return Effect.undefined
           const currentDecision = decideAgain()
           // The failover is checked again: during `init`, a live instance may have appeared, the process may have been
           // deleted, or a newer claim may have arrived.

@@ -205,7 +205,7 @@ const placementReason = (
   if (isFull(core, sworm, home)) return `${choice}, which is full: it stays where it is until that node has room`
   if (hosted.redistribution === "passive") return `${choice}, but redistribution is passive: it stays where it is`
   return isStaying
-    ? `${choice}, but it has failed over repeatedly: it stays where it is until all nodes have been up for a while`
+    ? `${choice}, but it has failed over repeatedly: it stays where it is until the youngest node has proven stable`
     : `${choice}: it is about to move, unless its process type keeps it`
 }
 

@@ -8,14 +8,15 @@ import { forAllNames, makeDevices } from "./exclusiveDevices.ts"
 
 describe("a resource has one holder", { timeout: TIMEOUT_MS }, () => {
   it.each(["stop", "add"] as const)("if a process wakes during the `%s` of a node", (change) => {
-    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 3000 })
+    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 3000, closeMs: 300 })
     return TestCluster.run(Live, {}, function* (cluster) {
       const addToAll = forAllNames((name) =>
         cluster.client(Devices, "a").ensure(Device, name, {}, { timeout: "20 seconds" }).Add()
       )
       yield* Effect.andThen(addToAll, cluster.advance("2 minutes"))
       yield* Effect.forkScoped(Effect.delay(change === "stop" ? cluster.stop("c") : cluster.add("d"), 100))
-      expect(new Set(yield* addToAll)).toEqual(new Set([2]))
+      // The previous home interrupts its start, so the calls don't wait for two of them.
+      expect(new Set(yield* Effect.timeout(addToAll, 4000))).toEqual(new Set([2]))
       expect(overlaps).toEqual([])
     })
   })
@@ -42,14 +43,27 @@ describe("a resource has one holder", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
-  it("if the first caller is interrupted during an `init` on another node", () => {
-    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 300, placement: Placement.leastLoaded })
+  it.each([false, true])("if the first caller is interrupted during a remote `init`, with a join: %s", (hasJoin) => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 2000, placement: Placement.leastLoaded })
     return TestCluster.run(Live, {}, function* (cluster) {
       yield* cluster.advance("5 seconds")
-      yield* forAllNames((name) => {
-        const add = cluster.client(Devices, "a").ensure(Device, name, {}).Add()
-        return Effect.andThen(Effect.timeoutOption(add, 50), add)
-      })
+      const addToAll = forAllNames((name) => cluster.client(Devices, "a").ensure(Device, name, {}).Add())
+      yield* Effect.timeoutOption(addToAll, 50)
+      if (hasJoin) yield* Effect.forEach(["d", "e", "f"], (node) => cluster.add(node))
+      yield* addToAll
+      expect(overlaps).toEqual([])
+    })
+  })
+
+  it("although `unregister` doesn't wait until a moving instance has closed", () => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ closeMs: 4000 })
+    return TestCluster.run(Live, {}, function* (cluster) {
+      const devices = cluster.client(Devices, "a")
+      const register = (name: string) => devices.register(name, Device, {})
+      yield* forAllNames(register)
+      yield* Effect.andThen(Effect.forkScoped(cluster.stop("c")), cluster.advance(100))
+      yield* Effect.timeout(forAllNames((name) => devices.unregister(name)), 3000)
+      yield* forAllNames(register)
       expect(overlaps).toEqual([])
     })
   })
