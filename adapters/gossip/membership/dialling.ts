@@ -58,7 +58,9 @@ export const makeDial = (
     for (const member of knownMembers) {
       // A member that has left is not dialled, because it reconnects by itself if it returns.
       const isExpected = member.id !== self && member.status !== "left" && member.address !== ""
-      if (isExpected && !connectedIds.has(member.id)) addresses.add(member.address)
+      if (!isExpected || connectedIds.has(member.id)) continue
+      // Nor is a dead member whose successor at the same address has left.
+      if (member.status !== "dead" || !hasLeft(member.address, knownMembers)) addresses.add(member.address)
     }
     for (const line of sharedAddresses.detect(knownMembers, connectedIds.add(self), now())) yield* warn(line)
     const failures = new Map<string, TransportError>()

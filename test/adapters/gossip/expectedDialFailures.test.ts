@@ -47,3 +47,26 @@ for (const [title, address, reason, statuses, isLogged] of cases) {
       expect(lines).toEqual(isLogged ? [expect.stringContaining(`Cannot reach "${address}" (${reason})`)] : [])
     }))
 }
+
+it.effect.each<[ReadonlyArray<MemberRecord["status"]>, number]>([[["dead", "left"], 0], [["left", "dead"], 1]])(
+  "an address that only the members %j have had is dialled %i times",
+  ([statuses, expected]) =>
+    Effect.gen(function* () {
+      let count = 0
+      const connect = () => (count++, Effect.fail(new TransportError({ reason: "Timeout", address: PEER, detail: "" })))
+      const transport = stub<Transport>({ address: OWN, connect, peers: () => [] })
+      const dial = makeDial({
+        self: "self",
+        transport,
+        discovery: { addresses: Effect.succeed([]) },
+        dialler: new Dialler(transport, () => 0, 1000),
+        now: () => 0,
+        redialIntervalMs: REDIAL_MS,
+        members: () =>
+          statuses.map((status, boot) => stub<MemberRecord>({ id: `peer-${boot}`, address: PEER, boot, status })),
+        onConnectedPeer: () => {}
+      })
+      yield* logged(dial).effect
+      expect(count).toBe(expected)
+    })
+)
