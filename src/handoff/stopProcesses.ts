@@ -141,7 +141,12 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
   const stop = (hosted: Hosted): Effect.Effect<void> =>
     Effect.suspend(() => {
       shutDownIfDeserted(hosted)
-      const close = (process: LocalProcess) => markAsEnding(process) ? exit(process) : Effect.void
+      const close = (process: LocalProcess): Effect.Effect<void> => {
+        if (!markAsEnding(process)) return Effect.void
+        // The close waits for a move, which resumes the process if it fails.
+        if (process.isFrozen) process.selfDeletion.announceShutdown()
+        return exit(process)
+      }
       return forkInSlices(closableProcesses(hosted), close, quorum.withhold(hosted))
     })
 

@@ -66,6 +66,7 @@ interface StartingProcess extends CallingProcess, RunningProcess {
   readonly deferredStart: DeferredStart | undefined
   readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
   readonly handlers: CallingProcess["handlers"] & { commitPartially(): void }
+  readonly awaitsShutdown: boolean
   retireInstance(): void
 }
 
@@ -252,7 +253,7 @@ export class ProcessCode {
   startRun(): void {
     const process = this.#process
     const { probation, type: { implementation } } = process
-    if (implementation?.run === undefined) return
+    if (implementation?.run === undefined || process.awaitsShutdown) return
     const run = probation === undefined
       ? Effect.suspend(() => implementation.run!(process.self))
       : runOnProbation(process, probation, implementation)
