@@ -1,5 +1,4 @@
 /** Judges the answers that one client gets from one name of `depot.ts`, against a sequential model. */
-import { Array as Arr } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import type { Contents } from "./depot.ts"
 
@@ -64,11 +63,18 @@ const apply = (before: Possibility, { kind, value }: Operation): readonly [Answe
   return [kind === "stop" ? found : "done", { box: undefined, pending: pending.filter(mayBegin) }]
 }
 
-/** Returns a possibility with all that follow from it if pending operations take effect. */
-const withLateEffects = ({ box, pending }: Possibility): ReadonlyArray<Possibility> => [
-  { box, pending },
-  ...pending.flatMap((late) => withLateEffects(apply({ box, pending: pending.filter((one) => one !== late) }, late)[1]))
-]
+/** Returns the given possibilities and all that follow from them if pending operations take effect, each of them once. */
+const withLateEffects = (possibilities: ReadonlyArray<Possibility>): ReadonlyArray<Possibility> => {
+  const found = new Map(possibilities.map((possibility) => [JSON.stringify(possibility), possibility]))
+  // The iteration also visits the entries that it adds.
+  for (const { box, pending } of found.values()) {
+    for (const late of pending) {
+      const [, after] = apply({ box, pending: pending.filter((one) => one !== late) }, late)
+      found.set(JSON.stringify(after), after)
+    }
+  }
+  return [...found.values()]
+}
 
 /** Returns the possibilities after an operation with an unknown outcome. `ensure` registers and appends in two steps. */
 const afterUnknown = ({ box, pending }: Possibility, operation: Operation): ReadonlyArray<Possibility> => {
@@ -82,12 +88,12 @@ export class BoxModel {
 
   /** Takes the next answer, and returns whether the answers can still be explained. */
   accepts(operation: Operation, answer: Answer): boolean {
-    const next = this.#possible.flatMap(withLateEffects).flatMap((before) => {
+    const next = withLateEffects(this.#possible).flatMap((before) => {
       if (answer === "unknown") return afterUnknown(before, operation)
       const [expected, after] = apply(before, operation)
       return isDeepStrictEqual(answer, expected) ? [after] : []
     })
-    this.#possible = Arr.dedupeWith(next, isDeepStrictEqual)
+    this.#possible = next
     return next.length > 0
   }
 }
