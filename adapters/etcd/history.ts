@@ -166,7 +166,7 @@ export class EtcdHistory {
         const lose = () =>
           Effect.andThen(this.#startOver(position, detail), Effect.fail<Break>({ detail, kind: "loss" }))
         if (this.#isMajority(survey, position.cluster)) return lose()
-        return Effect.flatMap(this.#hasStayedAbsent(endpoint, position), (isAbsent) => {
+        return Effect.flatMap(this.#hasStayedAbsent(endpoint, position, seen), (isAbsent) => {
           if (!isAbsent) {
             return behind(
               `${lack}, and the other endpoints may still have the writes. Start most of the listed members`
@@ -183,14 +183,13 @@ export class EtcdHistory {
    * Whether all endpoints that may have the writes have been absent for `ABSENCE_MS`, as after a restore to a single member.
    * A member without a leader is not absent.
    */
-  #hasStayedAbsent(endpoint: string, position: Position): Effect.Effect<boolean> {
-    if (this.#nowMs() - (this.#absentSinceMs ??= this.#nowMs()) < ABSENCE_MS) return Exit.succeed(false)
+  #hasStayedAbsent(endpoint: string, position: Position, seen: Position): Effect.Effect<boolean> {
     const mayHaveWrites = ({ cluster, revision }: Position): boolean =>
-      cluster !== position.cluster || revision >= this.#seen!.revision && cluster === this.#seen!.cluster
+      cluster === seen.cluster && (cluster !== position.cluster || revision > position.revision)
     return Effect.map(this.#survey(endpoint, position, false, () => false), (survey) => {
-      if (![...survey.values()].some(mayHaveWrites)) return true
-      this.#absentSinceMs = undefined
-      return false
+      const nowMs = this.#nowMs()
+      this.#absentSinceMs = [...survey.values()].some(mayHaveWrites) ? undefined : this.#absentSinceMs ?? nowMs
+      return nowMs - (this.#absentSinceMs ?? nowMs) >= ABSENCE_MS
     })
   }
 

@@ -144,7 +144,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
       const close = (process: LocalProcess): Effect.Effect<void> => {
         if (!markAsEnding(process)) return Effect.void
         // The close waits for a move, which resumes the process if it fails.
-        if (process.isFrozen) process.selfDeletion.announceShutdown()
+        process.code.forbidRun()
         return exit(process)
       }
       return forkInSlices(closableProcesses(hosted), close, quorum.withhold(hosted))

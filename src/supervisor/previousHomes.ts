@@ -9,41 +9,59 @@ import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
+import { keyOf } from "../protocol/table/keyOf.ts"
 import { startTimeoutMillis } from "../registry/limits.ts"
 import { isCompleted } from "../util/effect/exits.ts"
 
 /** A silent node delays the start only briefly, since that node has probably died. */
 const TIMEOUT_MS = 1000
 const POLL_MS = 100
+/** The interrupted names are forgotten after this time without an interruption. */
+const FORGET_AFTER_MS = 15 * 60_000
 
 interface PendingStart {
+  readonly key: string
   readonly hasLostHome: () => boolean
   readonly cancelled: Deferred.Deferred<undefined>
 }
 
-/** Has both sides of a change of a name's home: the cancellation of a start, and the wait for its end. */
+/** Handles both sides of a change of a name's home: the cancellation of a start, and the wait for its end. */
 export class PreviousHomes {
   readonly #core: Core
   readonly #pendingStarts = new Set<PendingStart>()
+  /** The names whose last start here was interrupted. Their next start runs to its end, or a crash loop could starve it. */
+  readonly #interruptedKeys = new Set<string>()
+  #lastInterruptMs = -Infinity
 
   constructor(core: Core, isBusyWith: (sworm: string, name: string) => boolean) {
     this.#core = core
     core.parts.requests.answer(Method.takingOver, ({ name, sworm }) => Exit.succeed(isBusyWith(sworm, name)))
   }
 
-  /** Runs a start, and returns `undefined` if another node has become the name's home before the start has ended. */
-  whileHome<A, E>(start: Effect.Effect<A, E>, hasLostHome: () => boolean): Effect.Effect<A | undefined, E> {
+  /** Runs a start, and returns `undefined` if it was interrupted because this node is no longer the one to start it. */
+  whileHome<A, E>(
+    { name, sworm }: NameSlot,
+    start: Effect.Effect<A, E>,
+    hasLostHome: () => boolean
+  ): Effect.Effect<A | undefined, E> {
     if (this.#core.parts.authority !== undefined || isCompleted(start)) return start
-    const pending: PendingStart = { hasLostHome, cancelled: Deferred.makeUnsafe() }
+    const key = keyOf(sworm, name)
+    if (this.#interruptedKeys.delete(key)) return start
+    const pending: PendingStart = { key, hasLostHome, cancelled: Deferred.makeUnsafe() }
     this.#pendingStarts.add(pending)
     const forget = Effect.sync(() => this.#pendingStarts.delete(pending))
     return Effect.ensuring(Effect.raceFirst(start, Deferred.await(pending.cancelled)), forget)
   }
 
-  /** Interrupts the starts whose names have another home now. */
+  /** Interrupts the starts that this node would have to abandon at their end. */
   clusterChanged(): void {
-    for (const { cancelled, hasLostHome } of [...this.#pendingStarts]) {
-      if (hasLostHome()) Deferred.doneUnsafe(cancelled, Effect.undefined)
+    const nowMs = this.#core.parts.nowMs()
+    if (nowMs - this.#lastInterruptMs > FORGET_AFTER_MS) this.#interruptedKeys.clear()
+    for (const { cancelled, hasLostHome, key } of [...this.#pendingStarts]) {
+      if (!hasLostHome()) continue
+      this.#interruptedKeys.add(key)
+      this.#lastInterruptMs = nowMs
+      Deferred.doneUnsafe(cancelled, Effect.undefined)
     }
   }
 

@@ -542,7 +542,7 @@ export class Takeovers {
       if (isSuccessExit(starting) && slot.changes === changes) return taken(starting.value, decided)
       const hasLostHome = (): boolean =>
         decideAgain() === undefined && this.#decideAgain(slot, decision, { isHome: () => true }) !== undefined
-      return Effect.matchEffect(this.previousHomes.whileHome(starting, hasLostHome), {
+      return Effect.matchEffect(this.previousHomes.whileHome(slot, starting, hasLostHome), {
         onFailure: (error): Effect.Effect<DecodingError> => {
           // The failure isn't reported if it is expected, because another node has just taken the name, or this node
           // has lost its lease.

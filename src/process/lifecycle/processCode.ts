@@ -66,7 +66,6 @@ interface StartingProcess extends CallingProcess, RunningProcess {
   readonly deferredStart: DeferredStart | undefined
   readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
   readonly handlers: CallingProcess["handlers"] & { commitPartially(): void }
-  readonly awaitsShutdown: boolean
   retireInstance(): void
 }
 
@@ -77,6 +76,7 @@ export class ProcessCode {
   #acquiredValue: unknown
   /** Whether `self` lacks the result of `acquire` or its first state, in which case the `stop` hook is not called. */
   #isSelfIncomplete = false
+  #isRunForbidden = false
   #resources: Resources | undefined
   /** This `Deferred` completes when the most recent `stop` hook and finalizers have finished. */
   #resourcesReleased: Deferred.Deferred<void> | undefined
@@ -250,10 +250,15 @@ export class ProcessCode {
 
   // ---- `run` and streams
 
+  /** Keeps `run` from starting again, because another node is about to start the process. */
+  forbidRun(): void {
+    this.#isRunForbidden = true
+  }
+
   startRun(): void {
     const process = this.#process
     const { probation, type: { implementation } } = process
-    if (implementation?.run === undefined || process.awaitsShutdown) return
+    if (implementation?.run === undefined || this.#isRunForbidden) return
     const run = probation === undefined
       ? Effect.suspend(() => implementation.run!(process.self))
       : runOnProbation(process, probation, implementation)

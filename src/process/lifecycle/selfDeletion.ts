@@ -72,13 +72,13 @@ export class SelfDeletion<P extends EndingProcess<P>> {
 
   // ---- admission
 
-  /** Whether the process serves only until the processes that depend on it have shut down, or its move has ended. */
+  /** Whether the process serves only until the processes that depend on it have shut down. */
   get awaitsShutdown(): boolean {
     return this.#awaitsShutdown
   }
 
   /**
-   * Leaves timers, sends and the next start of `run` to the next instance, because this one is about to close. A turn
+   * Stops handling timers and sends because the node is shutting down, and leaves them to the next instance. A turn
    * would otherwise consume a timer or a send even if a process that the turn calls had already closed.
    */
   announceShutdown(): void {

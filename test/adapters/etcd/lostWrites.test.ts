@@ -188,13 +188,19 @@ describe.each(losses)("%s at one of three endpoints", (_, makeCluster) => {
       assert.include(yield* Fiber.join(loss), "etcd has lost writes")
     }))
 
-  itLogging("is no loss while another member waits for a leader", () =>
-    Effect.gen(function* () {
-      const { assertNoLoss, members, revision } = yield* openAndReplaceFirst
-      members[1].hasLeader = false
-      members[2].override = down
-      yield* Effect.andThen(failFor(50, revision), assertNoLoss)
-    }))
+  itLogging(
+    "is no loss if another member has recently responded, even without a leader",
+    () =>
+      Effect.gen(function* () {
+        const { assertNoLoss, members, revision } = yield* openAndReplaceFirst
+        members[1].hasLeader = false
+        members[2].override = down
+        members[1].lag = 1
+        yield* failFor(19, revision)
+        members[1].override = down
+        yield* Effect.andThen(failFor(15, revision), assertNoLoss)
+      })
+  )
 })
 
 describe("a new client beside a slow endpoint", () => {

@@ -6,6 +6,19 @@ import { TestCluster } from "@sworm/sworm/testing"
 import { TIMEOUT_MS } from "../support.ts"
 import { forAllNames, makeDevices } from "./exclusiveDevices.ts"
 
+it("a node in a crash loop doesn't keep interrupting a slow wake", { timeout: TIMEOUT_MS }, () => {
+  const { Device, Devices, Live } = makeDevices({ initMs: 8000 })
+  return TestCluster.run(Live, {}, function* (cluster) {
+    const addToAll = forAllNames((name) =>
+      cluster.client(Devices, "a").ensure(Device, name, {}, { timeout: "1 minute" }).Add()
+    )
+    yield* Effect.andThen(addToAll, cluster.advance("2 minutes"))
+    const crash = Effect.all([cluster.advance(4000), cluster.add("d"), cluster.advance(1000), cluster.kill("d")])
+    yield* Effect.forkScoped(Effect.forever(crash))
+    expect(new Set(yield* addToAll)).toEqual(new Set([2]))
+  })
+})
+
 describe("a resource has one holder", { timeout: TIMEOUT_MS }, () => {
   it.each(["stop", "add"] as const)("if a process wakes during the `%s` of a node", (change) => {
     const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 3000, closeMs: 300 })
