@@ -4,6 +4,7 @@
  * start has released its resources.
  */
 import { Deferred, Effect, Exit } from "effect"
+import { sectionOf } from "../membership/memberViews.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
@@ -69,8 +70,9 @@ export class PreviousHomes {
    * Waits until no previous home is busy with the name, or the start is no longer due. Returns `undefined` if there is no
    * previous home to ask.
    */
-  awaitIdle({ name, sworm }: NameSlot, spec: Spec, isDue: () => boolean): Effect.Effect<void> | undefined {
-    const nodes = this.#nodesToAsk(sworm, spec.type)
+  awaitIdle(slot: NameSlot, spec: Spec, isDue: () => boolean): Effect.Effect<void> | undefined {
+    const { name, sworm } = slot
+    const nodes = this.#nodesToAsk(slot, spec.type)
     if (nodes.length === 0) return undefined
     const { nowMs, requests } = this.#core.parts
     const untilMs = nowMs() + startTimeoutMillis(spec)
@@ -85,16 +87,24 @@ export class PreviousHomes {
     return Effect.forEach(nodes, awaitNode, { concurrency: "unbounded", discard: true })
   }
 
-  /** Returns the nodes that have just begun to leave or stopped hosting, and all hosts if this node has just joined. */
-  #nodesToAsk(sworm: string, type: string): ReadonlyArray<string> {
-    const { hosts, parts: { authority, directory, members, node, options }, readiness } = this.#core
+  /** Returns the nodes that have just begun to leave or stopped hosting, and the hosts from before this node's join. */
+  #nodesToAsk(slot: NameSlot, type: string): ReadonlyArray<string> {
+    const { authority, directory, members, node, options } = this.#core.parts
     if (authority !== undefined) return []
-    const ids = new Set(directory.formerHosts(sworm, options.joinGraceMs).map(nodeOf))
+    const ids = new Set(directory.formerHosts(slot.sworm, options.joinGraceMs).map(nodeOf))
     for (const { active } of members.previous()) {
       for (const { id } of active) if (members.member(id)?.status === "leaving") ids.add(id)
     }
-    if (readiness.viewBeforeJoin !== undefined) { for (const { id } of hosts.of(sworm, type)) ids.add(id) }
+    for (const id of this.#hostsBeforeJoin(slot, type)) ids.add(id)
     ids.delete(node.id)
     return [...ids]
+  }
+
+  /** Returns the earlier hosts if this node has just joined, unless the name has lost its holder only since then. */
+  #hostsBeforeJoin({ sworm, view }: NameSlot, type: string): ReadonlyArray<string> {
+    const sections = this.#core.readiness.viewBeforeJoin?.present.map(sectionOf) ?? []
+    const wasRunning = view.claims.some(({ claim, section }) => claim.mode === "live" && sections.includes(section))
+    if (sections.length === 0 || wasRunning) return []
+    return this.#core.hosts.of(sworm, type).flatMap(({ id, section }) => sections.includes(section) ? id : [])
   }
 }

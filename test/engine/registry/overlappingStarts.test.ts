@@ -20,19 +20,23 @@ it("a node in a crash loop doesn't keep interrupting a slow wake", { timeout: TI
 })
 
 describe("a resource has one holder", { timeout: TIMEOUT_MS }, () => {
-  it.each(["stop", "add"] as const)("if a process wakes during the `%s` of a node", (change) => {
-    const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 3000, closeMs: 300 })
-    return TestCluster.run(Live, {}, function* (cluster) {
-      const addToAll = forAllNames((name) =>
-        cluster.client(Devices, "a").ensure(Device, name, {}, { timeout: "20 seconds" }).Add()
-      )
-      yield* Effect.andThen(addToAll, cluster.advance("2 minutes"))
-      yield* Effect.forkScoped(Effect.delay(change === "stop" ? cluster.stop("c") : cluster.add("d"), 100))
-      // The previous home interrupts its start, so the calls don't wait for two of them.
-      expect(new Set(yield* Effect.timeout(addToAll, 4000))).toEqual(new Set([2]))
-      expect(overlaps).toEqual([])
-    })
-  })
+  it.each([["leaves", ""], ["joins", "d"], ["joins with others", "def"]])(
+    "if a process wakes while a node %s",
+    (_, added) => {
+      const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 3000, closeMs: 300 })
+      return TestCluster.run(Live, {}, function* (cluster) {
+        const addToAll = forAllNames((name) =>
+          cluster.client(Devices, "a").ensure(Device, name, {}, { timeout: "20 seconds" }).Add()
+        )
+        yield* Effect.andThen(addToAll, cluster.advance("2 minutes"))
+        const joins = Effect.forEach(added, (node) => cluster.add(node), { concurrency: "unbounded", discard: true })
+        yield* Effect.forkScoped(Effect.delay(added === "" ? cluster.stop("c") : joins, 100))
+        // The previous home interrupts its start, so the calls don't wait for two of them.
+        expect(new Set(yield* Effect.timeout(addToAll, 4000))).toEqual(new Set([2]))
+        expect(overlaps).toEqual([])
+      })
+    }
+  )
 
   it.each(["stop", "kill"] as const)("after the `%s` of a registrar whose start continues on another node", (how) => {
     const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 15_000, placement: Placement.leastLoaded })

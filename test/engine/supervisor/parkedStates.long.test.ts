@@ -166,12 +166,12 @@ it.each([["gossip", {}], ["a strict backend", { strict }]] as const)(
 
 it.each(
   [
-    ["keeps the state if no other side has a quorum", ["a", "b", "c"], AFTER_ONE, 0],
-    ["reports the loss if the other side has started the process", ["a", "b", "c", "d"], { from: 100, to: 0 }, 1]
+    ["keeps the state if no other side has a quorum", ["a", "b", "c"]],
+    ["lets the other side continue from the copy that the old node has handed on", ["a", "b", "c", "d"]]
   ] as const
 )(
   "a move's target node that loses its quorum while the old node leaves never loses the state silently: it %s",
-  async (_, ids, state, lossCount) => {
+  async (_, ids) => {
     const { cluster, losses, names, states } = await open(ids, 1)
     const source = cluster.whereis("a", names[0]!)!
     const [target, ...others] = ids.filter((id) => id !== source)
@@ -186,7 +186,7 @@ it.each(
     await cluster.heal()
     await cluster.pass(5000)
     await cluster.form(source)
-    expect([await states(), losses.length]).toEqual([[state], lossCount])
+    expect([await states(), losses]).toEqual([[AFTER_ONE], []])
   }
 )
 
