@@ -25,7 +25,7 @@ describe("the minority side of a partition, with many processes,", () => {
         })
       for (let i = 0; i < 3 * SLICE_SIZE; i++) {
         const name = `thing-${i}`
-        processes.set(name, { sworm: "Things", name, hosted, status: "running" })
+        processes.set(name, { sworm: "Things", name, hosted, status: "running", code: { forbidRun: () => {} } })
       }
       const parts = {
         authority: undefined,
