@@ -187,9 +187,10 @@ describe("a watch over HTTP", () => {
       const endpoint = yield* serving((_, response, body) => {
         starts.push(startOf(body))
         response.writeHead(200)
+        const laterHeader = { ...header, revision: "11" }
         const text = starts.length === 1
           ? line({ created: true }) + line({ events: [event(8)] }) + line({ events: [event(8), event(9), event(10)] })
-          : line({ created: true }) + line({ events: [event(11)] })
+          : line({ header: laterHeader, created: true }) + line({ header: laterHeader, events: [event(11)] })
         for (const piece of text.match(/[^]{1,40}/g) ?? []) response.write(piece)
       })
       const client = yield* open([endpoint], { watchIdle: "300 millis" })
