@@ -53,7 +53,9 @@ const runInVitest = async (file: string): Promise<Problems> => {
 const runInBunTest = async (file: string): Promise<Problems> => {
   const bun = findRuntime("bun")
   if (bun === undefined) return ["Cannot find bun"]
-  const { code, output } = await run(bun.command, ["test", file], { capture: true, timeout: TIME_MS_MAX })
+  // Bun's own limit of five seconds for each test is too short while other examples share the processor.
+  const args = ["test", "--timeout", `${TIME_MS_MAX}`, file]
+  const { code, output } = await run(bun.command, args, { capture: true, timeout: TIME_MS_MAX })
   return code === 0 ? [] : [output]
 }
 
