@@ -42,6 +42,9 @@ const makeProgram = (pause: Effect.Effect<unknown> = Effect.void) => {
 
 const withFinalizer = (finalizer: Effect.Effect<unknown>) => Layer.effectDiscard(Effect.addFinalizer(() => finalizer))
 
+/** Blocks the thread for longer than finalizers may wait, as a busy machine does. */
+const stall = Effect.sync(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100))
+
 const spyOnWarnings = (): () => string => {
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {})
   return () => warn.mock.calls.join("\n")
@@ -182,6 +185,16 @@ describe("the end of a test on TestCluster", { timeout: TIMEOUT_MS }, () => {
     const Live = Layer.provide(Shops.layer, [ShopLayer, withFinalizer(Effect.sync(() => isReleased = true))])
     await TestCluster.run(Live, { nodes: ["a"] }, (cluster) => cluster.client(Shops).ensure(Shop, "x", {}).Open())
     expect([isReleased, printed()]).toEqual([true, expect.stringMatching(warning)])
+  })
+
+  it.each([0, 3])("releases everything without a warning if the machine stalls after %i finalizers", async (count) => {
+    const printed = spyOnWarnings()
+    const pause: Effect.Effect<void> = Effect.suspend(() =>
+      Effect.andThen(seen.released.length === count ? stall : Effect.void, Effect.sleep("1 second"))
+    )
+    const { Live, seen } = makeProgram(pause)
+    await TestCluster.run(Live, { nodes: ["a"] }, (cluster) => cluster.client(Shops).ensure(Shop, "x", {}).Open())
+    expect([seen.released, printed()]).toEqual([["run", "init", "acquire", "layer"], ""])
   })
 
   it("doesn't depend on the global timers, which a test may fake", async () => {
