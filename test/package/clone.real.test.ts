@@ -193,7 +193,8 @@ needing(onNode).describe("a clone in the project's folder, imported by its path"
   }, timeout_ms)
 
   it("gives a seed the same history on all three runtimes", () => {
-    const [first, ...others] = runtimeNames.map((runtime) => inProject(runtime, `${runtime} histories.ts`))
+    // The comparison omits the error output, where a busy machine may report that the test is slow.
+    const [first, ...others] = runtimeNames.map((runtime) => sh(projectOf(runtime), `${runtime} histories.ts`))
     assert.match(first!, /^gossip 2 \w+\netcd 2 \w+\npostgres 2 \w+\n$/)
     assert.deepStrictEqual(others, [first, first])
   }, timeout_ms)
