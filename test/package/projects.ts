@@ -43,7 +43,7 @@ const readmeCommandsOf = (installer: string, runner: string): Record<"install" |
 export const readmeCommands: Readonly<Record<RuntimeName, ReturnType<typeof readmeCommandsOf>>> = {
   deno: readmeCommandsOf("deno", "deno"),
   bun: readmeCommandsOf("bun", "bun"),
-  node: readmeCommandsOf("npm", "npx")
+  node: readmeCommandsOf("npm", "node")
 }
 
 const [hello = ""] = blocksOf("README.md", "Example", RELEASED)

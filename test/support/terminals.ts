@@ -2,8 +2,12 @@
 import { assert, onTestFinished } from "vitest"
 import { type ChildProcess, spawn } from "node:child_process"
 import process from "node:process"
+import { setTimeout as delay } from "node:timers/promises"
 import { orUndefined } from "../../src/util/orUndefined.ts"
 import { freePort, until } from "../examples/server.ts"
+
+/** The time for which a busy program doesn't respond to a signal. */
+const BUSY_MS = 300
 
 /** Returns a function that replaces the pages' two ports, which other programs may use, with free ones. */
 export const makePortReplacer = async (): Promise<(text: string) => string> => {
@@ -54,6 +58,14 @@ export class Terminal {
     return this.#ends()
   }
 
+  /** Presses Ctrl+C while the program with the logged PID doesn't respond. A launcher in front of it has to wait. */
+  async pressCtrlCWhileBusy(): Promise<void> {
+    const { pid } = this.lastStart!
+    process.kill(pid, "SIGSTOP")
+    const resume = delay(BUSY_MS).then(() => orUndefined(() => process.kill(pid, "SIGCONT")))
+    await Promise.all([this.pressCtrlC(), resume])
+  }
+
   /** Runs `kill -9` with the PID that the program has logged. */
   kill(): Promise<void> {
     process.kill(this.lastStart?.pid ?? -this.#child.pid!, "SIGKILL")
@@ -77,7 +89,7 @@ export const assertKeepsCounting = async (open: (port: 4101 | 4102) => Terminal)
     running.set(port, opened.at(-1)!)
     await opened.at(-1)!.nextCount()
   }
-  const endCountingNode = async (how: "kill" | "pressCtrlC"): Promise<readonly [4101 | 4102, Terminal]> => {
+  const endCountingNode = async (how: "kill" | "pressCtrlCWhileBusy"): Promise<readonly [4101 | 4102, Terminal]> => {
     const timeOf = (terminal: Terminal): string => terminal.lastStart?.time ?? ""
     const [other, counting] = [...running].sort(([, a], [, b]) => timeOf(a).localeCompare(timeOf(b)))
     await counting![1][how]()
@@ -89,14 +101,14 @@ export const assertKeepsCounting = async (open: (port: 4101 | 4102) => Terminal)
   await start(4102)
   const [killed] = await endCountingNode("kill")
   await start(killed)
-  const [, interrupted] = await endCountingNode("pressCtrlC")
+  const [, interrupted] = await endCountingNode("pressCtrlCWhileBusy")
   await Promise.all([...running.values()].filter(({ end }) => end === undefined).map((last) => last.pressCtrlC()))
 
   const outputs = opened.map(({ output }) => output).join("\n")
   const counts = opened.flatMap((terminal) => terminal.counts)
   // A lost state, or a second cluster, would repeat a count.
   assert.deepStrictEqual(counts, [...new Set(counts)], outputs)
-  assert.include(interrupted.output, "has left the cluster")
+  assert.include(interrupted.output, "has left the cluster", interrupted.output)
   assert.deepStrictEqual(outputs.match(/\] (ERROR|WARN.*(option|two copies of the package|lost)).*/gi), null, outputs)
   return interrupted
 }
