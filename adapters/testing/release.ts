@@ -12,13 +12,20 @@ import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { World } from "../../src/testing/simulation/World.ts"
 import { isUninterruptible } from "../../src/util/effect/effectInternals.ts"
 import type { NodeUnderTest } from "./nodeUnderTest.ts"
-import { runFinalizers } from "./runFinalizers.ts"
+import { sleepInRealTime, startRealLimit } from "./realLimit.ts"
 import { printWarning, summaryOf } from "./testRun.ts"
 
-/** The real time that all finalizers may wait together. It is short, because Bun and Vitest end a test after five seconds. */
+/** The real time that all finalizers get together. It is short, because Bun and Vitest end a test after five seconds. */
 const REAL_LIMIT_MS = 1000
 /** The part of that time after which the finalizers of layers no longer wait for those of processes. */
 const PROCESS_LIMIT_MS = 750
+/** The real time between two attempts to run the machines, while a finalizer waits for real I/O. */
+const POLL_MS = 1
+/**
+ * The virtual time that may pass in one attempt. It passes once more at the end, for the finalizers that nobody awaits,
+ * such as those of a process that was deleted in the last moment.
+ */
+const VIRTUAL_STEP_MS = 60_000
 
 const clockOf = ({ context }: Machine): Clock.Clock => Context.getUnsafe(context, Clock.Clock)
 
@@ -69,7 +76,7 @@ class NodeRelease {
     if (this.hasEnded && !this.#hasOverdueProcess) return
     printWarning(
       `A finalizer of node "${name}" has not ended in time, so resources may stay open. ` +
-        `When a test has ended, all finalizers together may wait for ${REAL_LIMIT_MS} ms of real time.`
+        `When a test has ended, all finalizers together get ${REAL_LIMIT_MS} ms of real time.`
     )
   }
 }
@@ -124,17 +131,28 @@ export class ClusterRelease {
     for (const { name } of nodes) network.kill(name)
     const machines = timeline.machines.splice(0, Infinity, ...nodes.map(({ run }) => run.machine))
 
+    let isOverdue = false
     const processesOverdue = Deferred.makeUnsafe<void>()
+    const cancelLimits = [
+      startRealLimit(PROCESS_LIMIT_MS, () => Deferred.doneUnsafe(processesOverdue, Effect.void)),
+      startRealLimit(REAL_LIMIT_MS, () => isOverdue = true)
+    ]
+    // Only an error ends `pass` while a finalizer loops without sleeping.
+    timeline.beforeStep = () => {
+      if (isOverdue) throw new Error("The finalizers are overdue")
+    }
+    const pass = (isDone?: () => boolean): Promise<void> =>
+      timeline.pass(timeline.nowMs + VIRTUAL_STEP_MS, isDone).catch((error: unknown) => {
+        if (!isOverdue) printWarning(`A finalizer has failed: ${error}`)
+      })
     const releases = nodes.map((node) =>
       new NodeRelease(node, this.#abandonments.get(node.run.machine) ?? [], Deferred.await(processesOverdue))
     )
-    const isDone = (): boolean => releases.every(({ hasEnded }) => hasEnded)
-    await runFinalizers(timeline, PROCESS_LIMIT_MS, isDone)
-    Deferred.doneUnsafe(processesOverdue, Effect.void)
-    await runFinalizers(timeline, REAL_LIMIT_MS - PROCESS_LIMIT_MS, isDone)
-    // Nobody awaits some finalizers, such as those of a process that was deleted in the last moment.
-    await runFinalizers(timeline, 0, () => false)
+    const isDone = (): boolean => isOverdue || releases.every(({ hasEnded }) => hasEnded)
+    for (await pass(isDone); !isDone(); await pass(isDone)) await sleepInRealTime(POLL_MS)
+    await pass()
 
+    for (const cancel of cancelLimits) cancel()
     for (const release of releases) release.end()
     // The test may still inspect its world, which must show the end of the history.
     timeline.machines.splice(0, Infinity, ...machines)

@@ -194,7 +194,9 @@ needing(onNode).describe("a clone in the project's folder, imported by its path"
 
   it("gives a seed the same history on all three runtimes", () => {
     // The comparison omits the error output, where a busy machine may report that the test is slow.
-    const [first, ...others] = runtimeNames.map((runtime) => sh(projectOf(runtime), `${runtime} histories.ts`))
+    const [first, ...others] = runtimeNames.map((runtime) =>
+      sh(projectOf(runtime), `NO_COLOR=1 PATH="${pathWithOnly(runtime)}" ${runtime} histories.ts`)
+    )
     assert.match(first!, /^gossip 2 \w+\netcd 2 \w+\npostgres 2 \w+\n$/)
     assert.deepStrictEqual(others, [first, first])
   }, timeout_ms)
