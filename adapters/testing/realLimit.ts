@@ -4,18 +4,30 @@
  */
 
 const TICK_MS = 2
-/** The factor by which a limit may stretch at most. Code that blocks the thread delays the ticks, too. */
+/** The factor by which a limit may stretch at most. Code that blocks the thread, and coarse timers, delay the ticks too. */
 const MAX_STRETCH = 3
 
 // A test may replace the global timers with fake ones.
 const { clearTimeout: clearRealTimeout, setTimeout: setRealTimeout } = globalThis
 
-/** Calls `onExpiry` when the program has run or waited for `limitMs`. Returns a function that cancels the limit. */
-export const startRealLimit = (limitMs: number, onExpiry: () => void): () => void => {
+/** Calls `run` after `millis`. Returns a function that cancels the timer. */
+export type StartTimer = (millis: number, run: () => void) => () => void
+
+const startRealTimer: StartTimer = (millis, run) => {
+  const timer = setRealTimeout(run, millis)
+  return () => clearRealTimeout(timer)
+}
+
+/** Calls `onExpiry` after `limitMs`, or later on a busy machine. Returns a function that cancels the limit. */
+export const startRealLimit = (
+  limitMs: number,
+  onExpiry: () => void,
+  startTimer: StartTimer = startRealTimer
+): () => void => {
   let remainingMs = limitMs
   const cancel = (): void => {
-    clearRealTimeout(nextTick)
-    clearRealTimeout(latestExpiry)
+    cancelNextTick()
+    cancelLatestExpiry()
   }
   const expire = (): void => {
     cancel()
@@ -23,11 +35,11 @@ export const startRealLimit = (limitMs: number, onExpiry: () => void): () => voi
   }
   const tick = (): void => {
     remainingMs -= TICK_MS
-    if (remainingMs > 0) nextTick = setRealTimeout(tick, TICK_MS)
+    if (remainingMs > 0) cancelNextTick = startTimer(TICK_MS, tick)
     else expire()
   }
-  let nextTick = setRealTimeout(tick, TICK_MS)
-  const latestExpiry = setRealTimeout(expire, limitMs * MAX_STRETCH)
+  let cancelNextTick = startTimer(TICK_MS, tick)
+  const cancelLatestExpiry = startTimer(limitMs * MAX_STRETCH, expire)
   return cancel
 }
 

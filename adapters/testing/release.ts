@@ -15,7 +15,10 @@ import type { NodeUnderTest } from "./nodeUnderTest.ts"
 import { sleepInRealTime, startRealLimit } from "./realLimit.ts"
 import { printWarning, summaryOf } from "./testRun.ts"
 
-/** The real time that all finalizers get together. It is short, because Bun and Vitest end a test after five seconds. */
+/**
+ * The real time that all finalizers get together. A busy machine may triple it, and Bun and Vitest end a test after five
+ * seconds.
+ */
 const REAL_LIMIT_MS = 1000
 /** The part of that time after which the finalizers of layers no longer wait for those of processes. */
 const PROCESS_LIMIT_MS = 750
@@ -76,7 +79,7 @@ class NodeRelease {
     if (this.hasEnded && !this.#hasOverdueProcess) return
     printWarning(
       `A finalizer of node "${name}" has not ended in time, so resources may stay open. ` +
-        `When a test has ended, all finalizers together get ${REAL_LIMIT_MS} ms of real time.`
+        `When a test has ended, all finalizers together get at least ${REAL_LIMIT_MS} ms of real time.`
     )
   }
 }

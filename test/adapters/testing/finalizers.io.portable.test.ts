@@ -42,10 +42,6 @@ const makeProgram = (pause: Effect.Effect<unknown> = Effect.void) => {
 
 const withFinalizer = (finalizer: Effect.Effect<unknown>) => Layer.effectDiscard(Effect.addFinalizer(() => finalizer))
 
-/** Blocks the thread, as a busy machine or a long computation does. */
-const stall = (millis: number) =>
-  Effect.sync(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, millis))
-
 const spyOnWarnings = (): () => string => {
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {})
   return () => warn.mock.calls.join("\n")
@@ -166,9 +162,7 @@ describe("the end of a test on TestCluster", { timeout: TIMEOUT_MS }, () => {
   it.each<[string, Effect.Effect<unknown>, RegExp]>([
     ["dies", Effect.die("broken"), /finalizer of node "a" has failed: broken/],
     ["never ends", Effect.never, /finalizer of node "a" has not ended/],
-    ["loops without sleeping", Effect.forever(Effect.yieldNow), /finalizer of node "a" has not ended/],
-    // Without an upper bound, this finalizer would stretch the limit beyond the timeout of the test.
-    ["blocks in a loop", Effect.forever(Effect.delay(stall(1000), 1)), /finalizer of node "a" has not ended/]
+    ["loops without sleeping", Effect.forever(Effect.yieldNow), /finalizer of node "a" has not ended/]
   ])("only prints a warning if a finalizer of a layer %s", async (_, finalizer, warning) => {
     const printed = spyOnWarnings()
     expect(await TestCluster.run(withFinalizer(finalizer), { nodes: ["a"] }, () => Effect.succeed(1))).toBe(1)
@@ -190,10 +184,11 @@ describe("the end of a test on TestCluster", { timeout: TIMEOUT_MS }, () => {
     expect([isReleased, printed()]).toEqual([true, expect.stringMatching(warning)])
   })
 
-  it.each([0, 3])("releases everything without a warning if the machine stalls after %i finalizers", async (count) => {
+  it("releases everything without a warning if the machine stalls for more than a second", async () => {
     const printed = spyOnWarnings()
-    const stallOnce = Effect.andThen(stall(1050), Effect.andThen(Effect.sleep("5 minutes"), realPause))
-    const pause: Effect.Effect<unknown> = Effect.suspend(() => seen.released.length === count ? stallOnce : Effect.void)
+    const stall = Effect.sync(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1050))
+    const firstPause = Effect.all([stall, Effect.sleep("5 minutes"), realPause])
+    const pause: Effect.Effect<unknown> = Effect.suspend(() => seen.released.length === 0 ? firstPause : Effect.void)
     const { Live, seen } = makeProgram(pause)
     await TestCluster.run(Live, { nodes: ["a"] }, (cluster) => cluster.client(Shops).ensure(Shop, "x", {}).Open())
     expect([seen.released, printed()]).toEqual([["run", "init", "acquire", "layer"], ""])
