@@ -56,8 +56,8 @@ export const stagesOn = (runtime: RuntimeName, files: Files): ReadonlyArray<Test
 const onOtherRuntimes = (files: Files): ReadonlyArray<TestStage> =>
   runtimeNames.flatMap((runtime) => runtime === "node" ? [] : stagesOn(runtime, files.filter(dependsOnRuntime)))
 
-/** The real tests of CI spend about half of their time waiting, so two of them can share a core. */
-const withSharedCores = (stage: TestStage): TestStage => stage.title === "real" ? { ...stage, workers: 4 } : stage
+/** The real tests of CI often wait, so three of them can share two cores. With four, calls time out on a slow machine. */
+const withSharedCores = (stage: TestStage): TestStage => stage.title === "real" ? { ...stage, workers: 3 } : stage
 
 /** The stages that `.ci/run` adds to the quick suite, which it has run on Node. */
 export const ciPlan = (files: Files): ReadonlyArray<Stage> => {

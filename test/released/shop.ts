@@ -19,9 +19,9 @@ import { Approval, layerOrders, Order } from "./orders.ts"
 import { layerWallets, type Step, Wallet, Wallets } from "./wallets.ts"
 
 const text = { type: "string", default: "" } as const
-const { values: { aheadMs, backend, endpoint, id: node, join: seeds, place } } = parseArgs({
+const { values: { aheadMs, backend, callTimeoutMs, endpoint, id: node, join: seeds, place } } = parseArgs({
   options: {
-    ...{ id: text, backend: text, place: text, endpoint: text, aheadMs: text },
+    ...{ id: text, backend: text, place: text, endpoint: text, aheadMs: text, callTimeoutMs: text },
     join: { type: "string", multiple: true, default: [] }
   }
 })
@@ -37,17 +37,19 @@ const step: Step = (name) =>
     return Effect.as(held.get(name)?.await ?? Effect.void, node)
   })
 
+const timeouts = callTimeoutMs === "" ? {} : { callTimeout: Number(callTimeoutMs) }
+
 const backendOf = (): Layer.Layer<Gossip.Services, unknown, Layer.Services<ReturnType<typeof Gossip.layer>>> => {
   if (backend === "postgres") {
-    return Postgres.layerClient({ sleepingNames: true }).pipe(
+    return Postgres.layerClient({ sleepingNames: true, ...timeouts }).pipe(
       Layer.provide(Sql.layer()),
       Layer.provide(Postgres.layerSqlClient({ url: place }))
     )
   }
   const Store = Sql.layerSqlite({ file: place })
   return backend === "etcd"
-    ? Layer.provide(Etcd.layer({ endpoints: [endpoint], sleepingNames: true }), Store)
-    : Layer.provide(Gossip.layer(), Store)
+    ? Layer.provide(Etcd.layer({ endpoints: [endpoint], sleepingNames: true, ...timeouts }), Store)
+    : Layer.provide(Gossip.layer(timeouts), Store)
 }
 const App = Layer.mergeAll(layerWallets(step), layerErrands(step), layerOrders(step)).pipe(
   Layer.provideMerge([Workflows.layer(), Workflows.layerQueues]),

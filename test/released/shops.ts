@@ -18,6 +18,8 @@ interface ShopOptions {
   readonly beside?: ReadonlyArray<Shop>
   /** How far its wall clock is ahead. */
   readonly aheadMs?: number
+  /** Its `callTimeout`, which the oldest releases lack. */
+  readonly callTimeoutMs?: number
 }
 
 const sources = sourcesOf("shop.ts", "wallets.ts", "errands.ts", "orders.ts", "commands.ts")
@@ -26,10 +28,11 @@ const sources = sourcesOf("shop.ts", "wallets.ts", "errands.ts", "orders.ts", "c
 export const makeShops = Effect.fnUntraced(function* (backend: Backend) {
   const { place } = yield* makeDatabase(backend === "postgres" ? "postgres" : "sqlite")
   const endpoint = backend === "etcd" ? (yield* startServers()).endpoints[0]! : ""
-  return Effect.fnUntraced(function* (version: Version, id: string, { aheadMs = 0, beside = [] }: ShopOptions = {}) {
+  return Effect.fnUntraced(function* (version: Version, id: string, shopOptions: ShopOptions = {}) {
+    const { aheadMs = 0, beside = [], callTimeoutMs = "" } = shopOptions
     const folder = version === "today" ? unpack(sources).today : unpack(sources, version).released
     const seeds = backend === "gossip" ? beside.map((other) => other.address()) : []
-    const options = { id, join: seeds, backend, place, endpoint, aheadMs }
+    const options = { id, join: seeds, backend, place, endpoint, aheadMs, callTimeoutMs }
     const node = yield* start(same, options, { program: join(folder, "shop.ts") })
     yield* seeEachOther([node, ...beside as unknown as ReadonlyArray<TestNode>])
     return node as unknown as Shop

@@ -1,6 +1,7 @@
 /** Work that a released node leaves unfinished when it is killed, and the end that it must reach on this version. */
 import { assert } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
+import { TIMINGS } from "../../adapters/setup/defaultTimings.ts"
 import { waitUntil } from "../cluster/harness.ts"
 import { becomes, failureOf } from "./banks.ts"
 import { DELAY_MS } from "./orders.ts"
@@ -234,7 +235,8 @@ export const finishesWorkOf = Effect.fnUntraced(function* (release: Release, bac
   const old = yield* start(release, "old")
   yield* Effect.forEach(kinds, ({ write }) => Effect.gen(() => write(old)), { concurrency: "unbounded" })
   yield* old.kill
-  const today = yield* start("today", "new", { aheadMs: DELAY_MS })
+  // The calls of queues and workflows have the node's timeout, so the node gets that of `Setup`.
+  const today = yield* start("today", "new", { aheadMs: DELAY_MS, callTimeoutMs: TIMINGS.callTimeout })
   // On a busy machine, a call would time out while it waits for the failover. A pending send shows that the failover has happened.
   yield* haveBegun(today, "bo: third from ada")
   yield* Effect.forEach(kinds, ({ read }) => Effect.gen(() => read(today)), { concurrency: "unbounded" })
