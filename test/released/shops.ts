@@ -18,7 +18,7 @@ interface ShopOptions {
   readonly beside?: ReadonlyArray<Shop>
   /** How far its wall clock is ahead. */
   readonly aheadMs?: number
-  /** Its `callTimeout`, which the oldest releases lack. */
+  /** The node's `callTimeout`, which the oldest releases lack. */
   readonly callTimeoutMs?: number
 }
 
