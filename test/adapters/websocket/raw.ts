@@ -155,8 +155,8 @@ export const dialTcp = (address: string): Effect.Effect<Socket, Error, Scope.Sco
     (socket) => Effect.sync(() => socket.destroy())
   )
 
-/** A WebSocket connection, upgraded and silent. */
-export const dialRaw = (address: string): Effect.Effect<RawPeer, Error, Scope.Scope> =>
+/** A WebSocket connection, upgraded and silent. Each line of `headers` ends with CRLF. */
+export const dialRaw = (address: string, headers = ""): Effect.Effect<RawPeer, Error, Scope.Scope> =>
   Effect.flatMap(dialTcp(address), (socket) =>
     Effect.callback<RawPeer, Error>((resume) => {
       readHead(socket, (head, rest) =>
@@ -167,7 +167,7 @@ export const dialRaw = (address: string): Effect.Effect<RawPeer, Error, Scope.Sc
         ))
       socket.once("close", () => resume(Effect.fail(new Error("Closed before the upgrade"))))
       socket.write(
-        `GET / HTTP/1.1\r\nHost: ${address}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
+        `GET / HTTP/1.1\r\nHost: ${address}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n${headers}` +
           `Sec-WebSocket-Key: ${randomBytes(16).toString("base64")}\r\nSec-WebSocket-Version: 13\r\n\r\n`
       )
     }))
