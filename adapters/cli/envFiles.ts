@@ -3,10 +3,10 @@
  * environment, and an inherited variable overrides a file. The nodes therefore don't inherit those variables, and read
  * the files themselves.
  */
-import { readFileSync } from "node:fs"
 import { resolve } from "node:path"
 import process from "node:process"
 import * as util from "node:util"
+import { readTextSync } from "../internal/files/text.ts"
 
 type Variables = Readonly<Record<string, string | undefined>>
 
@@ -25,8 +25,7 @@ const expand = (value: string, variables: Variables): string =>
  */
 const readEnvFile = (file: string): Variables => {
   try {
-    // The decoder drops a byte order mark, which would otherwise become part of the first name.
-    return util.parseEnv(new TextDecoder().decode(readFileSync(file)))
+    return util.parseEnv(readTextSync(file))
   } catch {
     return {}
   }

@@ -1,7 +1,8 @@
 /** Finds the source files of a program by following its imports. Installed packages are excluded. */
-import { existsSync, readFileSync } from "node:fs"
+import { existsSync } from "node:fs"
 import { createRequire, isBuiltin } from "node:module"
 import { dirname, isAbsolute, resolve } from "node:path"
+import { readTextSync } from "../internal/files/text.ts"
 import { isInstalled, isPath, ownFilesOf } from "./ownPackages.ts"
 
 /**
@@ -46,7 +47,7 @@ export const importsOf = (file: string): ReadonlyArray<string> => {
   if (!CODE_FILE.test(file)) return []
   let text: string
   try {
-    text = readFileSync(file, "utf8")
+    text = readTextSync(file)
   } catch {
     return []
   }

@@ -6,8 +6,9 @@
  * An entry with conditions resolves to the files of all its conditions. Watching an extra file only costs a needless
  * restart, whereas missing a file would leave old code running.
  */
-import { readdirSync, readFileSync, realpathSync } from "node:fs"
+import { readdirSync, realpathSync } from "node:fs"
 import { dirname, join, resolve, sep } from "node:path"
+import { readTextSync } from "../internal/files/text.ts"
 
 /** The fields of `package.json` and `deno.json` that imports depend on. */
 interface Manifest {
@@ -37,9 +38,7 @@ const orUndefined = <A>(read: () => A): A | undefined => {
 
 /** Returns `undefined` if the file is missing or invalid. The runtime reports an invalid file itself. */
 const readManifest = (file: string): Manifest | undefined =>
-  orUndefined(() =>
-    JSON.parse(readFileSync(file, "utf8").replace(COMMENT, "$1").replace(TRAILING_COMMA, "$1")) ?? undefined
-  )
+  orUndefined(() => JSON.parse(readTextSync(file).replace(COMMENT, "$1").replace(TRAILING_COMMA, "$1")) ?? undefined)
 
 const readPackageJson = (folder: string): Manifest | undefined => readManifest(join(folder, "package.json"))
 

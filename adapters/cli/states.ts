@@ -1,5 +1,6 @@
 /** Implements `sworm state get`, `sworm state set`, `sworm export` and `sworm reset`. */
 import { Effect, Option, Schema, Stream } from "effect"
+import { isUtf8 } from "node:buffer"
 import { readFile } from "node:fs/promises"
 import process from "node:process"
 import { buffer } from "node:stream/consumers"
@@ -7,6 +8,7 @@ import { Argument, Command, Flag } from "effect/cli"
 import { textOf } from "../../src/protocol/wire/failureText.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import type { ExportLine, ShownState } from "../../src/services/inspection/storedStates.ts"
+import { decodeText } from "../internal/files/text.ts"
 import { whyTooDeep } from "../observe/depthLimit.ts"
 import { CommandError, ExitCode, get, post, streamLines } from "./httpClient.ts"
 import { commonFlags, optionalFlag, printingOutput, processArguments, swormOf, withTarget } from "./options.ts"
@@ -31,14 +33,6 @@ const decodeFile = Schema.decodeUnknownEffect(
   Schema.Struct({ sworm: Schema.String, name: Schema.String, revision: Schema.String, state: Schema.Unknown })
 )
 
-/**
- * Decodes UTF-8 or UTF-16, since Windows PowerShell redirects output as UTF-16. The decoder drops the byte order mark.
- */
-const decodeText = (bytes: Uint8Array): string =>
-  new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8", { fatal: true }).decode(
-    bytes
-  )
-
 const STDIN = "-"
 
 const sourceOf = (file: string): string => file === STDIN ? "standard input" : file
@@ -49,10 +43,11 @@ const readCorrection = Effect.fnUntraced(function* (file: string) {
     try: () => file === STDIN ? buffer(process.stdin) : readFile(file),
     catch: (error) => usageError(`Cannot read ${source}: ${textOf(error)}`)
   })
-  const text = yield* Effect.try({
-    try: () => decodeText(bytes),
-    catch: () => usageError(`${source} is neither UTF-8 nor UTF-16: save it as UTF-8`)
-  })
+  const text = decodeText(bytes)
+  // The decoder replaces invalid bytes, which would silently change the state.
+  if (text.includes("\ufffd") && !isUtf8(bytes)) {
+    return yield* usageError(`${source} is neither UTF-8 nor UTF-16: save it as UTF-8`)
+  }
   const why = whyTooDeep(text, 1)
   if (why !== undefined) return yield* usageError(`${source} is nested too deeply: ${why}`)
   const data = yield* Effect.try({

@@ -6,6 +6,7 @@ import process from "node:process"
 import { TransportError } from "../../src/SwormError.ts"
 import { peersOfEnvironment } from "../../src/util/environment.ts"
 import { warn } from "../../src/util/log.ts"
+import { decodeText } from "../internal/files/text.ts"
 import { formatAddress, parseAddress } from "../websocket/address.ts"
 import { absentSource, type Source, SourceError } from "./Source.ts"
 
@@ -32,16 +33,6 @@ export const parseList = (text: string): ParsedList => {
     }
   })
   return { addresses, invalid }
-}
-
-/** Decodes text according to its byte-order mark, or as UTF-8 if there is no mark. */
-const decode = (bytes: Uint8Array): string => {
-  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe
-    ? "utf-16le"
-    : bytes[0] === 0xfe && bytes[1] === 0xff
-    ? "utf-16be"
-    : "utf-8"
-  return new TextDecoder(encoding).decode(bytes)
 }
 
 /**
@@ -116,7 +107,7 @@ export const file = (path: string): Source => {
             detail: `it has ${bytes.byteLength} bytes, and ${MAX_BYTES} at most are read`
           })
         )
-        : Effect.succeed(decode(bytes))
+        : Effect.succeed(decodeText(bytes))
   )
   return {
     name,

@@ -1,11 +1,11 @@
 /** Discovery through the Kubernetes API, which selects pods by their labels or by a service. */
 import { Clock, Effect, Exit, Latch, Option, Schema, Stream } from "effect"
-import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 import process from "node:process"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { monotonicMs } from "../../src/util/time/clocks.ts"
+import { readText } from "../internal/files/text.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { hostsOf, Resource, ResourceEvent, ResourceList } from "./kubernetesResponses.ts"
@@ -97,7 +97,7 @@ export const kubernetes = (options: KubernetesOptions): Source => {
 
   const readCredential = (file: string) =>
     Effect.tryPromise({
-      try: async () => (await readFile(join(credentials, file), "utf8")).trim(),
+      try: async () => (await readText(join(credentials, file))).trim(),
       catch: (error) => {
         const { code } = error as NodeJS.ErrnoException
         const detail = `there is no "${join(credentials, file)}" to read (${code}): ` +
