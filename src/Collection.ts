@@ -58,8 +58,7 @@ import type * as Process from "./Process.ts"
 import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/options/knownOptions.ts"
-import { mistakesIn } from "./util/options/optionMistakes.ts"
-import { errorForMistakes, reportOptions } from "./util/options/setupMistakes.ts"
+import { checkedOptions, optionsError } from "./util/options/checks.ts"
 import type { VersionList } from "./Versions.ts"
 
 /** The `self` of a handler or of `run`. */
@@ -162,10 +161,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   options: CollectionOptions<Keys, S["Type"]> = {}
 ): RangedCollection<T["state"]["Type"], Keys extends "integer" ? number : string, S["Type"]> => {
   const what = `collection "${name}" of "${type.name}"`
-  const refusal = errorForMistakes(
-    mistakesIn(what, { ...Known.collection, keys: { words: ["text", "integer"] } }, options)
-  )
-  if (refusal !== undefined) throw refusal
+  checkedOptions(what, { ...Known.collection, keys: { words: ["text", "integer"] } }, options)
   if (!/^\P{Cc}{1,100}$/u.test(name)) {
     throw new InvalidInput({ what, detail: "name it by 1 to 100 printable characters" })
   }
@@ -203,7 +199,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
       return Effect.flatMap(read, (values) => entries.decode(values, (bytes) => bytes?.length ?? 0, decode))
     })
   const list = Effect.fnUntraced(function* (access: EntryAccess, listOptions: ListOptions) {
-    const { limit, ...range } = coder.range(reportOptions("list", Known.list, listOptions))
+    const { limit, ...range } = coder.range(checkedOptions("list", Known.list, listOptions))
     const scan = { ...scans.get(listOptions) }
     const found = yield* access.list(name, { ...range, limit: limit + 1 }, scan)
     const page = found.slice(0, limit)
@@ -221,9 +217,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     if (Object(listOptions) !== listOptions) {
       return yield* access.reject("removeRange takes options, such as { before: key }")
     }
-    // Unknown options are rejected, because a misspelt bound would be ignored, and `removeRange` would then remove
-    // entries outside the intended range.
-    const mistake = errorForMistakes(mistakesIn("removeRange", Known.list, listOptions))
+    const mistake = optionsError("removeRange", Known.list, listOptions)
     if (mistake !== undefined) return yield* access.reject(mistake.message)
     const { limit, ...range } = coder.range(listOptions)
     const found = yield* access.list(name, { ...range, limit: limit + 1 }, {})
@@ -243,7 +237,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     count: (self, listOptions = {}) =>
       withEntries(
         self,
-        (access) => count(access, name, coder.range(reportOptions("count", Known.keyRange, listOptions)))
+        (access) => count(access, name, coder.range(checkedOptions("count", Known.keyRange, listOptions)))
       ),
     removeRange: (self, listOptions) => withEntries(self, (access) => removeRange(access, listOptions)),
     clear: (self) => withEntries(self, (entries) => entries.write(name))

@@ -17,12 +17,12 @@ import { Node } from "./Node.ts"
 import * as Placement from "./Placement.ts"
 import * as Process from "./Process.ts"
 import { compileType } from "./process/definition/compileType.ts"
-import { checkOptions, resolveOptions } from "./process/definition/options.ts"
+import { resolveOptions, shutdownRules } from "./process/definition/options.ts"
 import { Registry } from "./Registry.ts"
 import { Supervisor } from "./Supervisor.ts"
 import { warn } from "./util/log.ts"
 import * as Known from "./util/options/knownOptions.ts"
-import { reportOptions, warnOfMistake } from "./util/options/setupMistakes.ts"
+import { checkedOptions } from "./util/options/checks.ts"
 import { isTestClock } from "./util/time/clocks.ts"
 
 /** The options of `Sworm.singleton`. */
@@ -119,7 +119,7 @@ export const singleton = <E, R>(
     1,
     options.placement ?? Placement.rendezvous,
     () => run,
-    reportOptions("Sworm.singleton", Known.singleton, options)
+    checkedOptions("Sworm.singleton", Known.singleton, options, shutdownRules)
   )
 
 /**
@@ -160,7 +160,7 @@ export const daemons = <E, R>(
   options: DaemonsOptions,
   run: (daemon: Daemon) => Effect.Effect<unknown, E, R>
 ): Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices> => {
-  reportOptions("Sworm.daemons", Known.daemons, options)
+  checkedOptions("Sworm.daemons", Known.daemons, options, shutdownRules)
   const { placement, size } = options
   const sworm = `daemons/${name}`
   if (size === "each node") return makePerNodeLayer(sworm, run, options)
@@ -169,15 +169,6 @@ export const daemons = <E, R>(
   }
   const spread = Placement.spread({ of: (index) => ({ key: sworm, index: Number(index) }) }, placement)
   return makePoolLayer(sworm, size, spread, run, options)
-}
-
-/** Converts a daemon's `shutdownTimeout` to process options. An invalid value is logged as a warning, and omitted. */
-const shutdownOptionsOf = (
-  sworm: string,
-  shutdownTimeout: DaemonOptions["shutdownTimeout"]
-): Effect.Effect<Process.ProcessOptions> => {
-  const { options, warnings } = checkOptions(`"${sworm}"`, { shutdownTimeout })
-  return Effect.as(Effect.forEach(warnings, warnOfMistake), { shutdownTimeout: options.shutdownTimeout })
 }
 
 /**
@@ -209,8 +200,7 @@ const makePoolLayer = <E, R>(
         return Effect.andThen(daemon, self.stop)
       }
     }
-    const options = yield* shutdownOptionsOf(sworm, shutdownTimeout)
-    const type = compileType(DaemonType, { ...options, backoff }, implementation, context)
+    const type = compileType(DaemonType, { shutdownTimeout, backoff }, implementation, context)
     yield* supervisor.host({
       id: sworm,
       types: new Map([[type.name, type]]),
@@ -281,8 +271,7 @@ const makePerNodeLayer = <E, R>(
         }
       }
     })
-    const options = yield* shutdownOptionsOf(sworm, shutdownTimeout)
-    const duration = resolveOptions(options, { shutdownTimeout: "infinite" }).shutdownTimeoutMs
+    const duration = resolveOptions({ shutdownTimeout }, { shutdownTimeout: "infinite" }).shutdownTimeoutMs
     const timeoutWarning = `"${sworm}" has not ended within ${duration} ms. To wait longer, raise its shutdownTimeout`
     const orElse = () => duration === 0 ? Effect.void : Effect.annotateLogs(warn(timeoutWarning), logAnnotations)
     const stop = (fiber: Fiber.Fiber<unknown>) => Effect.timeoutOrElse(Fiber.interrupt(fiber), { duration, orElse })

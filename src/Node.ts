@@ -8,7 +8,7 @@ import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
 import { transportServiceKey } from "./util/effect/serviceKeys.ts"
 import * as Known from "./util/options/knownOptions.ts"
-import { reportOptions } from "./util/options/setupMistakes.ts"
+import { validOptions } from "./util/options/checks.ts"
 
 /** The identity of a running node. */
 export interface Node {
@@ -96,4 +96,4 @@ export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> 
 
 /** Provides a node's identity, for a transport that doesn't provide one itself. */
 export const layer = (options?: NodeOptions): Layer.Layer<Node, InvalidInput> =>
-  Layer.effect(Node)(make(reportOptions("Node.layer", Known.node, options)))
+  Layer.effect(Node)(Effect.flatMap(validOptions("Node.layer", Known.node, options), make))

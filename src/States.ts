@@ -46,7 +46,7 @@ import {
   stateIn
 } from "./storage/snapshots/storeScan.ts"
 import { logWarning } from "./util/log.ts"
-import { reportOptions } from "./util/options/setupMistakes.ts"
+import { checkedOptions } from "./util/options/checks.ts"
 
 /** The class of a sworm. */
 export interface SwormClass {
@@ -114,7 +114,7 @@ export const stream = <T extends Process.Any>(
 ): Stream.Stream<NamedState<T["state"]["Type"]>, SnapshotStoreError, SnapshotStore> =>
   Stream.unwrap(
     Effect.map(storeFor(sworm, type), (store) =>
-      scanRows(store, sworm.key, reportOptions("States.stream", Known.states, options).prefix).pipe(
+      scanRows(store, sworm.key, checkedOptions("States.stream", Known.states, options).prefix).pipe(
         Stream.filter(({ row }) =>
           (row?.type ?? type.name) === type.name
         ),
@@ -224,7 +224,7 @@ export const check = (
     const result = { failures: 0, unreadable: [] as Array<UnreadableData> }
     const fail = (failure: UnreadableData): void =>
       void (++result.failures <= MAX_LISTED_FAILURES && result.unreadable.push(failure))
-    const { prefix } = reportOptions("States.check", Known.states, options)
+    const { prefix } = checkedOptions("States.check", Known.states, options)
     const counts = yield* checkSworm(store, sworm, prefix, fail)
     for (const type of declaredSworms().get(sworm.receiver)?.types ?? []) {
       const inbox = forwardingSworms().get(type)

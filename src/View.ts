@@ -8,7 +8,7 @@ import type { RpcMiddleware } from "effect/rpc"
 import type * as Process from "./Process.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/options/knownOptions.ts"
-import { reportOptions } from "./util/options/setupMistakes.ts"
+import { checkedOptions } from "./util/options/checks.ts"
 import { millisOfOption } from "./util/time/durations.ts"
 
 /** A view of the states of a process type; its values have the schema `V`, and `M` is its middleware. */
@@ -78,7 +78,7 @@ export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMid
   show: (state: T["state"]["Type"]) => V["Type"],
   { middleware = [], recheckEvery = "15 seconds", ...others }: ViewOptions<M> = {}
 ): ViewOf<T, V, M> => {
-  reportOptions(`view "${name}"`, Known.view, others)
+  checkedOptions(`view "${name}"`, Known.view, others)
   if (!(millisOfOption("recheckEvery", recheckEvery) > 0)) {
     throw new InvalidInput({ what: `recheckEvery of the view "${name}"`, detail: "give a duration above 0" })
   }

@@ -11,8 +11,8 @@ import { attach } from "./messaging/transport/virtualTransport.ts"
 import { Node } from "./Node.ts"
 import { Transport } from "./Transport.ts"
 import * as Known from "./util/options/knownOptions.ts"
-import { always, atLeast, type Rules, usableOptions } from "./util/options/numericOptions.ts"
-import { reportOptions } from "./util/options/setupMistakes.ts"
+import { checkedOptions } from "./util/options/checks.ts"
+import { atLeast, type Rules } from "./util/options/numericOptions.ts"
 import { later } from "./util/time/alarms.ts"
 
 export type { Delivery, Pace, Weather }
@@ -90,16 +90,14 @@ const optionRules: Rules<NetworkOptions> = {
   duplication: atLeast(0),
   reordering: atLeast(0),
   seed: atLeast(-Infinity),
-  maxFrameBytes: atLeast(1, always),
+  maxFrameBytes: atLeast(1),
   silenceTimeoutMs: atLeast(0)
 }
 
 /** Makes a network without nodes. */
 export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> = Effect.fnUntraced(
   function* (given = {}) {
-    const options = yield* Effect.orDie(
-      usableOptions("VirtualNetwork", reportOptions("VirtualNetwork", Known.network, given), optionRules)
-    )
+    const options = checkedOptions("VirtualNetwork", Known.network, given, optionRules)
     const links = new VirtualLinks(options, options.pace ?? (yield* defaultPace))
     const maxFrameBytes = options.maxFrameBytes ?? 1024 * 1024
     return {

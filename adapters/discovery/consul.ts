@@ -1,11 +1,11 @@
 /** Discovery by Consul: the registered instances of a service. */
 import { Effect, type Redacted, Schema, Stream } from "effect"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { tokenOf } from "../internal/httpClient/token.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
-import { checkedPort } from "./port.ts"
+import { portRules } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
 
 /** The options of `Discover.consul`. */
@@ -50,18 +50,15 @@ export const Instances = Schema.fromJsonString(Schema.Array(Schema.Struct({
  * ```
  */
 export const consul = (options: ConsulOptions): Source => {
-  reportOptions("Discover.consul", Known.consul, options)
+  checkedOptions("Discover.consul", Known.consul, options, portRules)
   const name = `Consul's service "${options.service}"`
   const sourceError = (detail: string) => new SourceError({ source: name, detail })
   const { ca, token, url: baseUrl = "http://127.0.0.1:8500" } = options
   const headers: Record<string, string> = token === undefined ? {} : { "x-consul-token": tokenOf(token) }
 
-  const validatedPort = checkedPort(name, options.port)
-
   const get = makeGet()
   const query = (index: number) =>
     Effect.scoped(Effect.gen(function* () {
-      const port = yield* validatedPort
       if (!URL.canParse(baseUrl)) {
         return yield* sourceError(`"${baseUrl}" is no address of an agent: write url: "http://…"`)
       }
@@ -100,7 +97,7 @@ export const consul = (options: ConsulOptions): Source => {
       return {
         index: Number(response.headers.get("x-consul-index")) || 0,
         addresses: instances.map(({ Node, Service }) =>
-          formatAddress({ host: Service.Address || Node.Address, port: port ?? (Service.Port || DEFAULT_PORT) })
+          formatAddress({ host: Service.Address || Node.Address, port: options.port ?? (Service.Port || DEFAULT_PORT) })
         )
       }
     }))

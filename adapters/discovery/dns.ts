@@ -3,9 +3,9 @@ import { Effect, Exit, Latch } from "effect"
 import { promises } from "node:dns"
 import { lookup } from "node:dns/promises"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
-import { checkedPort } from "./port.ts"
+import { portRules } from "./port.ts"
 import { absentSource, isAbsentSource, type Source, SourceError } from "./Source.ts"
 
 /** The options of `Discover.dns`. */
@@ -116,18 +116,17 @@ const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "serv
  * ```
  */
 export const dns = (host: string, options: DnsOptions = {}): Source => {
-  reportOptions("Discover.dns", Known.dns, options)
+  checkedOptions("Discover.dns", Known.dns, options, portRules)
   const name = `DNS of "${host}"`
-  const port = checkedPort(name, options.port)
+  const port = options.port ?? DEFAULT_PORT
   return {
     name,
     look: Effect.flatMap(
       addressesOf(name, host, options),
       (addresses) =>
-        addresses.length === 0 ? Effect.fail(absentSource(name, "it has no addresses")) : Effect.map(
-          port,
-          (port = DEFAULT_PORT) => addresses.map((address) => formatAddress({ host: address, port }))
-        )
+        addresses.length === 0
+          ? Effect.fail(absentSource(name, "it has no addresses"))
+          : Effect.succeed(addresses.map((address) => formatAddress({ host: address, port })))
     )
   }
 }
@@ -145,7 +144,7 @@ const TARGET_TIMEOUT_MS = 2000
  * ```
  */
 export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {}): Source => {
-  reportOptions("Discover.dnsSrv", Known.dns, options)
+  checkedOptions("Discover.dnsSrv", Known.dns, options)
   const name = `SRV records of "${service}"`
   const queryRecords = query(name, options, (resolver) => resolver.resolveSrv(service))
   const resolve = (target: string) =>
@@ -179,17 +178,15 @@ export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {
  * ```
  */
 export const host = (name: string, options: Pick<DnsOptions, "port"> = {}): Source => {
-  reportOptions("Discover.host", Known.dns, options)
+  checkedOptions("Discover.host", Known.dns, options, portRules)
   const source = `The system's look-up of "${name}"`
-  const port = checkedPort(source, options.port)
+  const port = options.port ?? DEFAULT_PORT
   return {
     name: source,
-    look: Effect.flatMap(port, (port = DEFAULT_PORT) =>
-      Effect.tryPromise({
-        try: async () =>
-          (await lookup(name, { all: true })).map(({ address }) => formatAddress({ host: address, port })),
-        catch: (error) => toSourceError(source, error)
-      }))
+    look: Effect.tryPromise({
+      try: async () => (await lookup(name, { all: true })).map(({ address }) => formatAddress({ host: address, port })),
+      catch: (error) => toSourceError(source, error)
+    })
   }
 }
 

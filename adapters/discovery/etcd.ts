@@ -3,7 +3,7 @@ import { Effect, Latch, type Scope, Stream } from "effect"
 import { Self } from "../../src/Discovery.ts"
 import { TransportError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { type EtcdOptions, make } from "../etcd/client.ts"
 import type { EtcdClient } from "../etcd/EtcdClient.ts"
 import type { EtcdError } from "../etcd/EtcdError.ts"
@@ -34,7 +34,7 @@ const REVOKE_TIMEOUT_MS = 1000
  * ```
  */
 export const etcd = (options: EtcdSourceOptions): Effect.Effect<Source, never, Scope.Scope | Self> =>
-  Effect.matchEffect(make(reportOptions("Discover.etcd", Known.etcdSource, options)), {
+  Effect.matchEffect(make(checkedOptions("Discover.etcd", Known.etcdSource, options)), {
     onSuccess: (client) => etcdWithClient(client, options),
     // Creating the client fails only if the options are invalid, which each lookup then reports.
     onFailure: (error) => Effect.succeed({ name: SOURCE_NAME, look: Effect.fail(toSourceError(error)) })

@@ -3,13 +3,13 @@ import { Clock, Effect, Exit, Latch, Option, Schema, Stream } from "effect"
 import { join } from "node:path"
 import process from "node:process"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { readText } from "../internal/files/text.ts"
 import { DEFAULT_PORT, formatAddress } from "../websocket/address.ts"
 import { makeGet } from "./httpGet.ts"
 import { hostsOf, Resource, ResourceEvent, ResourceList } from "./kubernetesResponses.ts"
-import { checkedPort } from "./port.ts"
+import { portRules } from "./port.ts"
 import { absentSource, type Source, SourceError } from "./Source.ts"
 
 /**
@@ -65,7 +65,7 @@ const HTTP_GONE = 410
  * ```
  */
 export const kubernetes = (options: KubernetesOptions): Source => {
-  reportOptions("Discover.kubernetes", Known.kubernetes, options)
+  checkedOptions("Discover.kubernetes", Known.kubernetes, options, portRules)
   const { credentials = DEFAULT_CREDENTIALS_PATH } = options
   const { apiGroup, labels, name, path, resource } = "service" in options
     ? {
@@ -83,7 +83,6 @@ export const kubernetes = (options: KubernetesOptions): Source => {
       labels: options.labelSelector
     }
   const sourceError = (detail: string) => new SourceError({ source: name, detail })
-  const validatedPort = checkedPort(name, options.port)
   const get = makeGet()
   /** This latch is open while `resourceVersion` is valid, so that a watch request can continue from that version. */
   const resourceVersionLatch = Latch.makeUnsafe(false)
@@ -156,7 +155,7 @@ export const kubernetes = (options: KubernetesOptions): Source => {
   const lookUpAddresses = Effect.gen(function* () {
     const now = monotonicMs(yield* Clock.Clock)
     if (now() >= watchedUntilMs) yield* listResources
-    const port = (yield* validatedPort) ?? DEFAULT_PORT
+    const port = options.port ?? DEFAULT_PORT
     return [...new Set([...hostsByResource.values()].flat())].map((host) => formatAddress({ host, port }))
   })
 

@@ -7,7 +7,7 @@ import { networkInterfaces } from "node:os"
 import { Self } from "../../src/Discovery.ts"
 import { TransportError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { DEFAULT_PORT, formatAddress, isLoopback, isWildcard, parseAddress } from "../websocket/address.ts"
 import { decode, encode, NONCE_BYTES } from "./lan/datagram.ts"
@@ -15,7 +15,7 @@ import { DroppedDatagrams } from "./lan/droppedDatagrams.ts"
 import { chooseInterfaces, type Interface } from "./lan/interfaces.ts"
 import { Neighbours } from "./lan/neighbours.ts"
 import { open, type Sockets } from "./lan/sockets.ts"
-import { checkedPort } from "./port.ts"
+import { portRules } from "./port.ts"
 import { type Source, SourceError } from "./Source.ts"
 
 /** The options of `Discover.multicast`. */
@@ -57,12 +57,12 @@ const FIRST_LOOKUP_DELAY_MS = 500
  */
 export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.gen(function* () {
-    reportOptions("Discover.multicast", Known.multicast, options)
+    checkedOptions("Discover.multicast", Known.multicast, options, portRules)
     const self = yield* Self
     const clock = yield* Clock.Clock
     const now = monotonicMs(clock)
     const { broadcast = false, group = "239.255.41.1" } = options
-    const port = (yield* checkedPort(broadcast ? "broadcast" : "multicast", options.port)) ?? DEFAULT_PORT
+    const port = options.port ?? DEFAULT_PORT
     const name = `${broadcast ? "Broadcast" : "Multicast"} on UDP port ${port}`
     const neighbours = new Neighbours(now, Math.random)
     const droppedDatagrams = new DroppedDatagrams(name)

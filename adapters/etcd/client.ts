@@ -6,15 +6,8 @@
  */
 import { Clock, Context, Duration, Effect, Layer, Redacted, type Scope } from "effect"
 import { FetchHttpClient, HttpClient } from "effect/http"
-import {
-  always,
-  atLeast,
-  interval,
-  type Rules,
-  time,
-  unlessNaN,
-  usableOptions
-} from "../../src/util/options/numericOptions.ts"
+import { errorForMistakes } from "../../src/util/options/checks.ts"
+import { atLeast, interval, rangeMistakes, type Rules, time } from "../../src/util/options/numericOptions.ts"
 import { type Fetch, fetchPastProxies, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
 import { Endpoints } from "./endpoints.ts"
 import { EtcdClient } from "./EtcdClient.ts"
@@ -73,13 +66,13 @@ export interface EtcdOptions extends EtcdLimits {
 }
 
 const limitRules: Rules<EtcdLimits> = {
-  requestTimeout: interval(always),
+  requestTimeout: interval(),
   retryFor: time(),
-  watchIdle: interval(always),
+  watchIdle: interval(),
   watchRetryFor: time()
 }
 
-const rules: Rules<EtcdOptions> = { ...limitRules, maxAnswerBytes: atLeast(1, unlessNaN) }
+const rules: Rules<EtcdOptions> = { ...limitRules, maxAnswerBytes: atLeast(1) }
 
 /** Creates a client, which sends nothing before its first request. Fails with `Invalid` if an option is invalid. */
 export const make = (userOptions: EtcdOptions): Effect.Effect<EtcdClient, EtcdError, Scope.Scope> =>
@@ -144,13 +137,11 @@ const failInvalid = (endpoint: string, detail: string): Effect.Effect<never, Etc
 
 const checkLimits = <Options extends Pick<EtcdOptions, "endpoints">>(
   options: Options,
-  rules: Parameters<typeof usableOptions>[2]
-): Effect.Effect<Options, EtcdError> =>
-  Effect.catchTag(
-    usableOptions("the client of etcd", options, rules),
-    "InvalidInput",
-    ({ message }) => failInvalid(options.endpoints.join(), message)
-  )
+  rules: Rules<EtcdLimits>
+): Effect.Effect<Options, EtcdError> => {
+  const error = errorForMistakes(rangeMistakes("the client of etcd", options, rules))
+  return error === undefined ? Effect.succeed(options) : failInvalid(options.endpoints.join(), error.message)
+}
 
 const checkEndpoints = (endpoints: ReadonlyArray<string>): Effect.Effect<NonEmptyEndpoints, EtcdError> => {
   const [first, ...rest] = endpoints

@@ -13,9 +13,8 @@ import type { Services } from "../../src/services/services.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import type { Transport } from "../../src/Transport.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { usableOptions } from "../../src/util/options/numericOptions.ts"
+import { checkedOptions, validOptions } from "../../src/util/options/checks.ts"
 import { pickKnownOptions } from "../../src/util/options/optionMistakes.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import * as Client from "./client.ts"
 import { EtcdClient } from "./EtcdClient.ts"
 import type { EtcdError } from "./EtcdError.ts"
@@ -49,8 +48,8 @@ export const layerClient = (
   options: BackendOptions = {}
 ): Layer.Layer<Services, InvalidInput, Node | Transport | EtcdClient> =>
   Layer.unwrap(
-    Effect.map(EtcdClient, (client) =>
-      Engine.layerOnStore(storeOf(client), reportOptions("Etcd.layerClient", Known.backend, options), {
+    Effect.map(Effect.andThen(validOptions("Etcd.layerClient", Known.backend, options), EtcdClient), (client) =>
+      Engine.layerOnStore(storeOf(client), options, {
         raiseLimit: "raise --max-request-bytes of etcd",
         check: versionCheck(client)
       }))
@@ -72,10 +71,10 @@ export const layer = (
   options: EtcdBackendOptions
 ): Layer.Layer<Services, InvalidInput | EtcdError, Node | Transport> =>
   Layer.unwrap(Effect.map(
-    usableOptions("Etcd.layer", reportOptions("Etcd.layer", Known.etcd, options), storeRules),
-    (validOptions) =>
-      layerClient(pickKnownOptions(Known.backend, validOptions)).pipe(
-        Layer.provide(Client.layer(clientOptions(validOptions)))
+    validOptions("Etcd.layer", Known.etcd, options, storeRules),
+    () =>
+      layerClient(pickKnownOptions(Known.backend, options)).pipe(
+        Layer.provide(Client.layer(clientOptions(options)))
       )
   ))
 
@@ -110,4 +109,4 @@ export const layer = (
  * ```
  */
 export const layerEtcdClient = (options: Client.EtcdOptions): Layer.Layer<EtcdClient, EtcdError> =>
-  Client.layer(reportOptions("Etcd.layerEtcdClient", Known.etcdClient, options))
+  Client.layer(checkedOptions("Etcd.layerEtcdClient", Known.etcdClient, options))

@@ -47,7 +47,7 @@ export const gossipRules: Rules<GossipOptions> = {
   ...engineRules,
   redialInterval: interval(),
   // The check `others >= NaN` is never true, so a node with `expect: NaN` would wait forever.
-  expect: { ...atLeast(1, Number.isNaN), words: ["existing"] },
+  expect: { ...atLeast(1), words: ["existing"] },
   formDelay: time(),
   forgetAfter: interval()
 }

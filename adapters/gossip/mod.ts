@@ -13,9 +13,8 @@ import * as Engine from "../../src/services/layers.ts"
 import type { Services } from "../../src/services/services.ts"
 import type { Transport } from "../../src/Transport.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { usableOptions } from "../../src/util/options/numericOptions.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { makeRebuildWarning } from "../../src/util/options/rebuildWarning.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
 import { makeBackend } from "./backend.ts"
 import { engineOptions, type GossipOptions, gossipRules } from "./Options.ts"
 
@@ -47,8 +46,7 @@ export const layer = (
 ): Layer.Layer<Services, never, Node | Transport | Discovery> =>
   Layer.unwrap(Effect.gen(function* () {
     yield* makeRebuildWarning("Gossip.layer()")
-    reportOptions("Gossip.layer", Known.backend, options)
-    const validOptions = yield* Effect.orDie(usableOptions("Gossip.layer", options, gossipRules))
-    yield* warnOfStrictOptions(validOptions)
-    return Engine.layer(makeBackend(validOptions), engineOptions(validOptions))
+    checkedOptions("Gossip.layer", Known.backend, options, gossipRules)
+    yield* warnOfStrictOptions(options)
+    return Engine.layer(makeBackend(options), engineOptions(options))
   }))

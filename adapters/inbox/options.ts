@@ -1,7 +1,7 @@
 /** The options of an inbox and of a message, with their checks. */
 import { type DateTime, Duration, Option } from "effect"
 import { SwormError } from "../../mod.ts"
-import { errorForMistakes, mistakesIn } from "../../src/services/extensionPoints.ts"
+import { checkedOptions } from "../../src/services/extensionPoints.ts"
 import { epochMillisOf } from "./dueTime.ts"
 
 const DAY_MS = 86_400_000
@@ -55,11 +55,6 @@ export interface InboxSettings {
   readonly capacity: number
 }
 
-const rejectUnknown = <Options>(owner: string, known: Record<keyof Options, object>, options: Options): void => {
-  const error = errorForMistakes(mistakesIn(owner, known, options))
-  if (error !== undefined) throw error
-}
-
 const invalidOption = (name: string, allowed: string): SwormError.InvalidInput =>
   new SwormError.InvalidInput({ what: `option ${name}`, detail: `give ${allowed}` })
 
@@ -71,7 +66,7 @@ const millisOf = (input: Duration.Input = DAY_MS): number =>
 
 /** Throws `InvalidInput` for an unknown or invalid option. */
 export const settingsOf = (options: InboxOptions): InboxSettings => {
-  rejectUnknown("Inbox.of", { retryFor: {}, rememberIds: {}, capacity: {} }, options)
+  checkedOptions("Inbox.of", { retryFor: {}, rememberIds: {}, capacity: {} }, options)
   const [retryForMs, rememberIdsMs] = [millisOf(options.retryFor), millisOf(options.rememberIds)]
   const { capacity = 100_000 } = options
   if (!(retryForMs >= 0)) throw invalidOption("retryFor of Inbox.of", 'a time of at least 0, like "1 day"')
@@ -90,14 +85,14 @@ const checkedDueMs = (at: DateTime.DateTime.Input): number => {
 
 /** Returns when a message is due. Throws `InvalidInput` for an unknown option or an invalid time. */
 export const dueMsOf = (options: InboxSendOptions<unknown>): number => {
-  rejectUnknown("a message", { id: {}, at: {}, start: {} }, options)
+  checkedOptions("a message", { id: {}, at: {}, start: {} }, options)
   const { at = 0 } = options
   return checkedDueMs(at)
 }
 
 /** Returns the new time of a message. Throws `InvalidInput` for an unknown option, or a missing or invalid time. */
 export const rescheduledMsOf = (options: InboxRescheduleOptions<unknown, unknown>): number => {
-  rejectUnknown("reschedule", { at: {}, message: { fields: { tag: {}, payload: {} } } }, options)
+  checkedOptions("reschedule", { at: {}, message: { fields: { tag: {}, payload: {} } } }, options)
   if (options?.message !== undefined && typeof options.message?.tag !== "string") {
     throw invalidOption("message of reschedule", "an object with a tag and a payload")
   }

@@ -13,7 +13,7 @@ import type { Registry } from "../../src/Registry.ts"
 import type { Supervisor } from "../../src/Supervisor.ts"
 import type { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { actionRoutes } from "./actions.ts"
 import { dashboardRoutes } from "./dashboard.ts"
 import { inboxRoutes } from "./inboxes.ts"
@@ -90,5 +90,5 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
       ),
       services
     )
-    return { address: yield* serve(endpoints, reportOptions("Observe.layer", Known.observe, options)) }
+    return { address: yield* serve(endpoints, checkedOptions("Observe.layer", Known.observe, options)) }
   }))

@@ -15,7 +15,7 @@ import type { Services } from "../../src/services/services.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import type { Transport } from "../../src/Transport.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { validOptions } from "../../src/util/options/checks.ts"
 import { connectionsOf, connectToServer, type ServerConnections } from "./connections.ts"
 import { makeFencedStore } from "./fencedStore.ts"
 import { openPassiveStore, openStore, requireUsable, warnAboutServer } from "./openStore.ts"
@@ -42,10 +42,16 @@ export type { Services } from "../../src/services/services.ts"
  */
 export const layer = (
   options: PostgresBackendOptions
-): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport> => {
-  const { ssl, url, ...rest } = reportOptions("Postgres.layer", Known.postgres, options)
-  return backendLayerOnConnections(Effect.suspend(() => connectToServer([url].flat(), ssl)), rest)
-}
+): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport> =>
+  Layer.unwrap(
+    Effect.map(validOptions("Postgres.layer", Known.postgres, options), ({ ssl, url, ...rest }) =>
+      backendLayerOnConnections(
+        Effect.suspend(() =>
+          connectToServer([url].flat(), ssl)
+        ),
+        rest
+      ))
+  )
 
 /**
  * Provides the PostgreSQL backend on the `SqlClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
@@ -67,7 +73,7 @@ export const layerClient = (
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport | SqlClient.SqlClient> =>
   backendLayerOnConnections(
     Effect.flatMap(SqlClient.SqlClient, connectionsOf),
-    reportOptions("Postgres.layerClient", Known.postgresOnClient, options)
+    options
   )
 
 /**
@@ -85,7 +91,7 @@ export const layerSqlClient = (
   options: SqlClientOptions
 ): Layer.Layer<SqlClient.SqlClient, InvalidInput | PostgresError> =>
   Layer.effect(SqlClient.SqlClient)(
-    makeSqlClient(reportOptions("Postgres.layerSqlClient", Known.postgresClient, options))
+    Effect.flatMap(validOptions("Postgres.layerSqlClient", Known.postgresClient, options), makeSqlClient)
   )
 
 /**
@@ -100,7 +106,7 @@ export const makeStore = (
   Effect.map(
     openStore(
       Effect.flatMap(SqlClient.SqlClient, connectionsOf),
-      reportOptions("Postgres.makeStore", Known.postgresOnClient, options)
+      options
     ),
     ({ store }) => store
   )
@@ -113,7 +119,7 @@ export const layerFencedStore = (
     Effect.tap(
       openPassiveStore(
         Effect.flatMap(SqlClient.SqlClient, connectionsOf),
-        reportOptions("Postgres.layerFencedStore", Known.postgresOnClient, options),
+        options,
         rightsOfFencedStore
       ),
       requireUsable("changes")
@@ -128,7 +134,7 @@ const backendLayerOnConnections = <R>(
 ): Layer.Layer<Services, InvalidInput | PostgresError, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.unwrap(
     Effect.map(Effect.tap(openStore(connect, options), requireUsable("renewals")), (opened) =>
-      Engine.layerOnStore(opened.store, opened.validOptions, {
+      Engine.layerOnStore(opened.store, options, {
         raiseLimit: "raise maxKeptBytes",
         check: warnAboutServer(opened),
         nameInMark: nameInMark(opened.settings.tables)

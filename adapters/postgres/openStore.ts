@@ -2,7 +2,9 @@
 import { Effect, type Scope } from "effect"
 import { storeRules } from "../../src/membership/strict/options.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
-import { interval, type Rules, usableOptions } from "../../src/util/options/numericOptions.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import { validOptions } from "../../src/util/options/checks.ts"
+import { interval, type Rules } from "../../src/util/options/numericOptions.ts"
 import type { NeededRights } from "../sql/privileges.ts"
 import type { ServerConnections } from "./connections.ts"
 import { runMaintenance } from "./maintenance.ts"
@@ -25,8 +27,6 @@ export interface OpenedStore {
   readonly store: PostgresStore
   readonly connections: ServerConnections
   readonly settings: StoreSettings
-  /** The validated options. Invalid options have been removed. */
-  readonly validOptions: ClientBackendOptions
 }
 
 /**
@@ -39,8 +39,8 @@ export const openPassiveStore = <R>(
   rightsOf: (tables: StoreTables) => NeededRights
 ): Effect.Effect<OpenedStore, InvalidInput | PostgresError, R> =>
   Effect.gen(function* () {
-    const validOptions = yield* usableOptions("Postgres.layer", options, postgresRules)
-    const { schema = "public", tablePrefix = "sworm_" } = validOptions
+    yield* validOptions("the PostgreSQL backend", Known.postgresOnClient, options, postgresRules)
+    const { schema = "public", tablePrefix = "sworm_" } = options
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(tablePrefix)) {
       const detail = `"${tablePrefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`
       return yield* new InvalidInput({ what: "tablePrefix", detail })
@@ -50,11 +50,11 @@ export const openPassiveStore = <R>(
     const settings = {
       tables,
       rights: rightsOf(tables),
-      requestMs: requestMsOf(validOptions),
-      usesNotify: validOptions.notify ?? true,
-      pollMs: pollMsOf(validOptions)
+      requestMs: requestMsOf(options),
+      usesNotify: options.notify ?? true,
+      pollMs: pollMsOf(options)
     }
-    return { store: new PostgresStore(connections, settings), connections, settings, validOptions }
+    return { store: new PostgresStore(connections, settings), connections, settings }
   })
 
 /** Opens the store, and runs its background work until the scope closes. */

@@ -2,6 +2,7 @@
 import { Cause, Context, type Duration, Effect, Fiber, Layer, type Schema, Stream } from "effect"
 import { type Node, type Process, type States, Sworm, SwormError } from "../../mod.ts"
 import {
+  checkedOptions,
   declaredSworms,
   declareIndex,
   millisOfOption,
@@ -124,7 +125,7 @@ export const of = <Type extends Process.Any, S extends Schema.Top>(
   select: (state: Type["state"]["Type"]) => NoInfer<S["Type"]> | undefined,
   options: ProjectionOptions = {}
 ): Projection<S["Type"], Type> => {
-  Sworm.warnOfUnknownOptions("Projection.of", ["version"], options)
+  checkedOptions("Projection.of", { version: {} }, options)
   const version = String(options.version ?? "")
   if (!["number", "string"].includes(typeof (options.version ?? "")) || version.length > MAX_VERSION_LENGTH) {
     const detail = `give a number, or a string of up to ${MAX_VERSION_LENGTH} characters`
@@ -219,7 +220,7 @@ export const caughtUp = <Service, Types extends Process.Any, Key, Metadata>(
   options: CaughtUpOptions = {}
 ): Effect.Effect<void, SwormError.Unavailable, Service> =>
   Effect.flatMap(projectionsOf(sworm), (projections) => {
-    Sworm.warnOfUnknownOptions("Projection.caughtUp", ["timeout", "waitForDeploy"], options)
+    checkedOptions("Projection.caughtUp", { timeout: {}, waitForDeploy: { words: [false, true] } }, options)
     return projections.caughtUp(idOf(sworm, projection), {
       timeoutMs: millisOfOption("timeout", options.timeout ?? "30 seconds"),
       identity: identityOf(projection),
@@ -234,6 +235,6 @@ export const rebuild = <Service, Types extends Process.Any, Key, Metadata>(
   options: RebuildOptions = {}
 ): Effect.Effect<void, SwormError.Unavailable, Service> =>
   Effect.flatMap(projectionsOf(sworm), (projections) => {
-    Sworm.warnOfUnknownOptions("Projection.rebuild", ["deleteUnknown"], options)
+    checkedOptions("Projection.rebuild", { deleteUnknown: { words: [false, true] } }, options)
     return projections.rebuild(idOf(sworm, projection), options.deleteUnknown === true)
   })

@@ -49,7 +49,7 @@ export const sqlTable = <Row extends object>(
   for (const [option, value] of Object.entries(identifiers)) {
     if (typeof value !== "string" || value === "") throw invalid(`the option ${option} must be a non-empty string`)
   }
-  Sworm.warnOfUnknownOptions("Projection.sqlTable", Object.keys(identifiers), options)
+  Sworm.rejectUnknownOptions("Projection.sqlTable", Object.keys(identifiers), options)
   if (tombstones === table) throw invalid("the tombstones need a table of their own")
   const fields = columnsOf(projection.schema)
   if (fields === undefined) throw invalid("the projection's schema must be a struct, with a field for each column")

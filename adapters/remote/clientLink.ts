@@ -8,7 +8,7 @@ import { CallTurns } from "./callOrder.ts"
 import { type ClientChannel, type HandshakeListener, makeChannels } from "./channels.ts"
 import { makeHttpTransport } from "./http.ts"
 import { ClientLogins } from "./logins.ts"
-import { warnAboutOptions } from "./optionWarnings.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { CurrentPlatform } from "./platform.ts"
 import { noResponseError, type RemoteTransport } from "./requests.ts"
 import { shareStreams } from "./sharedStream.ts"
@@ -93,7 +93,7 @@ export const makeLink = (
   { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...otherOptions }: LinkSettings
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
-    warnAboutOptions("the client", Known.connect, { protocol, ...otherOptions })
+    checkedOptions("the client", Known.connect, { protocol, ...otherOptions })
     const openSocket = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
     const connectMs = millisOfOption("connectTimeout", connectTimeout)
     const [platform, services, nowMs] = [

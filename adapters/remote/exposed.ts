@@ -8,7 +8,7 @@ import * as Known from "../../src/util/options/knownOptions.ts"
 import type { AnyView, ViewOf } from "../../src/View.ts"
 import { NotAllowed, Unreachable } from "./errors.ts"
 import { CREATE, LIST } from "./frames.ts"
-import { warnAboutOptions } from "./optionWarnings.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 
 /** The errors with which any remote call can fail, in addition to those that its message declares. */
 export type RemoteFailure = CallError | NotAllowed | Unreachable
@@ -178,7 +178,7 @@ export const expose = <
       R
     > = {}
 ): Exposed<T, Tags[number], V, C, L, R> => {
-  warnAboutOptions("Remote.expose", Known.expose, unknownOptions)
+  checkedOptions("Remote.expose", Known.expose, unknownOptions)
   const missingTag = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
   if (missingTag !== undefined) {
     throw new InvalidInput({ what: "exposed message", detail: `"${type.name}" has no message "${missingTag}"` })

@@ -18,7 +18,7 @@ import type {
   RemoteClient,
   RemoteFailure
 } from "./exposed.ts"
-import { warnAboutOptions } from "./optionWarnings.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { type AbortOptions, type CallPromise, iterableOf, makeRunAsPromise } from "./promiseRunner.ts"
 import type { ViewStore } from "./viewState.ts"
 import { ViewStores } from "./viewStores.ts"
@@ -117,7 +117,7 @@ export const makePromiseClient =
     return Object.assign(
       (name: string) =>
         methods((send, isStream) => (input: unknown, options?: PromiseCallOptions) => {
-          warnAboutOptions("a call", Known.promiseCall, options)
+          checkedOptions("a call", Known.promiseCall, options)
           if (isStream) return iterableOf(call, name, elementsOf(send, name, input), options)
           const response = send(name, input)
           return call(

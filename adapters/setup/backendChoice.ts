@@ -3,9 +3,7 @@ import { Redacted } from "effect"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { peersOfEnvironment } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { check } from "../../src/util/options/numericOptions.ts"
-import { mistakesIn } from "../../src/util/options/optionMistakes.ts"
-import { errorForMistakes } from "../../src/util/options/setupMistakes.ts"
+import { optionsError } from "../../src/util/options/checks.ts"
 import { gossipRules } from "../gossip/Options.ts"
 import { postgresRules } from "../postgres/openStore.ts"
 import { type DatabaseLocation, locationOf } from "../sql/location.ts"
@@ -37,13 +35,7 @@ export const isOnThisMachine = (text: string): boolean => {
   return address instanceof Error || isLoopback(address.host)
 }
 
-/**
- * The validation rules for the backends' numeric options, each made fatal: `Setup` rejects an invalid value, whereas a
- * backend's own layer may only warn about it.
- */
-const rules = Object.fromEntries(
-  Object.entries({ ...gossipRules, ...postgresRules }).map(([name, rule]) => [name, { ...rule, isFatal: () => true }])
-)
+const rules = { ...gossipRules, ...postgresRules }
 
 const checkListOptions = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined => {
   if (peers !== undefined && !isPeersOption(peers)) {
@@ -66,8 +58,7 @@ const checkSignals = ({ signals }: ClusterStartOptions): InvalidInput | undefine
   )
 
 const findOptionError = (options: ClusterOptions): InvalidInput | undefined =>
-  checkSignals({ ...options }) ?? errorForMistakes(mistakesIn("Setup", Known.setup, options)) ??
-    check("Setup", { ...options }, rules).fatalError ??
+  checkSignals({ ...options }) ?? optionsError("Setup", Known.setup, options, rules) ??
     checkListOptions({ ...options })
 
 export const chooseWithoutDatabase = (options: ClusterOptions): BackendChoice | InvalidInput =>

@@ -6,8 +6,8 @@ import { InvalidInput } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import { info } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { mistakesIn } from "../../src/util/options/optionMistakes.ts"
-import { errorForMistakes, warnOfMistake } from "../../src/util/options/setupMistakes.ts"
+import { optionsError } from "../../src/util/options/checks.ts"
+import { warnOfMistake } from "../../src/util/options/setupMistakes.ts"
 import { isInRealTime } from "../../src/util/pacing/scheduler.ts"
 import { listenToCommand } from "../internal/run/ipcChannel.ts"
 import * as Observe from "../observe/mod.ts"
@@ -145,7 +145,7 @@ export const layerStore = (
 ): Layer.Layer<SnapshotStore.SnapshotStore, SetupError> =>
   Layer.unwrap(
     Effect.gen(function* (): Effect.fn.Return<Layer.Layer<SnapshotStore.SnapshotStore, SetupError>, InvalidInput> {
-      const database = errorForMistakes(mistakesIn("Setup", Known.setup, options)) ?? databaseOf(options.database)
+      const database = optionsError("Setup", Known.setup, options) ?? databaseOf(options.database)
       if (database instanceof InvalidInput) return yield* database
       if (database._tag === "Postgres") {
         return Layer.provide(

@@ -21,7 +21,7 @@ import * as files from "node:fs/promises"
 import { SnapshotStore } from "../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { makeFileSystem } from "./store.ts"
 
 /** The options of `Snapshots.layerFileSystem`. */
@@ -42,5 +42,5 @@ export interface FileSystemOptions {
  */
 export const layerFileSystem = (options: FileSystemOptions): Layer.Layer<SnapshotStore, SnapshotStoreError> =>
   Layer.effect(SnapshotStore)(
-    makeFileSystem(reportOptions("layerFileSystem", Known.fileSystem, options).directory, files)
+    makeFileSystem(checkedOptions("layerFileSystem", Known.fileSystem, options).directory, files)
   )

@@ -5,7 +5,7 @@ import { dirname, resolve } from "node:path"
 import process from "node:process"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { FILE_MODE, LOCK_FILE_SUFFIX, openExisting } from "./sqlite.ts"
 
 /**
@@ -41,7 +41,7 @@ export interface BackupContent {
  * the store's path.
  */
 export const backup = (options: BackupOptions): Effect.Effect<BackupContent, SnapshotStoreError> => {
-  const { copy, file } = reportOptions("Sql.backup", Known.backup, options)
+  const { copy, file } = checkedOptions("Sql.backup", Known.backup, options)
   const partialPath = `${copy}.partial`
   const errorOf = (detail: string) => new SnapshotStoreError({ detail })
   const tryWriting = <A>(work: () => Promise<A>) =>

@@ -20,7 +20,7 @@ import type { NameStore } from "../../src/NameStore.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { logMistakes, reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { fromClient } from "./client.ts"
 import { openSqlite } from "./sqlite.ts"
 import { DEFAULT_PREFIX, makeStores } from "./stores.ts"
@@ -50,8 +50,7 @@ export interface SqliteOptions {
  */
 export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError> =>
   Layer.effectContext(Effect.gen(function* () {
-    const { file } = reportOptions("Sql.layerSqlite", Known.sqlite, options)
-    yield* logMistakes
+    const { file } = checkedOptions("Sql.layerSqlite", Known.sqlite, options)
     return yield* makeStores(yield* openSqlite(file))
   }))
 
@@ -91,7 +90,7 @@ export const layer = (
   options: SqlOptions = {}
 ): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError, SqlClient.SqlClient> =>
   Layer.effectContext(Effect.gen(function* () {
-    const { prefix = DEFAULT_PREFIX, schema } = reportOptions("Sql.layer", Known.sql, options)
+    const { prefix = DEFAULT_PREFIX, schema } = checkedOptions("Sql.layer", Known.sql, options)
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(prefix)) {
       const detail = `the prefix "${prefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`
       return yield* new SnapshotStoreError({ detail })

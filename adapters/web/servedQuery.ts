@@ -7,8 +7,7 @@ import { forkInScope } from "../../src/util/effect/forkInScope.ts"
 import { withoutSpan } from "../../src/util/effect/traceContext.ts"
 import { throttledWarnings } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { mistakesIn } from "../../src/util/options/optionMistakes.ts"
-import { errorForMistakes } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { isInRealTime } from "../../src/util/pacing/scheduler.ts"
 import { exactMs } from "../../src/util/time/clocks.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
@@ -64,8 +63,7 @@ export const servedQuery = <S extends Schema.Top, R = never>(
   options: QueryOptions
 ): Served<Exclude<R, Scope.Scope>> => {
   const query = exposed.type.name
-  const mistake = errorForMistakes(mistakesIn("Web.servedQuery", Known.servedQuery, options))
-  if (mistake !== undefined) throw mistake
+  checkedOptions("Web.servedQuery", Known.servedQuery, options)
   const { allow, every = "1 second", maxBytes = 256 * 1024, maxOpen = 1000, recheckEvery, timeout = "5 seconds" } =
     options
   const [everyMs, timeoutMs] = [millisOfOption("every", every), millisOfOption("timeout", timeout)]

@@ -9,7 +9,7 @@ import { type CallError, InvalidInput } from "../../src/SwormError.ts"
 import { forkInScope } from "../../src/util/effect/forkInScope.ts"
 import { throttledWarnings, warn, withLogSubject } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
 import { afterInScope, Alarms } from "../../src/util/time/alarms.ts"
 import { exactMs } from "../../src/util/time/clocks.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
@@ -88,7 +88,7 @@ export const served = <
   const rejectOption = (option: string, detail: string): never => {
     throw new InvalidInput({ what: `option ${option} for "${exposed.type.name}"`, detail })
   }
-  const { create, list, recheckEvery = 1 } = reportOptions("Web.served", Known.served, options)
+  const { create, list, recheckEvery = 1 } = checkedOptions("Web.served", Known.served, options)
   if (!(millisOfOption("recheckEvery", recheckEvery) > 0)) rejectOption("recheckEvery", "give a duration above 0")
   if (create !== undefined && !exposed.create) rejectOption("create", "give Remote.expose the option create, too")
   if (list !== undefined && !exposed.list) rejectOption("list", "give Remote.expose the option list, too")

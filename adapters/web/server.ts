@@ -10,8 +10,8 @@ import { HttpServer, HttpServerResponse } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { always, atLeast, usableOptions } from "../../src/util/options/numericOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
+import { atLeast } from "../../src/util/options/numericOptions.ts"
 import { drainOnClose } from "../../src/util/serverDrains.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
@@ -91,7 +91,6 @@ const makeServer = Effect.fnUntraced(function* (
   const filters = new Set<RequestFilter>()
   const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(millisOfOption("idleTimeout", options.idleTimeout ?? IDLE_MS)))
   const silenceMs = silenceMsOf("Web.layerServer", options)
-  yield* Effect.orDie(usableOptions("Web.layerServer", options, { maxUnsentBytes: atLeast(1, always) }))
   const budget = yield* makeUnsentBudget(options.maxUnsentBytes)
   const nodes = new ServedNodes()
   // The node in the server's own context, if any, is added to the readiness check, because routes that don't come from
@@ -179,7 +178,7 @@ const makeServer = Effect.fnUntraced(function* (
  */
 export const layerServer = (options: ServerOptions = {}): Layer.Layer<HttpServer.HttpServer, TransportError> =>
   Layer.effectContext(Effect.gen(function* () {
-    reportOptions("Web.layerServer", Known.webServer, options)
+    checkedOptions("Web.layerServer", Known.webServer, options, { maxUnsentBytes: atLeast(1) })
     const address = parseAddress(options.listen ?? "127.0.0.1:8080")
     if (address instanceof TransportError) return yield* address
     return yield* makeServer(options, address)

@@ -14,8 +14,8 @@ import { Transport } from "../../src/Transport.ts"
 import { peersOfEnvironment, variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
-import { always, atLeast, type Rules, timer, unlessNaN, usableOptions } from "../../src/util/options/numericOptions.ts"
-import { reportOptions } from "../../src/util/options/setupMistakes.ts"
+import { validOptions } from "../../src/util/options/checks.ts"
+import { atLeast, type Rules, timer } from "../../src/util/options/numericOptions.ts"
 import { ProgramMemory } from "../../src/util/pacing/memory.ts"
 import { withShutdownClock } from "../../src/util/time/shutdownClock.ts"
 import { listenToCommand } from "../internal/run/ipcChannel.ts"
@@ -103,11 +103,11 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
 
 /** The rules for numeric options. The values that these rules reject would prevent all connections. */
 const rules: Rules<WebSocketOptions> = {
-  maxFrameBytes: atLeast(256, always),
-  maxBufferedBytes: atLeast(1, unlessNaN),
+  maxFrameBytes: atLeast(256),
+  maxBufferedBytes: atLeast(1),
   maxConnections: atLeast(1),
-  handshakeTimeout: timer(always),
-  silenceTimeout: timer(always)
+  handshakeTimeout: timer(),
+  silenceTimeout: timer()
 }
 
 /** The services that the layer provides: the node's identity, its transport, and its discovery. */
@@ -130,8 +130,7 @@ export const layer = (options: WebSocketOptions = {}): Layer.Layer<Services, Tra
 const make = Effect.fnUntraced(function* (
   userOptions: WebSocketOptions
 ): Effect.fn.Return<Context.Context<Services>, TransportError | InvalidInput, Scope.Scope> {
-  reportOptions("WebSocketTransport.layer", Known.webSockets, userOptions)
-  const options = yield* usableOptions("WebSocketTransport.layer", userOptions, rules)
+  const options = yield* validOptions("WebSocketTransport.layer", Known.webSockets, userOptions, rules)
   const node = yield* Node.make({ ...options, host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node" })
   const secrets = secretsOf(options.secret)
   if (secrets instanceof TransportError) return yield* secrets

@@ -114,7 +114,7 @@ const makeEngineLayer = (
 export const layer = (
   { finishWithin = DEFAULT_FINISH_MS, keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
-  Sworm.warnOfUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
+  Sworm.rejectUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
   return makeEngineLayer(Effect.all({
     retentionMs: millisOf("keepFor", keepFor, MIN_RETENTION_MS),
     finishMs: millisOf("finishWithin", finishWithin, 0),

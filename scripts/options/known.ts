@@ -91,7 +91,13 @@ const shapeOf = (checker: ts.TypeChecker, types: ReadonlyArray<ts.Type>): Option
         ? []
         : literals.map((one) => JSON.parse(checker.typeToString(one)) as string | boolean).sort()
       const fields = NESTED.includes(option.name) ? shapeOf(checker, members.filter(isOurs)) : undefined
-      return [option.name, { ...words.length > 0 && { words }, ...fields && { fields } }]
+      const takesObjects = words.length > 0 && fields === undefined &&
+        members.some(({ flags }) => !(flags & (ts.TypeFlags.Literal | ts.TypeFlags.Undefined)))
+      return [option.name, {
+        ...words.length > 0 && { words },
+        ...fields && { fields },
+        ...takesObjects && { takesObjects }
+      }]
     })
   )
 

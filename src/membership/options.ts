@@ -1,6 +1,6 @@
 /** The options of the engine, with their defaults. Values may differ between nodes unless noted otherwise. */
 import { Duration } from "effect"
-import { always, atLeast, interval, type Rules, time, timer, unlessNaN } from "../util/options/numericOptions.ts"
+import { atLeast, interval, type Rules, time, timer } from "../util/options/numericOptions.ts"
 
 /** Options that every backend has. */
 export interface EngineOptions {
@@ -121,21 +121,18 @@ export interface EngineOptions {
   readonly joinGrace?: Duration.Input | undefined
 }
 
-/**
- * The valid ranges of the options. A value is rejected if it would make a leaving node or a superseded instance lose
- * state.
- */
+/** The valid ranges of the options. */
 export const engineRules: Rules<EngineOptions> = {
   callTimeout: timer(),
-  shutdownTimeout: time(always),
-  handoffTimeout: interval(always),
-  concurrentMoves: atLeast(1, Number.isNaN),
-  maxStateBytes: atLeast(1, unlessNaN),
+  shutdownTimeout: time(),
+  handoffTimeout: interval(),
+  concurrentMoves: atLeast(1),
+  maxStateBytes: atLeast(1),
   movesPerSecond: atLeast(0),
   minResidence: time(),
   redistributeAfter: time(),
   syncInterval: interval(),
-  settleTimeout: time(always),
+  settleTimeout: time(),
   maxTombs: atLeast(0),
   tombAge: time(),
   stopWithin: interval(),

@@ -6,6 +6,7 @@
 // ---- for both
 
 export { describe } from "../util/describe.ts"
+export { checkedOptions } from "../util/options/checks.ts"
 
 // ---- for projections
 
@@ -30,6 +31,4 @@ export { registeringForSends } from "../registry/startsForSends.ts"
 export { countPendingSends, type ForwardedMessage, type Forwarding, forwardingTo } from "../storage/sends/forwarding.ts"
 export { exactMs } from "../util/time/clocks.ts"
 export { forkLogInScope, logWarning, throttledWarnings } from "../util/log.ts"
-export { errorForMistakes } from "../util/options/setupMistakes.ts"
-export { mistakesIn } from "../util/options/optionMistakes.ts"
 export { type ErrorClass, TaggedError } from "../util/effect/taggedError.ts"

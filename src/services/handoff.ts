@@ -6,7 +6,7 @@ import { QUICK_REQUEST_TIMEOUT_MS, RETRY, retrying, tryAgain } from "../node/ret
 import { inRequestSpan } from "../process/load/tracing.ts"
 import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
 import * as Known from "../util/options/knownOptions.ts"
-import { reportOptions } from "../util/options/setupMistakes.ts"
+import { checkedOptions } from "../util/options/checks.ts"
 import { millisOfOption } from "../util/time/durations.ts"
 import type { EngineParts } from "./engine.ts"
 
@@ -36,7 +36,7 @@ export const handoffOf = (engine: EngineParts): Handoff => {
     finishWork: (wait) => engine.core.parts.closingSworms.finish(wait),
     cordon: (node) => sendCommand(engine, node, "cordon"),
     uncordon: (node) => sendCommand(engine, node, "uncordon"),
-    drain: (options) => drain(engine, reportOptions("drain", Known.drain, options)),
+    drain: (options) => drain(engine, checkedOptions("drain", Known.drain, options)),
     pause: (node) => sendCommand(engine, node, "pause"),
     resume: (node) => sendCommand(engine, node, "resume")
   }

@@ -26,7 +26,8 @@ import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
 import { withoutSpan } from "../util/effect/traceContext.ts"
 import { warn } from "../util/log.ts"
-import { usableOptions } from "../util/options/numericOptions.ts"
+import { errorForMistakes } from "../util/options/checks.ts"
+import { rangeMistakes } from "../util/options/numericOptions.ts"
 import { onScheduler } from "../util/pacing/scheduler.ts"
 import { makeEngine } from "./engine.ts"
 import { withLifecycleLog } from "./lifecycleLog.ts"
@@ -120,8 +121,8 @@ export const layer = <E, R>(
   options: EngineOptions = {}
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
   const layerEngine = Layer.effect(Engine)(withLifecycleLog(Effect.gen(function* () {
-    const checkedOptions = yield* Effect.orDie(usableOptions("the backend", options, engineRules))
-    const engine = onScheduler(makeEngine(checkedOptions, makeBackend))
+    yield* Effect.orDie(errorForMistakes(rangeMistakes("the backend", options, engineRules)) ?? Effect.void)
+    const engine = onScheduler(makeEngine(options, makeBackend))
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
   })))
@@ -133,13 +134,13 @@ export const layer = <E, R>(
 /** Creates the services on an external store that owns the names. */
 export const layerOnStore = (
   store: SharedStore,
-  givenOptions: StoreOptions = {},
+  options: StoreOptions = {},
   hints: StoreHints = {}
 ): Layer.Layer<Services, InvalidInput, Node | Transport> =>
   Layer.unwrap(Effect.gen(function* () {
     const { cluster } = yield* Node
     const transport = yield* Transport
-    const options = yield* usableOptions("the backend", givenOptions, storeRules)
+    yield* errorForMistakes(rangeMistakes("the backend", options, storeRules)) ?? Effect.void
     const resolved = resolveStoreOptions(options, cluster)
     const failInvalid = (what: string, detail: string) => Effect.fail(new InvalidInput({ what, detail }))
     if (transport.isVisitor === true) return yield* failInvalid("visitor", "a cluster takes visitors only on gossip")

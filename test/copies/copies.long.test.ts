@@ -160,8 +160,8 @@ it.effect("a node logs the usage errors of another copy of Sworm, and lists its 
     const log: Array<string> = []
     const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
     yield* Layer.build(Layer.provide(page.Memory.layerTest, logger))
-    route.Sworm.warnOfUnknownOptions("a route", [], { misspelled: true })
-    expect(log.join()).toContain("misspelled")
+    route.warnOfMisuse("A state was mutated")
+    expect(log.join()).toContain("mutated")
     yield* route.warn("A route warns")
     expect(page.lastWarnings().at(-1)?.text).toBe("A route warns")
   }))

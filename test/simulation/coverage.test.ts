@@ -74,7 +74,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Collection.RangedCollection", "recent|entries"],
   ["Fenced.Fenced", "fenced", { read: "It reads a store and involves no process." }],
   ["Daemons", "Sworm"],
-  ["Sworm", "Sworm", { shuttingDown: NO_MODEL, warnOfUnknownOptions: "It checks options before any node runs." }],
+  ["Sworm", "Sworm", { shuttingDown: NO_MODEL, rejectUnknownOptions: "It checks options before any node runs." }],
   ["Handoff", "Handoff", { "restart ignore": NO_MODEL }],
   ["Collection", "Collection", { describeAs: "It is internal, and only changes the text of errors." }],
   ["Sends", "Sends"],

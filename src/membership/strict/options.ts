@@ -1,6 +1,6 @@
 /** The options of a strict backend. */
 import { Duration } from "effect"
-import { always, atLeast, type Rules } from "../../util/options/numericOptions.ts"
+import { atLeast, type Rules } from "../../util/options/numericOptions.ts"
 import { type EngineOptions, engineRules } from "../options.ts"
 
 /** The options of a strict backend (PostgreSQL or etcd). They omit the engine options that apply only to gossip. */
@@ -62,10 +62,9 @@ export const storeRules: Rules<StoreOptions> = {
     allowed: 'a time of at least 2 seconds, like "5 seconds"',
     unit: " ms",
     // The value is rounded up to whole seconds, so anything above one second becomes at least two.
-    accepts: (value) => value > 1000 && value < Infinity,
-    isFatal: always
+    accepts: (value) => value > 1000 && value < Infinity
   },
-  maxKeptBytes: atLeast(1, always)
+  maxKeptBytes: atLeast(1)
 }
 
 export const ttlSeconds = ({ leaseTtl }: StoreOptions): number =>

@@ -28,7 +28,7 @@ import { inContext } from "../../util/effect/asyncContext.ts"
 import { isSuccessExit } from "../../util/effect/exits.ts"
 import { openStream } from "../../util/effect/openStream.ts"
 import { streamWithOwnServices, withOwnServices } from "../../util/effect/ownServices.ts"
-import { reportMistake } from "../../util/options/setupMistakes.ts"
+import { warnOfMisuse } from "../../util/options/setupMistakes.ts"
 import { UNMEASURED } from "../../util/pacing/pacer.ts"
 import { repeatWhile } from "../../util/time/pollingLoops.ts"
 import { type CallingProcess, CurrentProcess } from "../currentProcess.ts"
@@ -151,7 +151,7 @@ export class ProcessCode {
     }
     const isDurable = process.hosted.names === "durable" && process.hosted.durable !== false
     if (isDurable && !process.type.hasState && exit.value !== undefined) {
-      reportMistake(
+      warnOfMisuse(
         `The init of "${process.type.name}" returns a state that is not stored: give Process.make its schema as the option state`
       )
     }

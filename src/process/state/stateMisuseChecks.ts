@@ -2,7 +2,7 @@
 import type { Ref } from "effect"
 import type { HostedType, Message } from "../../model/hosted/hostedSworm.ts"
 import { setUnwatched, watchedRef } from "../../util/effect/watchedRef.ts"
-import { reportMistake } from "../../util/options/setupMistakes.ts"
+import { warnOfMisuse } from "../../util/options/setupMistakes.ts"
 import { savepointOf } from "../image/formats.ts"
 import type { Image } from "../image/image.ts"
 import { haveSameState } from "../image/packedState.ts"
@@ -16,7 +16,7 @@ export const checkFields = ({ name, state: codec }: HostedType, state: unknown):
     !struct.propertySignatures.some((property) => property.name === key)
   )
   if (field !== undefined) {
-    reportMistake(`The field "${field}" of the state of "${name}" is not stored: add it to the schema`)
+    warnOfMisuse(`The field "${field}" of the state of "${name}" is not stored: add it to the schema`)
   }
 }
 
@@ -34,7 +34,7 @@ export const checkForMutation = (type: HostedType, turn: Turn): void => {
   const count = turnCounts.get(type) ?? 0
   turnCounts.set(type, count + 1 < CHECKED_TURNS + CHECK_EVERY ? count + 1 : CHECKED_TURNS)
   if (count > CHECKED_TURNS || !isMutated(type, turn)) return
-  reportMistake(
+  warnOfMisuse(
     `The state of a "${type.name}" was mutated between two turns, and the next turn stores that mutation. The state probably ` +
       "shares an object with a constant that init returns, a response that its caller changes, or a payload that its caller " +
       "reuses. Copy that object"
@@ -62,7 +62,7 @@ export const stateToRead = ({ tag, type }: Message, value: unknown): Ref.Ref<unk
     onWrite: (state, next) => {
       setUnwatched(state, next)
       if (Object.is(next, value)) return
-      reportMistake(
+      warnOfMisuse(
         `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
       )
     }

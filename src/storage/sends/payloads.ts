@@ -11,7 +11,7 @@ import { InvalidInput } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { catchAsFailure } from "../../util/effect/exits.ts"
 import * as Known from "../../util/options/knownOptions.ts"
-import { reportOptions } from "../../util/options/setupMistakes.ts"
+import { checkedOptions } from "../../util/options/checks.ts"
 
 export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array, unknown> => {
   const encoded = codec.encode(value)
@@ -91,7 +91,7 @@ export const encodeSendTo = (
   const payload = payloadOf(message, input)
   const nestingProblem = nestingOf(payload)
   if (nestingProblem !== undefined) throw invalidSend(`its payload ${nestingProblem}`)
-  reportOptions("send", Known.send, options)
+  checkedOptions("send", Known.send, options)
   const start = options?.start === undefined
     ? undefined
     : { args: bytesOrThrow(type.args, options.start), restart: type.options.restart }

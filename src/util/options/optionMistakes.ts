@@ -1,12 +1,17 @@
-/** Finds unknown options and invalid literal values. Node, Deno and Bun run a program without checking its types. */
+/** Finds unknown options and invalid literal values. */
 
-/**
- * The options of a function. For each option, `words` lists the accepted literals, and `fields` describes its nested
- * options.
- */
-export type OptionShape = {
-  readonly [name: string]: { readonly words?: ReadonlyArray<string | boolean>; readonly fields?: OptionShape }
+/** What one option accepts. */
+interface Accepted {
+  /** The accepted literals. */
+  readonly words?: ReadonlyArray<string | boolean>
+  /** The nested options. */
+  readonly fields?: OptionShape
+  /** Whether the option accepts objects and functions beside its `words`, without having `fields`. */
+  readonly takesObjects?: true
 }
+
+/** The options of a function, by their names. */
+export type OptionShape = { readonly [name: string]: Accepted }
 
 /** The Levenshtein distance. */
 const editDistance = (a: string, b: string): number => {
@@ -23,10 +28,22 @@ const editDistance = (a: string, b: string): number => {
 const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
   const distances = knownNames.map((other) => editDistance(name.toLowerCase(), other.toLowerCase()))
   const minDistance = Math.min(...distances)
-  return minDistance <= name.length / 2
-    ? `Did you mean ${knownNames[distances.indexOf(minDistance)]}?`
-    : `Known are: ${knownNames.join(", ")}`
+  // Two swapped letters have a distance of 2, which must count as close also in a short name such as `tls`.
+  return minDistance <= Math.max(2, name.length / 2)
+    ? `Did you mean ${knownNames[distances.indexOf(minDistance)]}? Correct the name, or leave the option out`
+    : `Leave it out, or use one of these: ${knownNames.join(", ")}`
 }
+
+/** Whether a value is an object literal, or has no prototype. An instance of a class may have members of its own. */
+const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
+
+const isAccepted = ({ fields, takesObjects, words }: Accepted, value: unknown): boolean =>
+  words === undefined || value === null || words.includes(value as string) ||
+  (Object(value) === value && (fields !== undefined || takesObjects === true))
+
+const describeValue = (value: unknown): string =>
+  typeof value === "string" ? `"${value}"` : Object(value) === value ? "an object or a function" : String(value)
 
 /** Returns a sentence for each mistake. `owner` names the function, or the thing that has the options. */
 export const mistakesIn = (
@@ -35,23 +52,26 @@ export const mistakesIn = (
   options: unknown,
   parentPath = ""
 ): ReadonlyArray<string> => {
-  if (options?.constructor !== Object) return []
-  return Object.entries(options as object).flatMap(([name, value]) => {
-    if (value === undefined) return []
-    const option = `Option ${parentPath}${name} of ${owner}`
-    if (!Object.hasOwn(shape, name)) return `${option} is unknown. ${adviceFor(name, Object.keys(shape))}`
-    const { fields, words } = shape[name]!
-    if (words === undefined || Object(value) === value || value === null || words.includes(value)) {
-      return fields === undefined || Symbol.iterator in Object(value)
-        ? []
-        : mistakesIn(owner, fields, value, `${name}.`)
+  const mistakes: Array<string> = []
+  if (!isPlainObject(options)) return mistakes
+  // Calls have options too, so this loop builds no string unless it finds a mistake.
+  for (const name in options) {
+    const value = options[name]
+    if (value === undefined) continue
+    const accepted = Object.hasOwn(shape, name) ? shape[name] : undefined
+    if (accepted === undefined) {
+      mistakes.push(`Option ${parentPath}${name} of ${owner} is unknown. ${adviceFor(name, Object.keys(shape))}`)
+    } else if (!isAccepted(accepted, value)) {
+      const allowed = accepted.words!.map((word) => JSON.stringify(word))
+      if (accepted.fields !== undefined) allowed.push(`{ ${Object.keys(accepted.fields).join(", ")} }`)
+      mistakes.push(
+        `Option ${parentPath}${name} of ${owner} can't be ${describeValue(value)}. Give ${allowed.join(" or ")}`
+      )
+    } else if (accepted.fields !== undefined && !(Symbol.iterator in Object(value))) {
+      mistakes.push(...mistakesIn(owner, accepted.fields, value, `${parentPath}${name}.`))
     }
-    const allowed = [
-      ...words.map((word) => JSON.stringify(word)),
-      ...fields ? [`{ ${Object.keys(fields).join(", ")} }`] : []
-    ]
-    return `${option} can't be ${typeof value === "string" ? `"${value}"` : value}. Give ${allowed.join(" or ")}`
-  })
+  }
+  return mistakes
 }
 
 /** Picks the options whose names `shape` lists, for a function that passes some of its own options on. */

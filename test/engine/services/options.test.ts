@@ -1,6 +1,6 @@
-// Options that are NaN, as `Number(process.env.MAX)` is without the variable, are reported by every layer.
+// Options that are NaN, as `Number(process.env.MAX)` is without the variable, stop every layer.
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Duration, Effect, Exit, Layer, Logger, Schema } from "effect"
+import { Cause, Duration, Effect, Layer, Schema } from "effect"
 import * as Discovery from "@sworm/sworm/discovery"
 import * as Etcd from "@sworm/sworm/etcd"
 import * as Gossip from "@sworm/sworm/gossip"
@@ -8,18 +8,24 @@ import { Memory, Placement, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import type { EngineOptions } from "../../../src/membership/options.ts"
-import { atLeast, check, interval, type NumericKey, time, timer } from "../../../src/util/options/numericOptions.ts"
+import {
+  atLeast,
+  interval,
+  type NumericKey,
+  rangeMistakes,
+  time,
+  timer
+} from "../../../src/util/options/numericOptions.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
-/** Builds a layer; returns its log, and whether it failed. */
-const build = <A, E>(layer: Layer.Layer<A, E>): Effect.Effect<{ readonly isRefused: boolean; readonly said: string }> =>
-  Effect.gen(function* () {
-    const said: Array<string> = []
-    const log = Logger.layer([Logger.make(({ message }) => void said.push(String(message)))])
-    const exit = yield* Effect.exit(Effect.scoped(Layer.build(Layer.fresh(layer)))).pipe(Effect.provide(log))
-    if (Exit.isFailure(exit)) said.push(String(Cause.squash(exit.cause)))
-    return { isRefused: Exit.isFailure(exit), said: said.join("\n") }
-  })
+/** Builds a layer that must not start, and returns its error as a string. */
+const refusalOf = <A, E>(layer: Layer.Layer<A, E>): Effect.Effect<string, unknown> =>
+  Effect.scoped(Layer.build(Layer.fresh(layer))).pipe(
+    Effect.sandbox,
+    Effect.flip,
+    Effect.map(Cause.squash),
+    Effect.map(String)
+  )
 
 type Made = (option: string, value: unknown) => Layer.Layer<never, unknown>
 
@@ -41,65 +47,65 @@ const declared = (ofType: Process.ProcessOptions, ofSworm: object = {}) => {
 const type: Made = (option, value) => Layer.suspend(() => declared({ [option]: value }))
 const sworm: Made = (option, value) => Layer.suspend(() => declared({}, { [option]: value }))
 
-/** Whether a layer refuses to start with each of its options; one that is missing here does not compile. */
-type Refuses<Options> = Readonly<Record<NumericKey<Options>, boolean>>
+/** Every numeric option of a layer; one that is missing here does not compile. */
+type Numeric<Options> = Readonly<Record<NumericKey<Options>, true>>
 
-const engine: Refuses<EngineOptions> = {
+const engine: Numeric<EngineOptions> = {
   shutdownTimeout: true,
-  callTimeout: false,
+  callTimeout: true,
   handoffTimeout: true,
   concurrentMoves: true,
-  maxStateBytes: false,
-  movesPerSecond: false,
-  minResidence: false,
-  redistributeAfter: false,
-  syncInterval: false,
+  maxStateBytes: true,
+  movesPerSecond: true,
+  minResidence: true,
+  redistributeAfter: true,
+  syncInterval: true,
   settleTimeout: true,
-  maxTombs: false,
-  tombAge: false,
-  stopWithin: false,
-  snapshotBytes: false,
-  maxMemoryBytes: false,
-  joinGrace: false
+  maxTombs: true,
+  tombAge: true,
+  stopWithin: true,
+  snapshotBytes: true,
+  maxMemoryBytes: true,
+  joinGrace: true
 }
 const { maxTombs: _tombs, settleTimeout: _settling, stopWithin: _stopping, ...shared } = engine
-const ofGossip: Refuses<Gossip.GossipOptions> = {
+const ofGossip: Numeric<Gossip.GossipOptions> = {
   ...engine,
-  redialInterval: false,
+  redialInterval: true,
   expect: true,
-  formDelay: false,
-  forgetAfter: false
+  formDelay: true,
+  forgetAfter: true
 }
-const ofStore: Refuses<Etcd.BackendOptions> = { ...shared, leaseTtl: true, maxKeptBytes: true }
-const ofClient: Refuses<Etcd.EtcdOptions> = {
+const ofStore: Numeric<Etcd.BackendOptions> = { ...shared, leaseTtl: true, maxKeptBytes: true }
+const ofClient: Numeric<Etcd.EtcdOptions> = {
   requestTimeout: true,
-  retryFor: false,
+  retryFor: true,
   watchIdle: true,
-  watchRetryFor: false,
-  maxAnswerBytes: false
+  watchRetryFor: true,
+  maxAnswerBytes: true
 }
-const ofWebSocket: Refuses<WebSocketTransport.WebSocketOptions> = {
+const ofWebSocket: Numeric<WebSocketTransport.WebSocketOptions> = {
   maxFrameBytes: true,
-  maxBufferedBytes: false,
-  maxConnections: false,
+  maxBufferedBytes: true,
+  maxConnections: true,
   handshakeTimeout: true,
   silenceTimeout: true
 }
-const ofNetwork: Refuses<VirtualNetwork.NetworkOptions> = {
-  loss: false,
-  duplication: false,
-  reordering: false,
-  seed: false,
+const ofNetwork: Numeric<VirtualNetwork.NetworkOptions> = {
+  loss: true,
+  duplication: true,
+  reordering: true,
+  seed: true,
   maxFrameBytes: true,
-  silenceTimeoutMs: false
+  silenceTimeoutMs: true
 }
-const ofType: Refuses<Process.ProcessOptions> = {
-  startTimeout: false,
-  mailboxCapacity: false,
-  shutdownTimeout: false,
-  idleTimeout: false
+const ofType: Numeric<Process.ProcessOptions> = {
+  startTimeout: true,
+  mailboxCapacity: true,
+  shutdownTimeout: true,
+  idleTimeout: true
 }
-const ofSworm: Refuses<Sworm.SwormOptions<[]>> = { ...ofType, maxChildren: false, maxResident: false }
+const ofSworm: Numeric<Sworm.SwormOptions<[]>> = { ...ofType, maxChildren: true, maxResident: true }
 
 const table: ReadonlyArray<readonly [layer: string, Made, Readonly<Record<string, boolean>>]> = [
   ["Gossip.layer", gossip, ofGossip],
@@ -111,32 +117,27 @@ const table: ReadonlyArray<readonly [layer: string, Made, Readonly<Record<string
   ["a sworm", sworm, ofSworm]
 ]
 
-describe("NaN as an option is rejected where it could lose states or hang, and otherwise ignored with a warning", () => {
+describe("NaN as an option is rejected", () => {
   for (const [layer, made, options] of table) {
     itVirtual(`in the options of ${layer}`, () =>
       Effect.gen(function* () {
-        for (const [option, refuses] of Object.entries(options)) {
-          const { isRefused, said } = yield* build(made(option, NaN))
-          assert.match(said, new RegExp(`Invalid option ${option} of .+: NaN is not allowed: give a`), option)
-          assert.strictEqual(isRefused, refuses, said)
+        for (const option of Object.keys(options)) {
+          assert.match(yield* refusalOf(made(option, NaN)), new RegExp(`Option ${option} of .+ can't be NaN. Give a`))
         }
       }))
   }
 
-  itVirtual("in nested options", () =>
-    Effect.gen(function* () {
-      const cases = [
-        ["restartLimit.max", { restartLimit: { max: NaN, within: "1 second" } }],
-        ["restartLimit.within", { restartLimit: { max: 3, within: NaN } }],
-        ["snapshot.every", { snapshot: { every: NaN } }]
-      ] as const
-      for (const [option, options] of cases) {
-        const { isRefused, said } = yield* build(declared(options))
-        assert.include(said, `Invalid option ${option} of process type "Counter": NaN`)
-        assert.isFalse(isRefused)
-      }
-      assert.throws(() => declared({ snapshot: { every: "call", replicas: NaN } }), /snapshot\.replicas .+ NaN/)
-    }))
+  it("in nested options", () => {
+    const cases = [
+      ["restartLimit.max", { restartLimit: { max: NaN, within: "1 second" } }],
+      ["restartLimit.within", { restartLimit: { max: 3, within: NaN } }],
+      ["snapshot.every", { snapshot: { every: NaN } }],
+      ["snapshot.replicas", { snapshot: { every: "call", replicas: NaN } }]
+    ] as const
+    for (const [option, options] of cases) {
+      assert.throws(() => declared(options), `Option ${option} of process type "Counter" can't be NaN`)
+    }
+  })
 
   it("in the options of placement strategies", () => {
     assert.throws(() => Placement.ring({ points: NaN }), /NaN/)
@@ -146,37 +147,27 @@ describe("NaN as an option is rejected where it could lose states or hang, and o
     assert.throws(() => Sworm.daemons("some", { size: NaN }, () => Effect.void), /NaN/)
   })
 
-  it.effect("in the options of discovery", () =>
-    Effect.gen(function* () {
-      const source = Discovery.host("localhost", { port: NaN })
-      const { said } = yield* build(Layer.effectDiscard(Effect.andThen(source.look, source.look)))
-      assert.strictEqual(said.split("Invalid option port").length, 2, "once")
-      assert.include((yield* source.look).join(), ":4100")
-    }))
+  it("in the options of discovery", () => {
+    for (const port of [NaN, 0, 65_536, 1.5]) {
+      assert.throws(() => Discovery.host("localhost", { port }), /Option port .+ Give a whole number from 1 to 65535/)
+    }
+  })
 })
 
 describe("the validation rules for options", () => {
   const cases = [
-    [atLeast(1), [1, 2.5, Infinity, "3"], [0, -1, NaN, "many"]],
+    [atLeast(0), [0, 2.5, Infinity, "3"], [-1, NaN, "many", "", true]],
     [time(), [0, "5 seconds", Infinity, Duration.minutes(1)], [-1, NaN, "5 secs", "-1 second"]],
     [interval(), [1, "1 day", Infinity], [0, NaN, "soon", Duration.seconds(NaN)]],
     [timer(), [1, "1 day"], [0, Infinity, "30 days"]]
   ] as const
   it("accept valid values, and report invalid ones with what is allowed", () => {
     for (const [rule, good, bad] of cases) {
-      for (const limit of good) {
-        assert.deepStrictEqual(check("it", { limit }, { limit: rule }), {
-          options: { limit },
-          warnings: [],
-          fatalError: undefined
-        })
-      }
+      for (const limit of good) assert.isEmpty(rangeMistakes("it", { limit }, { limit: rule }))
       for (const limit of bad) {
-        const { options, warnings } = check("it", { limit }, { limit: rule })
-        assert.isUndefined(options.limit)
         assert.match(
-          warnings.join(),
-          /^Invalid option limit of it: .+ is not allowed: give a (number|time) .+ counts instead$/
+          rangeMistakes("it", { limit }, { limit: rule }).join(),
+          /^Option limit of it can't be .+ Give a (number|time) /
         )
       }
     }
@@ -185,6 +176,6 @@ describe("the validation rules for options", () => {
   it("accept omitted options and allowed keywords", () => {
     const options = { expect: "existing", other: undefined }
     const rule = { ...atLeast(1), words: ["existing"] }
-    assert.deepStrictEqual(check("it", options, { expect: rule, other: rule }).options, options)
+    assert.isEmpty(rangeMistakes("it", options, { expect: rule, other: rule }))
   })
 })

@@ -4,7 +4,7 @@ import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import { ineffectiveDeclarations } from "../../../../src/process/definition/annotations.ts"
-import { checkOptions, resolveOptions } from "../../../../src/process/definition/options.ts"
+import { processOptionMistakes } from "../../../../src/process/definition/options.ts"
 import { lastWarnings } from "../../../../src/util/log.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { type App, steer, TIMEOUT_MS } from "../../support.ts"
@@ -208,13 +208,12 @@ describe("the option `rememberKeys`", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await pay("b", "ada", 11), 2)
   })
 
-  it("falls back to ten minutes, with a warning, unless it is finite and positive", () => {
+  it("is rejected unless it is finite and positive", () => {
     for (const rememberKeys of [0, -1, NaN, Infinity]) {
       assert.match(
-        checkOptions("it", { rememberKeys }).warnings.join(),
-        /option rememberKeys of it: .* a finite time above 0/
+        processOptionMistakes("it", { rememberKeys }).join(),
+        /Option rememberKeys of it can't be .* a finite time above 0/
       )
-      assert.strictEqual(resolveOptions({ rememberKeys }).rememberKeysMs, 10 * MINUTE_MS)
     }
   })
 })
