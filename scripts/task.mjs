@@ -31,7 +31,7 @@ const tasks = {
   docs: ["scripts/docs.ts"]
 }
 
-/** Released names for a task with flags. They keep working, but the manual doesn't list them. */
+/** Short names for a task with flags. */
 const aliases = {
   "test:long": [...tasks.test, "--suite", "long"],
   "test:real": [...tasks.test, "--suite", "real"],

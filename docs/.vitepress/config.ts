@@ -5,7 +5,6 @@ import { apiSections, routeOf } from "../../scripts/apiModules.ts"
 import { writeLlmsText } from "../../scripts/llms.ts"
 import { contents, openSections, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
-import { scriptOf, targetsByPage, writeRedirects } from "../../scripts/redirects.ts"
 import { siteBase } from "../../scripts/siteBase.ts"
 import { enrichGuide } from "./guides.ts"
 import { releaseTypes, typeHovers } from "./hovers.ts"
@@ -68,8 +67,6 @@ const withoutTreeShakingOfPages: Plugin = {
   transform: (_, id) => id.endsWith(".md") ? { moduleSideEffects: "no-treeshake" } : undefined
 }
 
-const moved = targetsByPage()
-
 /** Where the sources are, if the package says so. */
 const { repository } = readJson("../package.json") as { readonly repository?: string | { readonly url: string } }
 const sources = (typeof repository === "string" ? repository : repository?.url)?.replace(/^git\+|\.git$/g, "")
@@ -98,15 +95,7 @@ export default defineConfig({
     if (relativePath.startsWith("api/")) frontmatter["pageClass"] = "reference"
     if (/^(project|internals)\//.test(relativePath)) frontmatter["pageClass"] = "sources"
   },
-  // a page that still exists may have lost sections to others
-  transformHead: ({ page }) => {
-    const targets = moved.get(page.replace(/\.md$/, ""))
-    return targets === undefined ? [] : [["script", {}, scriptOf(targets)]]
-  },
-  buildEnd: ({ outDir, site }) => {
-    writeRedirects(outDir)
-    writeLlmsText(outDir, site.description)
-  },
+  buildEnd: ({ outDir, site }) => writeLlmsText(outDir, site.description),
   themeConfig: {
     search: { provider: "local", options: searchOptions },
     nav: [

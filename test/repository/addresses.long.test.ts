@@ -1,12 +1,9 @@
-// Old addresses of the docs lead to pages and headings that exist, and so do the paths in errors, log lines and comments.
-// test/repository/site.real.test.ts follows them in the built site.
+// The paths of pages in errors, log lines and comments lead to pages and headings that exist.
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "vitest"
 import { anchorsOf, readPages } from "../../scripts/links.ts"
-import { readMoves, targetsByPage } from "../../scripts/redirects.ts"
 import { root } from "../../scripts/run.ts"
-import { read, releases } from "../released/version.ts"
 
 const pages = readPages()
 
@@ -16,31 +13,6 @@ const exists = (address: string): boolean => {
   const page = pages.get(`docs/${name}.md`)
   return page !== undefined && (anchor === undefined || anchorsOf(page).has(anchor))
 }
-
-describe("docs/moved.txt", () => {
-  const moves = readMoves()
-
-  it("leads to pages and headings that exist", () => {
-    expect(moves.length).toBeGreaterThan(100)
-    // generated pages exist only in the built site
-    expect(moves.filter(([, to]) => !/^(api|project)\//.test(to) && !exists(to))).toEqual([])
-  })
-
-  it("lists no address twice, and none that still exists", () => {
-    const old = moves.map(([from]) => from)
-    expect(old.filter((from, at) => exists(from) || old.indexOf(from) !== at)).toEqual([])
-  })
-
-  it("has each page that is gone, also those of the releases", () => {
-    const targets = targetsByPage()
-    const released = releases.flatMap((release) =>
-      read(release).snippets.flatMap(({ where }) => /^docs\/(.+)\.md:/.exec(where)?.[1] ?? [])
-    )
-    expect(released.length).toBeGreaterThan(30)
-    const old = [...new Set([...released, ...targets.keys()])].filter((page) => !/^(api|project)\//.test(page))
-    expect(old.filter((page) => !exists(page) && targets.get(page)?.[""] === undefined)).toEqual([])
-  })
-})
 
 describe("the paths of pages in the source", () => {
   it("exist, in errors, log lines and comments", () => {

@@ -61,8 +61,4 @@ describe("the examples", () => {
       snippets.filter(({ where }) => where.startsWith(`${page}:`)).map(({ code }) => code)
     expect(codeOf("README.md")).toEqual(codeOf("docs/start.md").slice(0, 3))
   })
-
-  it("use neither the deprecated `call` nor `Placement.label`", () => {
-    expect(snippets.flatMap(({ code, where }) => linesWith(/\.call\(|Placement\.label\(/, where, code))).toEqual([])
-  })
 })

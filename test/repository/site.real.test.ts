@@ -1,14 +1,12 @@
 // Nightly only.
-// The built site in a real Chromium: each page on a wide screen and on a phone, light and dark; its search, its
-// reference and its old addresses. The site is served under a sub-path. The build fails for broken links.
+// The built site in a real Chromium: each page on a wide screen and on a phone, light and dark; its search and its
+// reference. The site is served under a sub-path. The build fails for broken links.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs"
 import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 import { extname, join } from "node:path"
-import { runInNewContext } from "node:vm"
 import { afterAll, assert, beforeAll, it } from "vitest"
 import { contents, mainPath, textOf, titleOf } from "../../scripts/manual.ts"
-import { readMoves, targetsByPage } from "../../scripts/redirects.ts"
 import { root, runScript } from "../../scripts/run.ts"
 import { Browser, chromium, type Page, withChromium } from "../support/browser.ts"
 import { needing, onNode } from "../support/needs.ts"
@@ -38,16 +36,6 @@ const wideCode = `[...document.querySelectorAll(".vp-doc pre")].filter((pre) => 
 }).map((pre) => pre.textContent.slice(0, 60))`
 
 const built = (page: string): string => readFileSync(join(SITE, `${page}.html`), "utf8")
-
-/** Where the script in a built page sends a browser that comes with this anchor. */
-const redirectOf = (address: string): string | undefined => {
-  const [page = "", anchor] = address.split("#")
-  const [, script = ""] = /<script>(\{ ?const [^]*?location\.replace[^]*?)<\/script>/.exec(built(page)) ?? []
-  let target: string | undefined
-  const location = { hash: anchor === undefined ? "" : `#${anchor}`, replace: (to: string) => target = to }
-  runInNewContext(script, { location })
-  return target
-}
 
 /** Serves the files as a host of pages does: `/start` below `BASE` is `start.html`, and nothing exists elsewhere. */
 const serve = async (): Promise<Server> => {
@@ -106,37 +94,6 @@ needing(onNode).describe("the site", () => {
       assert.include(readFileSync(join(SITE, `${page}.md`), "utf8"), `# ${titleOf(page)}\n`)
     }
   })
-
-  it("leads from each old address to a page and heading that it has", () => {
-    for (const [from, to] of readMoves()) {
-      const [page = "", anchor] = to.split("#")
-      assert.strictEqual(redirectOf(from)?.replace(".html", ""), `${BASE}/${to}`, from)
-      assert.include(built(page), anchor === undefined ? "<h1" : ` id="${anchor}"`, to)
-    }
-  })
-
-  needing(withChromium).it("takes a browser from an old address to the new one", async () => {
-    const page = await open("/", {})
-    for (
-      const [from, to] of [
-        ["/consistency", "/guarantees"],
-        ["/recipes/", "/recipes"],
-        ["/postgres#leases", "/postgres#a-nodes-lease"],
-        // an anchor that the new page has, too
-        ["/protocol#r6-move", "/internals/protocol#r6-move"],
-        // a page that has lost this section, and kept that one
-        ["/concepts#what-can-be-sent", "/processes#serialization-what-can-be-sent"],
-        ["/concepts#the-lifecycle-of-a-process", "/concepts#the-lifecycle-of-a-process"],
-        ["/operate#the-command", "/command"],
-        ["/glossary", "/concepts#glossary"],
-        ["/recipes#cron-jobs", "/timers#cron-jobs"]
-      ]
-    ) {
-      await page.goto(urlOf(from!))
-      await page.until(`${isAlive} && location.pathname.replace(".html", "") + location.hash === "${BASE}${to}"`)
-    }
-    assert.deepStrictEqual(page.errors, [])
-  }, LOOK_MS)
 
   for (
     const [service, one] of [["Registry", "whereis"], ["Supervisor", "start"], ["Membership", "setLabels"], [
@@ -229,9 +186,8 @@ needing(onNode).describe("the site", () => {
   }, LOOK_MS)
 
   needing(withChromium).it("fits a wide screen and a phone, light and dark, without an error", async () => {
-    const moved = targetsByPage()
     const paths = readdirSync(SITE, { recursive: true, encoding: "utf8" }).map((path) => path.replaceAll("\\", "/"))
-      .filter((path) => path.endsWith(".html") && moved.get(path.replace(".html", ""))?.[""] === undefined)
+      .filter((path) => path.endsWith(".html"))
       .map((path) => `/${path.replace(/(index)?\.html$/, "")}`)
     assert.isAbove(paths.length, 50)
     // the reference is made by one template: some of its pages stand for all
