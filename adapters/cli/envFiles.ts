@@ -99,9 +99,10 @@ export class EnvFiles {
     return value === undefined || name in this.inherited ? value : expand(value, variables)
   }
 
-  /** True if a variable is set for a node, or will be set if the program itself loads one of the usual `.env` files. */
-  isSet(name: string): boolean {
-    return Boolean(this.currentValue(name)) || conventionalFiles().some((file) => readEnvFile(file)[name])
+  /** Returns the value that a node gets, and the values that the program may itself load from the usual `.env` files. */
+  possibleValues(name: string): ReadonlyArray<string> {
+    const values = [this.currentValue(name), ...conventionalFiles().map((file) => readEnvFile(file)[name])]
+    return values.filter((value): value is string => Boolean(value))
   }
 
   #read(): Variables {

@@ -34,7 +34,7 @@ it("A node gets the current values of an env file, unless the shell overrides th
     "shell",
     undefined
   ])
-  expect(["SHOP_C", "SHOP_D"].map((name) => files.isSet(name))).toEqual([false, true])
+  expect(["SHOP_C", "SHOP_D"].map((name) => files.possibleValues(name).length > 0)).toEqual([false, true])
   expect(files.runtimeArgs.join(" ")).toMatch(/--env-file.*\.env$/)
 })
 

@@ -27,7 +27,8 @@ tests.live("`backup` and `copy` don't print a password if given a URL as a file"
 const program = `
 import { Effect } from "${import.meta.resolve("effect")}"
 import { env } from "${new URL("../../../adapters/discovery/addressLists.ts", import.meta.url)}"
-const { SWORM_LISTEN, SWORM_PEERS } = process.env
+const { SWORM_LISTEN, SWORM_PEERS, SWORM_RUN_PEERS } = process.env
+console.log("is default", SWORM_PEERS === SWORM_RUN_PEERS)
 console.log("listen", SWORM_LISTEN, "peers", SWORM_PEERS, "found", ...await Effect.runPromise(env("SWORM_PEERS").look), "end")`
 
 /** What a program gets from `sworm run`. Nothing loads its `.env`, and it opens no port. */
@@ -51,6 +52,12 @@ for (const [saved, start] of [["without", ""], ["with", "\uFEFF"]]) {
     timeout_ms
   )
 }
+
+tests.live("sworm run distinguishes its own SWORM_PEERS from an equal list of the user", () =>
+  Effect.gen(function* () {
+    expect(yield* givenBy({})).toContain("is default true")
+    expect(yield* givenBy({ SWORM_PEERS: "127.0.0.1:4300" })).toContain("is default false")
+  }), timeout_ms)
 
 for (const [SWORM_LISTEN, listen, peer] of [["::1", "[::1]", "[::1]"], [":4100", "0.0.0.0", "127.0.0.1"]] as const) {
   tests.live(`sworm run reads SWORM_LISTEN=${SWORM_LISTEN} as the transport does`, () =>
