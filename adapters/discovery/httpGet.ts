@@ -5,7 +5,7 @@
 import { Clock, Effect, Random, type Scope, Stream } from "effect"
 import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { fetchPastProxies, makeFetch } from "../internal/httpClient/fetch.ts"
-import { describe, linesOf, textOf } from "../internal/httpClient/responseBody.ts"
+import { detailOf, linesOf, textOf } from "../internal/httpClient/responseBody.ts"
 import { SourceError } from "./Source.ts"
 
 export interface GetRequest {
@@ -87,7 +87,7 @@ const get = (
 ): Effect.Effect<GetResponse, SourceError, Scope.Scope> =>
   Effect.gen(function* () {
     const sourceError = (detail: string) => new SourceError({ source, detail })
-    const toNetworkError = (error: unknown) => sourceError(`${url.host}: ${describe(error).detail}`)
+    const toNetworkError = (error: unknown) => sourceError(`${url.host}: ${detailOf(error)}`)
     const fetch = url.protocol === "https:" ? yield* makeFetch({ ca }) : fetchPastProxies
     const response = yield* Effect.tryPromise({
       try: (signal) => fetch(url, { headers, signal, redirect: "error" }),

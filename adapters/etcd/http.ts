@@ -7,9 +7,9 @@ import {
   HttpClientRequest,
   type HttpClientResponse
 } from "effect/http"
-import { describe, isRecord, linesOf, textOf } from "../internal/httpClient/responseBody.ts"
+import { isTlsFailure, isUnsent } from "../../src/util/networkErrors.ts"
+import { detailOf, isRecord, linesOf, textOf } from "../internal/httpClient/responseBody.ts"
 import { NO_CODE } from "./errorMapping.ts"
-import type { EtcdReason } from "./EtcdError.ts"
 import type { Call, Gateway, GatewayFailure } from "./gateway.ts"
 
 const MAX_DETAIL_LENGTH = 300
@@ -108,25 +108,12 @@ const parseErrorResponse = (status: number, text: string): GatewayFailure => {
 
 // ---- network and TLS errors
 
-const notConnectedPattern = new RegExp(
-  [
-    "ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|CONNECT_TIMEOUT",
-    "ConnectionRefused|FailedToOpenSocket|unable to connect",
-    "connection refused|error \\(Connect\\)|dns error|bad port"
-  ].join("|"),
-  "i"
-)
-
-const tlsErrorPattern = /certificate|\bCERT_|ERR_TLS|ERR_SSL|ALTNAME|SELF_SIGNED|TLS handshake|EPROTO/i
-
-const toNetworkFailure = (error: HttpClientError.HttpClientError): GatewayFailure => {
-  const { detail, text } = describe(error.reason.cause ?? error.reason)
-  const isTlsError = tlsErrorPattern.test(text)
-  const reason: EtcdReason = isTlsError ? "Untrusted" : "Unreachable"
+const toNetworkFailure = ({ reason }: HttpClientError.HttpClientError): GatewayFailure => {
+  const cause = reason.cause ?? reason
   return {
     _tag: "Broken",
-    reason,
-    detail: detail.slice(0, MAX_DETAIL_LENGTH),
-    isSent: !isTlsError && !notConnectedPattern.test(text)
+    reason: isTlsFailure(cause) ? "Untrusted" : "Unreachable",
+    detail: detailOf(cause).slice(0, MAX_DETAIL_LENGTH),
+    isSent: !isUnsent(cause)
   }
 }

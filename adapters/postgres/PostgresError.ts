@@ -2,6 +2,7 @@
 import { Schema } from "effect"
 import type { SqlError } from "effect/sql"
 import { type ErrorClass, TaggedError } from "../../src/util/effect/taggedError.ts"
+import { isTlsFailure } from "../../src/util/networkErrors.ts"
 import { CHANGES_LOST, LEASE_ENDED, WRONG_ISOLATION } from "./tables.ts"
 
 const reasons = [
@@ -113,11 +114,8 @@ export const sqlStateOf = ({ reason: { cause } }: SqlError.SqlError): string | u
 /** Whether an error's text says that the driver requested TLS from a server that doesn't support it. */
 export const isTlsUnsupported = (detail: string): boolean => detail === "The server does not support TLS"
 
-/** Recognizes TLS errors by their code and message, because the runtimes have no common class for them. */
 const isTlsError = ({ reason: { _tag, cause } }: SqlError.SqlError): boolean =>
-  _tag === "ConnectionError" && cause instanceof Error &&
-  (isTlsUnsupported(cause.message) ||
-    /certificate|_CERT|ERR_O?SSL|ERR_TLS/.test(`${"code" in cause && cause.code} ${cause.message}`))
+  _tag === "ConnectionError" && cause instanceof Error && (isTlsUnsupported(cause.message) || isTlsFailure(cause))
 
 /** Converts an error of the driver to a `PostgresError`. */
 export const toPostgresError = (operation: string, error: SqlError.SqlError): PostgresError => {

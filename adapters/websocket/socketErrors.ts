@@ -1,45 +1,42 @@
-/**
- * Translates socket errors into a cause and advice. The errors are matched by code and by message, because runtimes
- * differ.
- */
+/** Translates the failures of dialling and listening into a reason and advice. */
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import type { TransportError } from "../../src/SwormError.ts"
+import { type NetworkFailure, networkFailureOf } from "../../src/util/networkErrors.ts"
+
+type DialFailure = readonly [reason: TransportError["reason"], detail: string]
 
 const UNRESOLVED_NAME = "the name does not resolve: check it, or give an IP address"
+const FAILED_LOOKUP = "the name does not resolve, because the DNS server fails or does not respond: check that server"
+const NOT_A_NODE = "something other than a node answers there: check the port"
 
-const inspectError = (
-  error: Error
-): { readonly is: (code: string, pattern: RegExp) => boolean; readonly text: string } => {
-  const code = (error as { readonly code?: string }).code ?? ""
-  return {
-    is: (expectedCode, pattern) => code === expectedCode || pattern.test(error.message),
-    text: asLine(error.message) || code || "the connection failed"
-  }
+/** The reason decides how gossip counts a dial: only after a `Timeout` may a node still be at the address. */
+const DIAL_FAILURES: { readonly [Failure in NetworkFailure]?: DialFailure } = {
+  Refused: ["Refused", "nobody listens there: check that the node runs, and which address and port it listens on"],
+  Timeout: ["Timeout", "no answer in time"],
+  NoSuchName: ["Closed", UNRESOLVED_NAME],
+  LookupFailed: ["Closed", FAILED_LOOKUP],
+  NoRoute: ["Closed", "there is no route to it: check the address and the network"],
+  NotHttp: ["Closed", NOT_A_NODE]
 }
+
+const LISTEN_FAILURES: { readonly [Failure in NetworkFailure]?: string } = {
+  AddressInUse: "the port is in use: choose another, or stop the program that has it",
+  NoSuchAddress:
+    "this machine has no such address: listen on one that it has, and set advertise to the one that others dial",
+  NotAllowed: "it is not allowed: choose a port above 1023",
+  NoSuchName: UNRESOLVED_NAME,
+  LookupFailed: FAILED_LOOKUP
+}
+
+/** The error for an HTTP response that is no upgrade, to which `ws` gives no code. */
+const NO_UPGRADE = /^Unexpected server response/
+
+const textOf = ({ code, message }: NodeJS.ErrnoException): string => asLine(message) || code || "the connection failed"
 
 /** Returns the reason and the explanation for a failed dial. */
-export const dialFailure = (error: Error): readonly [TransportError["reason"], string] => {
-  const { is, text } = inspectError(error)
-  if (is("ECONNREFUSED", /refused|failed to connect/i)) {
-    return ["Refused", "nobody listens there: check that the node runs, and which address and port it listens on"]
-  }
-  if (is("ETIMEDOUT", /timed out|timeout/i)) return ["Timeout", "no answer in time"]
-  if (is("ENOTFOUND", /getaddrinfo|failed to lookup/i)) return ["Closed", UNRESOLVED_NAME]
-  if (is("", /server response|101 status/i)) {
-    return ["Closed", `something other than a node answers there: check the port (${text})`]
-  }
-  return ["Closed", text]
-}
+export const dialFailure = (error: Error): DialFailure =>
+  DIAL_FAILURES[networkFailureOf(error)] ??
+    ["Closed", NO_UPGRADE.test(error.message) ? `${NOT_A_NODE} (${textOf(error)})` : textOf(error)]
 
 /** Explains why listening has failed. */
-export const listenFailure = (error: Error): string => {
-  const { is, text } = inspectError(error)
-  if (is("EADDRINUSE", /in use/i)) return "the port is in use: choose another, or stop the program that has it"
-  // Deno reports an unavailable address as EINVAL.
-  if (is("EADDRNOTAVAIL", /not available|cannot assign|EINVAL/i)) {
-    return "this machine has no such address: listen on one that it has, and set advertise to the one that others dial"
-  }
-  if (is("EACCES", /permission denied/i)) return "it is not allowed: choose a port above 1023"
-  if (is("ENOTFOUND", /getaddrinfo|failed to lookup/i)) return UNRESOLVED_NAME
-  return text
-}
+export const listenFailure = (error: Error): string => LISTEN_FAILURES[networkFailureOf(error)] ?? textOf(error)

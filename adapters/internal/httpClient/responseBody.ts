@@ -51,14 +51,14 @@ export const isRecord = (value: unknown): value is Readonly<Record<string, unkno
  * Extracts the cause of a failed request. Depending on the runtime, the cause is in the code or the message of either
  * the error or a nested cause.
  */
-export const describe = (error: unknown): { readonly text: string; readonly detail: string } => {
-  const texts: Array<string> = []
+export const detailOf = (error: unknown): string => {
+  let detail = "the connection failed"
   let current = error
   for (let depth = 0; depth < 5 && isRecord(current); depth++) {
     for (const part of [current["code"], current["message"]]) {
-      if (typeof part === "string" && part !== "") texts.push(part)
+      if (typeof part === "string" && part !== "") detail = part
     }
     current = current["cause"]
   }
-  return { text: texts.join(" "), detail: texts.at(-1) ?? "the connection failed" }
+  return detail
 }

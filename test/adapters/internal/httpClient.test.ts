@@ -31,8 +31,8 @@ describe.for([1, 3, 100])("a response body in chunks of %i bytes", (chunkBytes) 
 
 it("a failed request is described by its innermost cause", () => {
   const error = new TypeError("fetch failed", { cause: { code: "ECONNREFUSED", message: "" } })
-  assert.deepStrictEqual(ResponseBody.describe(error), { text: "fetch failed ECONNREFUSED", detail: "ECONNREFUSED" })
-  assert.strictEqual(ResponseBody.describe(null).detail, "the connection failed")
+  assert.strictEqual(ResponseBody.detailOf(error), "ECONNREFUSED")
+  assert.strictEqual(ResponseBody.detailOf(null), "the connection failed")
 })
 
 describe("a token", () => {
