@@ -8,6 +8,7 @@ import { Clock, Context, Duration, Effect, Layer, Redacted, type Scope } from "e
 import { FetchHttpClient, HttpClient } from "effect/http"
 import { errorForMistakes } from "../../src/util/options/checks.ts"
 import { atLeast, interval, rangeMistakes, type Rules, time } from "../../src/util/options/numericOptions.ts"
+import { loadPems } from "../internal/files/certificates.ts"
 import { type Fetch, fetchPastProxies, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
 import { Endpoints } from "./endpoints.ts"
 import { EtcdClient } from "./EtcdClient.ts"
@@ -99,7 +100,10 @@ const fetchFor = ({ endpoints, tls, tlsFiles }: EtcdOptions): Effect.Effect<Fetc
     )
     : tls === undefined
     ? Effect.succeed(fetchPastProxies)
-    : makeFetch(tls)
+    : Effect.matchEffect(loadPems({}, tls), {
+      onSuccess: makeFetch,
+      onFailure: (problem) => failInvalid(endpoints.join(), `tls: ${problem}`)
+    })
 
 export const layer = (options: EtcdOptions): Layer.Layer<EtcdClient, EtcdError> =>
   Layer.effect(EtcdClient)(make(options))

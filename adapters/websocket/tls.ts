@@ -4,12 +4,20 @@
  */
 import { Cause, Clock, Effect, Metric, Redacted, type Scope } from "effect"
 import { Buffer } from "node:buffer"
-import { createPrivateKey, X509Certificate } from "node:crypto"
-import { readFile } from "node:fs/promises"
-import { checkServerIdentity, createSecureContext, type PeerCertificate } from "node:tls"
+import { checkServerIdentity, type PeerCertificate } from "node:tls"
+import { textOf } from "../../src/protocol/wire/failureText.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import { TransportError } from "../../src/SwormError.ts"
-import { info, warn } from "../../src/util/log.ts"
+import { warn } from "../../src/util/log.ts"
+import {
+  checkPems,
+  labelOf,
+  LOAD_TIMEOUT,
+  type PemParts,
+  readPems,
+  RELOAD_INTERVAL,
+  reloadCertificates
+} from "../internal/files/certificates.ts"
 import { firstToExpire, type Period, periodOf } from "./certificateChain.ts"
 
 /** Certificates and keys in PEM format. */
@@ -48,13 +56,14 @@ export interface TlsFiles extends Omit<Tls, "key"> {
  * certificate takes effect without a restart.
  */
 export const tlsFiles = ({ ca, cert, key, name, optional }: TlsFiles): Effect.Effect<Tls, Error> =>
-  Effect.tryPromise({
-    try: async () => {
-      const [certText, keyText, caText] = await Promise.all([cert, key, ca].map((path) => readFile(path, "utf8")))
-      return { cert: certText!, key: Redacted.make(keyText!), ca: caText!, name, optional }
-    },
-    catch: (error) => error as Error
-  })
+  Effect.gen(function* () {
+    const paths = { ca, cert, key }
+    const pems = yield* readPems(paths)
+    const tls = { ca: pems.ca!, cert: pems.cert!, key: Redacted.make(pems.key!), name, optional }
+    // The settings are checked here already, where an error can name its file.
+    const checked = check(tls, yield* Clock.currentTimeMillis, paths)
+    return typeof checked === "string" ? yield* Effect.fail(checked) : tls
+  }).pipe(Effect.mapError((problem) => new Error(problem)))
 
 /** Validated `Tls` settings, in the form that sockets accept. */
 export interface CheckedTls {
@@ -78,14 +87,7 @@ const secondsLeftGauge = Metric.gauge("sworm_certificate_seconds_left", {
   description: "Time until the certificate of this node expires; below 0, other nodes refuse it"
 })
 
-const RELOAD_INTERVAL = "5 seconds"
-const LOAD_TIMEOUT = "30 seconds"
 const DAY_MS = 24 * 60 * 60 * 1000
-
-const parseCertificates = (text: string): ReadonlyArray<X509Certificate> =>
-  (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((pem) =>
-    new X509Certificate(pem)
-  )
 
 /** Whether a certificate is valid for a DNS name. Only the subject alternative names count, not the subject. */
 export const isValidForName = (name: string, subjectaltname: string | undefined): boolean =>
@@ -113,43 +115,31 @@ export const isValidForBothRoles = (der: Uint8Array): boolean => {
 export const PARTIAL_CHAIN_OPTIONS = { allowPartialTrustChain: true }
 
 /** Validates TLS settings. If they can't be used, the result is a string that explains the problem. */
-export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: number): CheckedTls | string => {
-  const secretKey = typeof key === "string" ? key : Redacted.value(key)
-  const tryParse = <A>(optionName: string, parse: () => A): A | string => {
-    try {
-      return parse()
-    } catch {
-      return `"${optionName}" can't be read: it must be the text of a .pem file`
-    }
+export const check = (
+  { ca, cert, key, name, optional = false }: Tls,
+  nowMs: number,
+  paths: PemParts = {}
+): CheckedTls | string => {
+  if (![ca, cert, key, name].every(Boolean)) {
+    return `"cert", "key", "ca" and "name" are all required, and can't be empty`
   }
-  const chain = tryParse("cert", () => parseCertificates(cert))
-  if (typeof chain === "string") return chain
-  const authorities = tryParse("ca", () => parseCertificates(ca))
-  if (typeof authorities === "string") return authorities
-  const privateKey = tryParse("key", () => createPrivateKey(secretKey))
-  if (typeof privateKey === "string") return privateKey
-  const [leaf] = chain
-  if (leaf === undefined) return `"cert" holds no certificate`
-  if (authorities.length === 0) return `"ca" holds no certificate`
-  if (!leaf.checkPrivateKey(privateKey)) return `"key" is not the key of "cert": give both from the same renewal`
+  const checked = checkPems({ ca, cert, key: typeof key === "string" ? key : Redacted.value(key) }, paths)
+  if (typeof checked === "string") return checked
+  const { authorities, chain, pems } = checked
+  const [leaf, label] = [chain[0]!, labelOf("cert", paths)]
   if (!isValidForName(name, leaf.subjectAltName)) {
     const names = leaf.subjectAltName ?? "no DNS name"
-    return `the certificate is not for "${name}", but for ${asLine(names)}: issue it with that DNS name, or set "name"`
+    return `${label} is not for "${name}", but for ${asLine(names)}: issue it with that DNS name, or set "name"`
   }
   if (!isValidForBothRoles(leaf.raw)) {
-    return "a node dials and is dialled: issue the certificate with extendedKeyUsage=serverAuth,clientAuth"
+    return `a node dials and is dialled: issue ${label} with extendedKeyUsage=serverAuth,clientAuth`
   }
   const { untilMs } = periodOf(leaf)
-  if (untilMs <= nowMs) return `the certificate has expired on ${new Date(untilMs).toISOString()}: renew it`
-  try {
-    createSecureContext({ ca, cert, key: secretKey, ...PARTIAL_CHAIN_OPTIONS })
-  } catch (error) {
-    return `this runtime can't use the certificate: ${asLine(String(error))}. Issue one with an EC key (prime256v1)`
-  }
+  if (untilMs <= nowMs) return `${label} has expired on ${new Date(untilMs).toISOString()}: renew it`
   return {
-    ca,
-    cert,
-    key: secretKey,
+    ca: pems.ca!,
+    cert: pems.cert!,
+    key: pems.key!,
     name,
     optional,
     firstExpiring: firstToExpire(leaf, chain.slice(1), authorities),
@@ -182,41 +172,30 @@ export const watchTls = (
     const load = (Effect.isEffect(source) ? source : Effect.succeed(source)).pipe(
       Effect.timeout(LOAD_TIMEOUT),
       Effect.zipWith(Clock.currentTimeMillis, check),
-      Effect.catchCause((cause) => Effect.succeed(`it can't be read: ${asLine(String(Cause.squash(cause)))}`))
+      Effect.catchCause((cause) => Effect.succeed(asLine(textOf(Cause.squash(cause))))),
+      Effect.flatMap((checked) => typeof checked === "string" ? Effect.fail(checked) : Effect.succeed(checked))
     )
-    const initialTls = yield* load
-    if (typeof initialTls === "string") {
-      return yield* new TransportError({ reason: "Configuration", address: "", detail: `tls: ${initialTls}` })
+    let current = yield* Effect.mapError(
+      load,
+      (problem) => new TransportError({ reason: "Configuration", address: "", detail: `tls: ${problem}` })
+    )
+    if (Effect.isEffect(source)) {
+      const onRenewal = (renewed: CheckedTls) => Effect.sync(() => void (current = renewed))
+      yield* reloadCertificates({ peer: "other nodes", initial: current, load, onRenewal })
     }
-    let currentTls = initialTls
-    const lastLogged = { problem: "", expiry: "" }
-    const reloadAndWarn = Effect.gen(function* () {
-      const reloadedTls = yield* load
-      const problem = typeof reloadedTls === "string" ? reloadedTls : ""
-      if (typeof reloadedTls !== "string" && !isSameTls(reloadedTls, currentTls)) {
-        currentTls = reloadedTls
-        yield* info(
-          `The certificate of this node was renewed: it is valid until ${
-            new Date(reloadedTls.firstExpiring.untilMs).toISOString()
-          }`
-        )
-      }
-      const now = yield* Clock.currentTimeMillis
-      yield* Metric.update(secondsLeftGauge, Math.floor((currentTls.firstExpiring.untilMs - now) / 1000))
-      const expiryMessage = expiryWarning(currentTls.firstExpiring, now) ?? ""
-      if (expiryMessage !== "" && expiryMessage !== lastLogged.expiry) yield* warn(expiryMessage)
-      // An unusable certificate is reported only if the settings are reloaded from an effect. Constant settings can
-      // become unusable only by expiring, which has been logged above.
-      if (problem !== "" && problem !== lastLogged.problem && Effect.isEffect(source)) {
-        yield* warn(`The new certificate is not used, and the one before stays: ${problem}`)
-      }
-      lastLogged.problem = problem
-      lastLogged.expiry = expiryMessage
-    })
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(reloadAndWarn, Effect.sleep(RELOAD_INTERVAL))))
-    return () => currentTls
+    yield* Effect.forkScoped(reportExpiry(() => current))
+    return () => current
   })
 
-const isSameTls = (a: CheckedTls, b: CheckedTls): boolean =>
-  a.cert === b.cert && a.key === b.key && a.ca === b.ca && a.name === b.name &&
-  a.optional === b.optional
+/** Keeps the metric of the remaining validity current, and logs each new warning about the expiry. */
+const reportExpiry = Effect.fnUntraced(function* (getTls: GetTls): Effect.fn.Return<never> {
+  let loggedWarning: string | undefined
+  while (true) {
+    const [{ firstExpiring }, nowMs] = [getTls(), yield* Clock.currentTimeMillis]
+    yield* Metric.update(secondsLeftGauge, Math.floor((firstExpiring.untilMs - nowMs) / 1000))
+    const warning = expiryWarning(firstExpiring, nowMs)
+    if (warning !== undefined && warning !== loggedWarning) yield* warn(warning)
+    loggedWarning = warning
+    yield* Effect.sleep(RELOAD_INTERVAL)
+  }
+})

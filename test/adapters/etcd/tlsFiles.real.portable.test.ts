@@ -1,7 +1,7 @@
 // The client rereads the files of its certificate, so a renewal needs no restart.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { copyFileSync } from "node:fs"
+import { copyFileSync, writeFileSync } from "node:fs"
 import { make } from "../../../adapters/etcd/client.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { certificates, withOpenssl } from "../../support/certificates.ts"
@@ -27,7 +27,9 @@ needing(withEtcd, withOpenssl).describe("with `tlsFiles`,", () => {
         yield* untilReady
 
         issue(files, "client", "client.pem", -1)
-        const tlsFiles = { ca: path("ca.pem"), cert: path("client.pem"), key: path("client.key") }
+        // Windows editors add a byte order mark.
+        writeFileSync(path("windows.pem"), `\ufeff${pem("ca.pem").replaceAll("\n", "\r\n")}`)
+        const tlsFiles = { ca: path("windows.pem"), cert: path("client.pem"), key: path("client.key") }
         const { effect, lines } = logged(make({ endpoints, retryFor: 0, tlsFiles }))
         const client = yield* effect
         const untilLogged = (text: string) =>
@@ -39,13 +41,13 @@ needing(withEtcd, withOpenssl).describe("with `tlsFiles`,", () => {
         yield* client.put("a", "1")
 
         copyFileSync(path("other.key"), path("client.key"))
-        assert.include(yield* untilLogged("the previous ones stay"), `"key" is not the key of "cert"`)
+        assert.include(yield* untilLogged("the previous ones stay"), `client.key) is not the key of "cert"`)
         // The restart forces a new handshake.
         yield* Effect.all([server!.kill, server!.start, untilReady])
         yield* waitUntil("the client reads again", Effect.isSuccess(client.get("a")), "30 seconds")
 
         const error = yield* fails(Effect.scoped(make({ endpoints, tlsFiles })), "Invalid")
-        assert.include(error.message, `"key" is not the key of "cert"`)
+        assert.include(error.message, `client.key) is not the key of "cert"`)
       })
   )
 })

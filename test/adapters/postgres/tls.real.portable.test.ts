@@ -37,7 +37,6 @@ const likeLibpq: ReadonlyArray<readonly [who: string, query: string, outcome: st
   ["postgres@localhost", "sslmode=require", "TLS"],
   ["postgres@localhost", "sslmode=require&sslrootcert={ca.pem}", "TLS"],
   ["postgres@127.0.0.1", "sslmode=require&sslrootcert={other.pem}", "Untrusted"],
-  ["postgres@127.0.0.1", "sslmode=require&sslrootcert={missing.pem}", "TLS"],
   ["postgres@localhost", "sslmode=verify-ca&sslrootcert={ca.pem}", "TLS"],
   ["postgres@127.0.0.1", "sslmode=verify-ca&sslrootcert={other.pem}", "Untrusted"],
   ["postgres@127.0.0.1", "sslmode=verify-ca", "Untrusted"],
@@ -139,11 +138,11 @@ needing(withPostgres, withOpenssl).describe("TLS to PostgreSQL", () => {
       Effect.gen(function* () {
         const open = (query: string) => connectToServer([urlOf("postgres@127.0.0.1", query)])
         const failureOf = (query: string) => Effect.map(Effect.flip(open(query)), ({ message }) => message)
-        assert.match(yield* failureOf("sslmode=verify-full&sslrootcert={missing.pem}"), /read sslrootcert.*missing.pem/)
-        assert.include(yield* failureOf("sslmode=verify-ca&sslrootcert={ext}"), "not in the format PEM")
-        assert.include(yield* failureOf("sslcert={client.pem}&sslkey={missing.key}"), "read sslkey")
-        yield* open("sslmode=require&sslrootcert={missing.pem}&sslcert={client.pem}&channel_binding=require")
-        assert.match(logged.join(), /no effect: channel_binding.*is not verified.*no client certificate/)
+        assert.match(yield* failureOf("sslmode=require&sslrootcert={missing.pem}"), /missing.pem\) can't be read/)
+        assert.include(yield* failureOf("sslmode=verify-ca&sslrootcert={ext}"), "must be in the PEM format")
+        assert.include(yield* failureOf("sslcert={client.pem}&sslkey={missing.key}"), "missing.key) can't be read")
+        yield* open("sslmode=require&sslcert={client.pem}&channel_binding=require")
+        assert.match(logged.join(), /no effect: channel_binding.*no client certificate/)
       })
   )
 

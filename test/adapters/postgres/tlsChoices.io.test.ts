@@ -29,7 +29,6 @@ it.each([
   ["prefer", "ca", "authority, plain"],
   ["prefer", "system", "host"],
   ["require", undefined, "unverified"],
-  ["require", "missing", "unverified"],
   ["require", "ca", "authority"],
   ["verify-ca", "ca", "authority"],
   ["verify-ca", undefined, "host"],
@@ -37,7 +36,7 @@ it.each([
 ])("sslmode=%s with sslrootcert=%s tries: %s", async (mode, root, checks) => {
   const { effect, lines } = logged(optionsOf(mode, { sslrootcert: root === "system" ? root : root && pathOf(root) }))
   expect((await Effect.runPromise(effect)).map(checkOf).join(", ")).toBe(checks)
-  expect(lines).toHaveLength(root === "missing" ? 1 : 0)
+  expect(lines).toEqual([])
 })
 
 it.each([
@@ -48,20 +47,23 @@ it.each([
   expect((await Effect.runPromise(optionsOf(mode, {}, ssl))).map(checkOf)).toEqual([check])
 })
 
-it.each(["missing", "text"])("A %s file is rejected as the authority before any connection", async (name) => {
-  const choices = tlsChoices(stub({ sslmode: "verify-ca", parameters: { sslrootcert: pathOf(name) } }), undefined)
-  expect(await Effect.runPromise(Effect.flip(choices))).toMatchObject({
-    reason: "Untrusted",
-    operation: "read sslrootcert"
-  })
-})
+it.each([["missing", "verify-ca"], ["missing", "require"], ["missing", "prefer"], ["text", "verify-ca"]])(
+  "A %s file is rejected as the authority before any connection, with sslmode=%s",
+  async (name, sslmode) => {
+    const choices = tlsChoices(stub({ sslmode, parameters: { sslrootcert: pathOf(name) } }), undefined)
+    expect(await Effect.runPromise(Effect.flip(choices))).toMatchObject({
+      reason: "Untrusted",
+      detail: expect.stringContaining(`/${name})`)
+    })
+  }
+)
 
 it.effect("Each connection reads the authority again, and fails if that file has disappeared", () =>
   Effect.gen(function* () {
     const sslrootcert = pathOf("ca")
     const [choice] = yield* tlsChoices(stub({ sslmode: "require", parameters: { sslrootcert } }), undefined)
     writeFileSync(sslrootcert, rootCertificates[1]!)
-    expect(yield* choice!).toMatchObject({ ca: [rootCertificates[1]] })
+    expect(yield* choice!).toMatchObject({ ca: `${rootCertificates[1]!.trim()}\n` })
     rmSync(sslrootcert)
     expect((yield* Effect.flip(choice!)).reason).toBe("Untrusted")
   }))
@@ -77,14 +79,26 @@ it.each([{ sslcert: "ca" }, { sslkey: "ca" }, { sslcert: "missing", sslkey: "ca"
   }
 )
 
+it.effect("The option ssl takes several authorities and a server's name", () =>
+  Effect.gen(function* () {
+    const ca = rootCertificates.slice(0, 2).map((pem) => `${pem.trim()}\n`)
+    expect(yield* optionsOf("require", {}, { ca, servername: "db" })).toMatchObject([{
+      ca: ca.join(""),
+      servername: "db"
+    }])
+  }))
+
 it.effect("An encrypted key needs its passphrase", () =>
   Effect.gen(function* () {
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" })
     const format = { type: "pkcs8", format: "pem" } as const
     const key = String(privateKey.export({ ...format, cipher: "aes-256-cbc", passphrase: "secret" }))
-    expect(yield* optionsOf("require", {}, { key, passphrase: Redacted.make("secret"), servername: "db" }))
-      .toMatchObject([{ key: privateKey.export(format), servername: "db" }])
-    expect((yield* Effect.flip(optionsOf("require", {}, { key }))).reason).toBe("Untrusted")
+    const detailOf = (ssl: PostgresSsl) =>
+      Effect.map(Effect.flip(optionsOf("require", {}, { cert: rootCertificates[0], key, ...ssl })), ({ detail }) =>
+        detail)
+    expect(yield* detailOf({})).toContain("passphrase that is missing or wrong")
+    // Only a decrypted key can be compared with the certificate.
+    expect(yield* detailOf({ passphrase: Redacted.make("secret") })).toContain("is not the key of")
   }))
 
 it.each([

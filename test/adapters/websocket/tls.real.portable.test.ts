@@ -14,6 +14,7 @@ import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { check, expiryWarning, watchTls } from "../../../adapters/websocket/tls.ts"
 import { withOpenssl } from "../../support/certificates.ts"
 import { needing } from "../../support/needs.ts"
+import { temporaryFiles } from "../../support/temporaryFiles.ts"
 import { aDirectory, anAuthority, type Issued } from "./certificates.ts"
 import { dialTcp } from "./raw.ts"
 import { bytes, CHANNEL, type Listening, open, waitUntil } from "./support.ts"
@@ -267,7 +268,8 @@ needing(withOpenssl).describe("a certificate", () => {
         [{ cert: "x" }, /"cert" holds no certificate/],
         [{ cert: own.cert.replace(/\n.{20}/, "\n") }, /"cert" can't be read/],
         [{ key: "x" }, /"key" can't be read/],
-        [{ ca: "" }, /"ca" holds no certificate/],
+        [{ ca: "x" }, /"ca" holds no certificate/],
+        [{ ca: "" }, /are all required/],
         [{ key: issue().key }, /"key" is not the key of "cert"/],
         [{ name: "dev.sworm" }, /not for "dev.sworm", but for DNS:node-1, DNS:prod.sworm/],
         [issue({ use: "serverAuth" }), /extendedKeyUsage=serverAuth,clientAuth/],
@@ -280,6 +282,10 @@ needing(withOpenssl).describe("a certificate", () => {
       }
       const files = { cert: "/nowhere/node.crt", key: "/nowhere/node.key", ca: "/nowhere/ca.crt", name }
       assert.match((yield* Effect.flip(open({ tls: WebSocketTransport.tlsFiles(files) }))).message, /nowhere/)
+      const folder = temporaryFiles({ ca, ...issue({ days: -1 }) })
+      const expired = { cert: join(folder, "cert"), key: join(folder, "key"), ca: join(folder, "ca"), name }
+      const { message } = yield* Effect.flip(open({ tls: WebSocketTransport.tlsFiles(expired) }))
+      assert.include(message, `(${expired.cert}) has expired`)
     }))
 
   needing({ isMet: !("Bun" in globalThis), otherwise: "Bun accepts weak certificates" }).live(
@@ -319,7 +325,8 @@ needing(withOpenssl).describe("a certificate", () => {
 
       const renewed = after.issue()
       write({ key: renewed.key })
-      yield* waitUntil("it says that the key doesn't fit", () => node.log.some((line) => /"key" is not/.test(line)))
+      yield* waitUntil("it says that the key doesn't fit", () =>
+        node.log.some((line) => /node.key\) is not the key/.test(line)))
       const second = yield* open({ id: "second", tls: { ca: before.ca, name, ...before.issue() } })
       yield* saysTo(second, node, "the pair before stays")
 
@@ -327,7 +334,8 @@ needing(withOpenssl).describe("a certificate", () => {
       const next = yield* open({ id: "next", tls: { ca: after.ca, name, ...after.issue() } })
       yield* waitUntil(
         "it uses the new one",
-        Effect.map(Effect.exit(saysTo(next, node, "after")), (exit) => exit._tag === "Success")
+        Effect.map(Effect.exit(saysTo(next, node, "after")), (exit) =>
+          exit._tag === "Success")
       )
       yield* saysTo(node, next, "it dials with the new one, too")
       old.transport.send("node", CHANNEL, bytes("who is connected stays"), "user")
