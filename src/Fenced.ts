@@ -42,6 +42,7 @@ import { Context, Effect, Function, Layer, Schema, Semaphore } from "effect"
 import { KeyValueStore } from "effect/persistence"
 import { holderOf } from "./model/hosted/continuityOf.ts"
 import { storageKey } from "./model/rows/storageKey.ts"
+import { ambiguityError } from "./model/schemas/ambiguousUnions.ts"
 import { plainSchema } from "./model/schemas/plainSchema.ts"
 import type { FencingToken } from "./Process.ts"
 import { SeenFencingTokens } from "./protocol/rules/seenFencingTokens.ts"
@@ -130,6 +131,8 @@ export const make = <A>(
     const { name, sworm } = self
     const storedKey = storageKey(sworm, name, key)
     const json = plainSchema(schema)
+    const ambiguity = ambiguityError(`a fenced value of "${sworm}"`, [["value", json.ast]])
+    if (ambiguity !== undefined) throw ambiguity
     const decode = (written: Written | undefined): Effect.Effect<A | undefined, FencedStoreError> =>
       written?.value === undefined
         ? Effect.succeed(undefined)

@@ -16,7 +16,7 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/workflow/valueCodecs.ts codecs",
     "adapters/yjs/serverCalls.ts idleClients",
     "src/SwormError.ts cachedSchema",
-    "src/model/schemas/ambiguousUnions.ts warningOf",
+    "src/model/schemas/ambiguousUnions.ts ambiguousUnions",
     "src/model/schemas/droppedFields.ts checkOf",
     "src/model/schemas/droppedFields.ts checkOfPayload",
     "src/model/schemas/masking.ts mayHaveUntraceableSecret",

@@ -122,14 +122,16 @@ describe("one wrapper in front of two backends", () => {
   const wrapperOf = <Service extends object>(key: Context.Service<Service, Service>) =>
     Layer.effect(key)(key.useSync((inner) => ({ ...inner })))
 
-  itVirtual("causes a warning that names the service and the remedy", () =>
+  itVirtual("stops the start with an error that names the service and the remedy", () =>
     Effect.gen(function* () {
+      const errorWith = <Service>(wrapper: Layer.Layer<Service, never, Sworm.Backend>) =>
+        Effect.catchDefect(Effect.as(warningsWith(wrapper), ""), (defect) => Effect.succeed(String(defect)))
       assert.match(
-        (yield* warningsWith(wrapperOf(Supervisor.Supervisor))).join(),
-        /^Sworm "\w+" .* Supervisor .*fresh$/
+        yield* errorWith(wrapperOf(Supervisor.Supervisor)),
+        /^InvalidInput: .*sworm "\w+".* Supervisor .*fresh$/
       )
-      assert.match((yield* warningsWith(wrapperOf(Registry.Registry))).join(), /^Sworm "\w+" .* Registry .*fresh$/)
-      assert.match((yield* warningsWith(wrapperOf(Dispatch))).join(), /^Sworm "\w+" .* Dispatch .*fresh$/)
+      assert.match(yield* errorWith(wrapperOf(Registry.Registry)), /^InvalidInput: .*sworm "\w+".* Registry .*fresh$/)
+      assert.match(yield* errorWith(wrapperOf(Dispatch)), /^InvalidInput: .*sworm "\w+".* Dispatch .*fresh$/)
     }))
 
   itVirtual("causes no warning if the wrapper is fresh, or is a mock", () =>

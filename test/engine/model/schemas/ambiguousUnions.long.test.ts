@@ -1,14 +1,11 @@
 // Nightly only.
-// Unions whose members can encode to the same data are reported with an example, and no others.
+// Unions whose members can encode to the same data are found with an example, and no others.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Layer, Logger, Schema } from "effect"
-import { Rpc } from "effect/rpc"
+import { Exit, Schema } from "effect"
 import { inspect, isDeepStrictEqual } from "node:util"
-import { Memory, Process, Sworm } from "@sworm/sworm"
 import { ambiguousUnions } from "../../../../src/model/schemas/ambiguousUnions.ts"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
 import { plainCodec } from "../../../../src/model/schemas/plainCodec.ts"
-import { itVirtual } from "../../../support/virtualTime.ts"
 
 const Id = Schema.Struct({ id: Schema.Int })
 class Part extends Schema.Class<Part>("Part")({ id: Schema.Int }) {}
@@ -25,19 +22,19 @@ const Tree: Schema.Codec<Tree, unknown> = Schema.Struct({
 })
 
 const found: ReadonlyArray<readonly [Schema.Top, ReadonlyArray<string>]> = [
-  [Schema.Union([Schema.String, Schema.BigInt]), [`: "5" arrives as 5n`]],
-  [Schema.Union([Schema.URL, Schema.String]), [`: "http://localhost/" arrives as URL http://localhost/`]],
+  [Schema.Union([Schema.String, Schema.BigInt]), [`: "5" is read as 5n`]],
+  [Schema.Union([Schema.URL, Schema.String]), [`: "http://localhost/" is read as URL http://localhost/`]],
   [
     Schema.Union([Schema.Date, Schema.DateTimeUtc]),
-    [": DateTime.Utc(2020-01-01T00:00:00.000Z) arrives as Date 2020-01-01T00:00:00.000Z"]
+    [": DateTime.Utc(2020-01-01T00:00:00.000Z) is read as Date 2020-01-01T00:00:00.000Z"]
   ],
-  [Schema.Struct({ at: Schema.NullishOr(Schema.Int) }), [`, at "at": undefined arrives as null`]],
-  [Schema.Union([Part, Note]), [`: Note({"id":5}) arrives as Part({"id":5})`]],
+  [Schema.Struct({ at: Schema.NullishOr(Schema.Int) }), [`at: undefined is read as null`]],
+  [Schema.Union([Part, Note]), [`: Note({"id":5}) is read as Part({"id":5})`]],
   [Schema.Union([Schema.Unknown, Schema.Date]), [
-    `: Date 2020-01-01T00:00:00.000Z arrives as "2020-01-01T00:00:00.000Z"`
+    `: Date 2020-01-01T00:00:00.000Z is read as "2020-01-01T00:00:00.000Z"`
   ]],
   [Schema.Struct({ all: Schema.Array(Tree) }), [
-    `, at "all[].value": Date 2020-01-01T00:00:00.000Z arrives as "2020-01-01T00:00:00.000Z"`
+    `all[].value: Date 2020-01-01T00:00:00.000Z is read as "2020-01-01T00:00:00.000Z"`
   ]]
 ]
 
@@ -104,7 +101,12 @@ const randomUnion = (random: () => number, depth: number): Kind => {
 
 describe("a union whose members can encode to the same data", () => {
   it("is detected, with an example value", () => {
-    for (const [schema, expected] of found) assert.deepStrictEqual(ambiguousUnions(plainCodec(schema).schema), expected)
+    for (const [schema, expected] of found) {
+      assert.deepStrictEqual(
+        ambiguousUnions(plainCodec(schema).schema).map(({ example, path }) => `${path}: ${example}`),
+        expected
+      )
+    }
   })
 
   it("is not falsely detected in common schemas", () => {
@@ -131,29 +133,5 @@ describe("a union whose members can encode to the same data", () => {
     }
     assert.isAbove(seen.changed, 0)
     assert.isAbove(seen.whole, seen.changed * 10)
-  })
-
-  itVirtual("is reported once even by a node that only calls its process type", () => {
-    const Price = Schema.Union([Schema.String, Schema.BigInt])
-    const Shop = Process.make("Shop", {
-      state: Schema.Struct({ last: Price }),
-      protocol: [
-        Rpc.make("Buy", { payload: { price: Price }, success: Schema.Int }),
-        Rpc.make("List", { success: Price, stream: true })
-      ]
-    })
-    const Desk = Process.make("Desk", { protocol: [Rpc.make("Ask", { success: Schema.String })] })
-    class Shops extends Sworm.Service<Shops>()("Shops", { processes: [Shop, Desk] }) {}
-    const log: Array<string> = []
-    const logger = Logger.layer([Logger.make(({ logLevel, message }) => void log.push(`${logLevel} ${message}`))])
-    return Effect.gen(function* () {
-      yield* Effect.provide(Shops, Shops.layerClient.pipe(Layer.provide(Memory.layer), Layer.provide(logger)))
-      assert.deepStrictEqual(log.filter((line) => line.includes("look the same")), [
-        `Warn Some values of "Shop" change on their way to another node, because members of a union look the same once ` +
-        `they are encoded: state, at "last": "5" arrives as 5n; payload of "Buy", at "price": "5" arrives as 5n; ` +
-        `element of "List": "5" arrives as 5n. Give each member a tag, or a struct of its own, and leave out a field ` +
-        "instead of setting it to undefined beside null (Schema.optional)"
-      ])
-    })
   })
 })

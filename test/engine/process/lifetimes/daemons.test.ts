@@ -63,7 +63,7 @@ describe("a daemon on each node", () => {
   )
 })
 
-it.each([1, "each node"] as const)("an invalid shutdownTimeout of a daemon is reported (size: %s)", async (size) => {
-  const { warnings } = await startNode(Sworm.daemons(`job ${size}`, { size, shutdownTimeout: NaN }, () => Effect.never))
-  expect(warnings(`shutdownTimeout of "daemons/job ${size}"`)).toBe(1)
+it.each([1, "each node"] as const)("an invalid shutdownTimeout of a daemon is rejected (size: %s)", (size) => {
+  expect(() => Sworm.daemons("job", { size, shutdownTimeout: NaN }, () => Effect.never))
+    .toThrow("Option shutdownTimeout of Sworm.daemons can't be NaN")
 })

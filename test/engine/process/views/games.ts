@@ -105,14 +105,14 @@ export const follow = (
   name: string,
   options: Sworm.FollowOptions & { readonly type?: keyof typeof views; readonly slowMs?: number } = {}
 ): Follower => {
-  const { slowMs = 0, type = "Game" } = options
+  const { slowMs = 0, type = "Game", ...followOptions } = options
   const turns: Array<number> = []
   const atMs: Array<number> = []
   const left = Deferred.makeUnsafe<void>()
   const running = cluster.begin(
     id,
     (games) =>
-      Stream.runForEach(games.follow(views[type] as typeof views.Game, name, options), ({ turn }) => {
+      Stream.runForEach(games.follow(views[type] as typeof views.Game, name, followOptions), ({ turn }) => {
         turns.push(turn)
         atMs.push(cluster.nowMs)
         return slowMs === 0 ? Effect.void : Effect.sleep(slowMs)
