@@ -1,10 +1,7 @@
 /** The stored format of journal entries: a line with a key, a time and notes, followed by a value as JSON. */
 import type { SecretPaths } from "./secrets.ts"
 
-/**
- * The optional details of a journal entry, which only the dashboard's timeline needs. Earlier releases neither read nor
- * write these details.
- */
+/** The optional details of a journal entry, which only the dashboard's timeline needs. */
 export interface EntryNotes {
   readonly secrets?: SecretPaths | undefined
   readonly startMs?: number | undefined

@@ -184,14 +184,8 @@ export class RunningExecution {
       review: "no",
       ...clearedFields
     })
-    // A timer makes the execution check its awaited results periodically in two cases. If it waits for a child, the
-    // child may be deleted while the parent sleeps. If it waits for more results than its state lists, a node of an
-    // earlier release would wake it only for the listed results.
-    if (
-      missingResultKeys.length <= MAX_AWAITED_KEYS && !missingResultKeys.some((key) => stepOf(key).kind === "child")
-    ) {
-      return storeOutcome
-    }
+    // A timer makes the execution check its children periodically, since a child may be deleted while its parent sleeps.
+    if (!missingResultKeys.some((key) => stepOf(key).kind === "child")) return storeOutcome
     return Effect.flatMap(Effect.andThen(storeOutcome, Clock.currentTimeMillis), (nowMs) => {
       const waitedMs = nowMs - this.#journal.stored.lastMs
       return this.#self.timers.after(

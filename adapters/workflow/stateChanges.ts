@@ -4,14 +4,7 @@
  */
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
-import {
-  ClockQueue,
-  type Clocks,
-  clocksInEntries,
-  clockStartEntryOf,
-  MAX_STATE_CLOCKS,
-  sortClocks
-} from "./durableClocks.ts"
+import { ClockQueue, type Clocks, clocksInEntries, MAX_STATE_CLOCKS, sortClocks } from "./durableClocks.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
 import {
   decodeEntry,
@@ -20,9 +13,9 @@ import {
   isMark,
   isReceived,
   MAX_ENTRIES,
-  MAX_JOURNAL_SIZE,
-  stepStartKey
+  MAX_JOURNAL_SIZE
 } from "./journalEntries.ts"
+import { upgradeLeavingClocks } from "./upgrade.ts"
 import { VOID_EXIT } from "./valueCodecs.ts"
 
 /** The entries of a journal that are known to be stored, by key. */
@@ -139,14 +132,10 @@ const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: N
   const journal = hasAllInState ? { clocks: [], has: () => false } : yield* clocksInTurn(self, nowMs)
   const allClocks = sortClocks([...clocks, ...addedClocks, ...journal.clocks])
   const laterClocks = allClocks.filter((clock) => !isDue(clock))
-  // A clock that no longer fits into the state gets a journal entry if it has none, or the clock would be lost. An
-  // earlier release stored its clocks only in the state.
-  const clocksWithoutEntry = laterClocks.slice(MAX_STATE_CLOCKS).filter((clock) =>
-    !journal.has(stepStartKey(clock.key)) && clocks.includes(clock)
-  )
+  const leavingClocks = laterClocks.slice(MAX_STATE_CLOCKS).filter((clock) => clocks.includes(clock))
   const precedingEntries: NewEntries = [
     ...allClocks.filter(isDue).map(({ key }) => [key, VOID_EXIT] as const),
-    ...clocksWithoutEntry.map(clockStartEntryOf)
+    ...upgradeLeavingClocks(leavingClocks, journal.has)
   ]
   return { clocks: laterClocks.slice(0, MAX_STATE_CLOCKS), first: precedingEntries }
 })

@@ -6,7 +6,7 @@ import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Sem
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
 import { beforeNewStep } from "./compensationGuard.ts"
 import { delaySuspension } from "./delaySuspension.ts"
-import { clockStartEntryOf, MAX_STATE_CLOCKS } from "./durableClocks.ts"
+import { clockStartEntryOf } from "./durableClocks.ts"
 import { defectsOf, nameError, stackLocationOf } from "./failures.ts"
 import type { BranchFiber } from "./fiberTree.ts"
 import {
@@ -25,6 +25,7 @@ import { type Instance, type Pass, whySuspended } from "./pass.ts"
 import { CurrentPass } from "./retry.ts"
 import { secretsOfResult, withoutSecrets } from "./secrets.ts"
 import { append, hasRoom } from "./stateChanges.ts"
+import { needsRefill } from "./upgrade.ts"
 import {
   activityExits,
   type AnyExit,
@@ -308,10 +309,8 @@ export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock)
       if (journal.get(stepStartKey(key)) === undefined) {
         const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
         yield* delaySuspension(branches.step(journal.record(...clockStartEntryOf({ key, atMs }))))
-      } else if (clocks.length < MAX_STATE_CLOCKS) {
-        // The clock is in the journal but not in the state, although the state has room. A node of an earlier release
-        // causes this when it fires a clock without loading the next one. Appending no entries refills the state's
-        // clocks from the journal.
+      } else if (needsRefill(clocks)) {
+        // Appending no entries refills the state's clocks from the journal.
         yield* delaySuspension(branches.step(journal.commit(append(self, []))))
       }
     })
