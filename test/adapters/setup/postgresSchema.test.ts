@@ -1,7 +1,8 @@
 // Which schema a node on PostgreSQL chooses without the option `schema`.
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { schemaOfBackend, schemaOfStores } from "../../../adapters/setup/postgresSchema.ts"
+import { schemaOfStores } from "../../../adapters/setup/postgresSchema.ts"
+import { schemaOfBackend } from "../../../adapters/setup/upgrade.ts"
 import type { Statement } from "../../../adapters/sql/database.ts"
 import { logged } from "../../support/logged.ts"
 import { stub } from "../../support/stubs.ts"
