@@ -146,7 +146,7 @@ class ProcessProbation implements Probation {
   }
 
   attempt(attempt: Attempt): void {
-    // The label that 0.5.0 has stored names only the sender, and is a prefix of today's label.
+    // A stored label that names only the sender stands for every send of that sender.
     const isToBeReturned = this.#returnRequests.size > 0 && this.#suspicion.deaths > 0 &&
       attempt.label.startsWith(this.#suspicion.attempt)
     if (isToBeReturned && attempt.returnUnhandled) return attempt.returnUnhandled(() => this.#onReturned(attempt))

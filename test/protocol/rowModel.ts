@@ -1,10 +1,11 @@
 /**
- * An exhaustive model of commits: two copies of one name that never hear of each other, and perhaps a writer of an earlier release.
+ * An exhaustive model of commits: two copies of one name that never hear of each other.
  * The product's rules decide, and its table in memory accepts or refuses. The model has no record, items or orders.
  */
 import { Effect } from "effect"
 import * as Rows from "../../src/protocol/rules/rows.ts"
 import { MemoryRows } from "../../src/model/rows/memoryRows.ts"
+import { upgradeRow } from "../../src/storage/migrations/upgradeRow.ts"
 
 export type Rules = Pick<typeof Rows, "endedRow" | "isRowErasedByDeletion" | "preconditionOf" | "verdictOn">
 
@@ -15,8 +16,8 @@ export const rowOf = (head: Partial<Rows.RowHead>, more: Partial<Rows.ProcessRow
 
 export interface Setup {
   readonly hasTransactions: boolean
-  /** The earlier release drops the ends of a row, so no name ends beside it. */
-  readonly hasEarlier: boolean
+  /** Whether the store begins with a row without a head, which has one acknowledged deposit. */
+  readonly hasOldRow: boolean
   readonly changes: number
   /** Crashes, and commits without an answer. */
   readonly faults: number
@@ -42,7 +43,6 @@ interface State extends Setup {
   readonly row?: Rows.ProcessRow
   readonly fence: { readonly epoch?: number; readonly copy?: string }
   readonly copies: ReadonlyArray<Copy | undefined>
-  readonly earlier?: { readonly epoch: number; readonly deposits: ReadonlyArray<number> }
   readonly late: ReadonlyArray<Write>
   readonly acknowledged: ReadonlyArray<readonly [registration: string, deposit: number]>
   readonly unregistered: ReadonlyArray<string>
@@ -117,7 +117,6 @@ function* stepsOfCopy(rules: Rules, s: State, at: number): Steps {
     if (s.changes === 0) return
     const changes = s.changes - 1
     yield step("deposits", { ...copy, change: changes, deposits: [...deposits, changes] }, { changes })
-    if (s.hasEarlier) return
     if (deposits.length === 0) yield step("stops", { ...copy, change: "stop" }, { changes })
     yield step("unregisters", { ...copy, change: "unregister" }, {
       changes,
@@ -157,33 +156,11 @@ function* stepsOfCopy(rules: Rules, s: State, at: number): Steps {
   yield step("commits", settled, { ...after, acknowledged: [...s.acknowledged, [registration, change]] })
 }
 
-/** The earlier release fences once, and then writes each snapshot under that epoch, without a head. */
-function* stepsOfEarlier(s: State): Steps {
-  if (s.earlier === undefined) {
-    for (const epoch of [1, 3].map((ahead) => (s.row?.epoch ?? 0) + ahead)) {
-      yield [`the earlier release starts at ${epoch}`, {
-        ...fenced(s, epoch),
-        earlier: { epoch, deposits: depositsIn(s.row) }
-      }]
-    }
-    return
-  }
-  const [{ epoch }, changes] = [s.earlier, s.changes - 1]
-  const deposits = [...s.earlier.deposits, changes]
-  const row = rowOf({ id: Rows.commitId("earlier", changes) }, { epoch, state: Uint8Array.from(deposits) })
-  const after = written(s, [row, undefined], epoch, "earlier")
-  const acknowledged = [...s.acknowledged, ["r0", changes] as const]
-  if (after !== undefined) {
-    yield ["the earlier release deposits", { ...after, changes, acknowledged, earlier: { epoch, deposits } }]
-  }
-}
-
 function* stepsOf(rules: Rules, s: State): Steps {
   for (const at of s.copies.keys()) yield* stepsOfCopy(rules, s, at)
   for (const [at, write] of s.late.entries()) {
     yield ["a late commit arrives", { ...written(s, write) ?? s, late: s.late.toSpliced(at, 1) }]
   }
-  if (s.hasEarlier && s.changes > 0) yield* stepsOfEarlier(s)
 }
 
 const faultOf = ({ acknowledged, ended, row, unregistered }: State): string | undefined => {
@@ -199,7 +176,7 @@ const rowKey = (row?: Rows.ProcessRow) => row && `${headKey(row.head)} ${row.epo
 
 const keyOf = (s: State): string =>
   [
-    ...[s.changes, s.faults, rowKey(s.row), s.fence.epoch, s.fence.copy, s.earlier?.epoch, s.earlier?.deposits],
+    ...[s.changes, s.faults, rowKey(s.row), s.fence.epoch, s.fence.copy],
     ...[s.acknowledged, s.unregistered, s.ended, s.late.map(([row, over]) => [rowKey(row), over])],
     ...s.copies.map((copy) =>
       copy === undefined || (s.changes === 0 && copy.change === undefined) ? "" : [
@@ -212,6 +189,15 @@ const keyOf = (s: State): string =>
 /** Two copies can fence each other for ever, so a history ends after this many fences of one in vain. */
 const MAX_MISSES = 1
 
+const withOldRow = (): Pick<State, "acknowledged" | "fence" | "row"> => {
+  const row = upgradeRow(rowOf({}), { directory: undefined, record: undefined })
+  return {
+    row: { ...row, head: { ...row.head, registrations: ["r0"] } },
+    fence: { epoch: row.epoch, copy: row.holder },
+    acknowledged: [["r0", row.state[0]!]]
+  }
+}
+
 /** Searches breadth first, so a fault comes with its shortest history. */
 export const explore = (setup: Setup, rules: Rules = Rows): { readonly states: number; readonly fault?: string } => {
   const first = {
@@ -221,7 +207,8 @@ export const explore = (setup: Setup, rules: Rules = Rows): { readonly states: n
     late: [],
     acknowledged: [],
     unregistered: [],
-    ended: []
+    ended: [],
+    ...setup.hasOldRow ? withOldRow() : {}
   }
   const found = new Map<string, readonly [history: string, State]>([["", ["", first]]])
   for (const [history, from] of found.values()) {

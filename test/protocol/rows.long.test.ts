@@ -3,13 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { explore } from "./rowModel.ts"
 
 describe("in all histories of two instances", () => {
-  const setup = { hasTransactions: false, hasEarlier: false, changes: 3, faults: 1 }
+  const setup = { hasTransactions: false, hasOldRow: false, changes: 3, faults: 1 }
 
   it.each([[false, false], [true, false], [false, true], [true, true]])(
-    "nothing is lost or revived (transactions: %s, earlier release: %s)",
-    (hasTransactions, hasEarlier) => {
+    "nothing is lost or revived (transactions: %s, old row: %s)",
+    (hasTransactions, hasOldRow) => {
       // a transaction accepts only what a conditional write accepts, so shorter histories do
-      const { fault, states } = explore({ ...setup, hasTransactions, hasEarlier, changes: hasTransactions ? 2 : 3 })
+      const { fault, states } = explore({ ...setup, hasTransactions, hasOldRow, changes: hasTransactions ? 2 : 3 })
       assert.isUndefined(fault, fault)
       assert.isAbove(states, 500)
     }

@@ -14,7 +14,7 @@ type Found = Rows.ProcessRow | undefined
 const details = { metadata: "stored", groups: ["g"], aliases: ["x"], claimVersion: 6 }
 const live = rowOf({ version: 8, id: "w.2", registrations: ["r"], ended: ["q"], details })
 const ended = rowOf({ version: 9, id: "e.0", ended: ["q"] }, { type: "" })
-const earlier = rowOf({ id: "9/3/5/a.1" })
+const headless = rowOf({})
 
 describe("the precondition of a commit", () => {
   const over = (id: string, version: number, fence: Rows.Precondition["fence"] = "none", rejectionCount = 0) => ({
@@ -27,8 +27,7 @@ describe("the precondition of a commit", () => {
     ["no row", undefined, undefined, over("", 1)],
     ["a row", live, undefined, over("w.2", 9)],
     ["another row than before", live, over("w.1", 8, "set", 2), over("w.2", 9)],
-    ["a row of an earlier release", earlier, undefined, over(earlier.head.id, 4, "due")],
-    ["a row that a fence has read", earlier, over("other.1", 4, "due"), over(earlier.head.id, 4, "set")],
+    ["a row that a fence has read", live, over("other.1", 20, "due"), over("w.2", 20, "set")],
     ["a row that has reached the fence", live, over("w.1", 8, "due"), over("w.2", 9)],
     ["a rejection by an unknown fence", live, over("w.2", 9), over("w.2", 25, "due", 1)],
     ["a second such rejection", live, over("w.2", 25, "set", 1), over("w.2", 5000, "due", 2)],
@@ -59,8 +58,7 @@ describe("an instance's verdict on a stored row", () => {
     ["another type", "replace", live, { type: "U" }],
     ["its own deletion", "end", ended, { registrations: ["q"] }],
     ["the registration after its deletion", "end", live, { registrations: ["q"], included: [["w", 2, 2]] }],
-    ["the deletion of one of its registrations", "replace", ended, { epoch: 1, registrations: ["q", "r"] }],
-    ["a deletion by an earlier release at a higher epoch", "yield", { ...earlier, type: "" }, { epoch: 2 }]
+    ["the deletion of one of its registrations", "replace", ended, { epoch: 1, registrations: ["q", "r"] }]
   ])("on %s is %s", (_, verdict, row, facts) => assert.strictEqual(Rows.verdictOn(row, { ...copy, ...facts }), verdict))
 })
 
@@ -70,8 +68,7 @@ describe("tombstones", () => {
     ["below its epoch", false, live, ["r"], 2],
     ["of the registration before it", false, live, ["p", "q"], 9],
     ["of a later registration that has stored nothing", true, live, ["q", "s"], 9],
-    ["without a registration", false, live, [], 9],
-    ["at the epoch of an earlier release", true, earlier, ["q"], 3]
+    ["without a registration", false, live, [], 9]
   ])("%s delete a stored row: %s", (_, expected, row, deletedIds, deletedEpoch) => {
     assert.strictEqual(
       Rows.isRowDeletedByTombstones(row, { deletedIds, deletedEpoch, endReason: "Unregistered" }),
@@ -151,7 +148,7 @@ describe("the stored format of a row", () => {
     )
   })
 
-  it("has the ten fields that release 9e2a6c6 requires, and encodes the head as an expired call", () => {
+  it("has ten fields, and encodes the head as an expired call", () => {
     const fields = asArray(msgpack.decode(bytes), 10)
     assert.deepStrictEqual(fields.slice(0, -1), [3, 1, "5/a", [], 9, 4, true, "T", Uint8Array.of(7)])
     const calls = asArray(asArray(fields[9], 3)[0]).map((call) => asArray(call, 4))
@@ -159,31 +156,25 @@ describe("the stored format of a row", () => {
     assert.deepStrictEqual(read, [["0/row", 3, 0], ["5/b", 1, 900]])
   })
 
-  it("has version 0 if an earlier release has written it, even with a head that was passed on", () => {
-    assert.deepStrictEqual(decodeRow(packed(encodeSnapshot(earlier))), earlier)
+  it("has no head if none was stored, or if the stored head has another epoch", () => {
+    assert.deepStrictEqual(decodeRow(packed(encodeSnapshot(headless))), headless)
     const passedOn = decodeRow(packed(asArray(msgpack.decode(bytes)).with(0, 4)))
-    assert.deepStrictEqual(passedOn, { ...full, epoch: 4, head: { ...Rows.NO_HEAD, id: "9/4/5/a.1" } })
+    assert.deepStrictEqual(passedOn, { ...full, epoch: 4, head: Rows.NO_HEAD })
   })
 })
 
 describe("in all histories of two instances", () => {
-  const setup = { hasTransactions: false, hasEarlier: false, changes: 3, faults: 1 }
+  const setup = { hasTransactions: false, hasOldRow: false, changes: 3, faults: 1 }
 
-  it.each<[string, string, Partial<Rules>, boolean?]>([
+  it.each<[string, string, Partial<Rules>]>([
     ["a rejected instance keeps its state", "lost", {
       verdictOn: (row, copy) => Rows.verdictOn(row, { ...copy, resolution: "replace" })
     }],
     ["a deletion replaces any row", "lost", { isRowErasedByDeletion: () => true }],
     ["a deletion lists no registration", "back after its end", {
       endedRow: (...all) => ({ ...Rows.endedRow(...all), head: ended.head })
-    }],
-    [
-      "no fence is set",
-      "lost",
-      { preconditionOf: (...all) => ({ ...Rows.preconditionOf(...all), fence: "none" }) },
-      true
-    ]
-  ])("the search finds a violation if %s", (_, fault, broken, hasEarlier = false) => {
-    assert.include(explore({ ...setup, hasEarlier, faults: 0 }, { ...Rows, ...broken }).fault ?? "none", fault)
+    }]
+  ])("the search finds a violation if %s", (_, fault, broken) => {
+    assert.include(explore({ ...setup, faults: 0 }, { ...Rows, ...broken }).fault ?? "none", fault)
   })
 })

@@ -3,9 +3,8 @@
  * timer state and the ledger. A move and a conflict send the state as plain data, and the attachments as bytes beside
  * it; a snapshot packs both into bytes (`packedState.ts`).
  *
- * Older releases have no timer state, and read the attachments as a list of remembered responses. The timer state and
- * the ledger are therefore the first entries of that list, disguised as responses that expired long ago. Older releases
- * drop both entries, and use the timers in the process's claim.
+ * The attachments are one list of remembered responses. The timer state and the ledger are the first entries of that
+ * list, and have the form of responses that expired long ago. An image without a timer state uses the timers in its claim.
  */
 import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../../model/hosted/hostedSworm.ts"

@@ -39,10 +39,7 @@ export interface AttachedBytes {
  */
 export type PackedState = Uint8Array | StateWithResponses
 
-/**
- * A snapshot that consists of the MessagePack array `[state, responses]`, held in several parts. Older releases read
- * only the state.
- */
+/** A snapshot that consists of the MessagePack array `[state, responses]`, held in several parts. */
 export class StateWithResponses {
   /** The array's header, followed by the encoded state. */
   readonly state: Uint8Array

@@ -136,10 +136,7 @@ export const findEmptied = (
 
 const EXPIRING_PREFIX = "\n"
 
-/**
- * Returns the name of an internal collection whose entries are all written before `wallMs`. Release 0.1.3 drops the
- * collection at that time.
- */
+/** Returns the name of an internal collection whose entries are all written before `wallMs`. */
 export const expiringAt = (wallMs: number): string => `${EXPIRING_PREFIX}${wallMs}`
 
 export const isExpiring = (collection: string): boolean => collection.startsWith(EXPIRING_PREFIX)

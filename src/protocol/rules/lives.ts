@@ -3,9 +3,9 @@
  * deletes the process (`storage/names/lives.ts`). The number of a life is an epoch above those of all earlier lives, so
  * a later life proves that every earlier life has ended, however many there were.
  *
- * The number of a life is listed among the process's registration ids, which release 0.1.3 stores and passes on. A
- * registration made by that release gets its number later, and its instances may disagree on the number. So two
- * instances belong to the same life if they share any registration.
+ * The number of a life is listed among the process's registration ids. A registration that was made without a
+ * transaction gets its number later, and its instances may disagree on the number. So two instances belong to the same
+ * life if they share any registration.
  */
 import type { RegistrationId } from "./ids.ts"
 

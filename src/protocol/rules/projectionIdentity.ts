@@ -15,7 +15,7 @@ export interface ProjectionIdentity {
   readonly table: string | null
 }
 
-/** The identity of a host or a store of 0.5.0, which had no option `version`. */
+/** The identity of a projection about which nothing is known, such as one that has stored no identity yet. */
 export const UNKNOWN_IDENTITY: ProjectionIdentity = { schema: null, version: "", table: null }
 
 /** A live host that declares the projection. */
@@ -44,7 +44,7 @@ export interface IdentityRecord extends ProjectionIdentity {
   readonly isOutdated: boolean
   /** Whether that rebuild may begin although the table looks foreign. */
   readonly isConfirmed: boolean
-  /** Whether the identity has ever changed, so that a program of 0.5.0 would have an earlier one. */
+  /** Whether the identity has ever changed. */
   readonly hasChanged: boolean
   readonly repeats: ReadonlyArray<RebuildToRepeat>
 }
@@ -122,7 +122,7 @@ export const requestRebuild = (
 
 /**
  * Whether the stored identity can't be trusted until a writer has started. The program may have another database under the
- * same table name, or a writer of 0.5.0 may have run in between, which knows no identities.
+ * same table name, or the writer may find that the identity is outdated (`storage/migrations/upgradeProjection.ts`).
  */
 export const awaitsWriter = (
   record: IdentityRecord,

@@ -12,10 +12,8 @@
  *   its origin:  ["", sinceMs, hash of id, [caller, fingerprint]]     follows the response, if the message uses either
  * ```
  *
- * The origin of a message, which is its caller and the fingerprint of its payload, is a separate entry, since version
- * 0.1.0 requires exactly four fields. That version finds a response by its id, and passes the origin on as a response
- * that nobody requests. When that version merges two instances, only one origin survives, possibly behind a different
- * response.
+ * The origin of a message, which is its caller and the fingerprint of its payload, is a separate entry, since each
+ * entry has exactly four fields. A stored origin may follow a different response, so it has the hash of its response's id.
  */
 import { msgpack } from "../wire/codec.ts"
 import { concatBytes } from "../wire/concatBytes.ts"

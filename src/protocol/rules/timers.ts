@@ -16,10 +16,7 @@ export type TimerList = ReadonlyArray<Timer>
 const FIRED_SUFFIX = "\nfired"
 const HALF_DONE_SUFFIX = "\nhalf done"
 
-/**
- * The id of a pseudo-timer that only wakes a durable process. The pseudo-timer has no message, so earlier releases drop
- * it when it is due.
- */
+/** The id of a pseudo-timer that only wakes a durable process. The pseudo-timer has no message. */
 const WAKE_ID = "\nwake"
 
 /** The id of the pseudo-timer that marks a process as busy. The pseudo-timer stays due, and has no message. */

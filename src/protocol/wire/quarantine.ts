@@ -1,7 +1,4 @@
-/**
- * A `Suspicion` is encoded as a timer that is never due, because earlier releases reject additional fields in a claim,
- * but preserve such a timer.
- */
+/** A `Suspicion` is encoded among the timers of its claim, as a timer that is never due. */
 import type { Extras, Timer } from "../rules/claims.ts"
 import type { Suspicion } from "../rules/quarantine.ts"
 import { count, fields, flag, maybe, millis, text } from "./formats.ts"
@@ -33,8 +30,8 @@ const fromTimer = ({ payload }: Timer): Suspicion => {
 }
 
 /**
- * Removes the pseudo-timer that carries a `Suspicion` from a list of timers. An earlier release may have copied that
- * timer from the claim into the process's snapshot.
+ * Removes the pseudo-timer that carries a `Suspicion` from a list of timers. The timers in a stored snapshot may
+ * include a copy of it.
  */
 export const ownTimers = (timers: ReadonlyArray<Timer>): ReadonlyArray<Timer> =>
   timers.filter(({ id }) => id !== SUSPICION_TIMER_ID)

@@ -43,7 +43,7 @@ export const relayedMessage = variants(messages, () => undefined)
 const frames = {
   /**
    * The sender supports relaying, and uses this connection from now on. This frame is sent first on each connection
-   * that is used, and earlier releases ignore it.
+   * that is used.
    */
   Knows: {},
   Pass: { to: text, session: count, lane, message: plain },

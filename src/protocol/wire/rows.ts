@@ -1,9 +1,8 @@
 /**
- * The stored form of a process's row in the snapshot store, which is a snapshot and a header (`RowHead`). Earlier
- * releases require a snapshot of exactly ten fields, so the header is disguised as an expired call, the first in the
- * snapshot's deduplication table. Those releases can read such a row, and write rows without a header.
+ * The stored form of a process's row in the snapshot store, which is a snapshot and a header (`RowHead`). A snapshot has
+ * exactly ten fields, and the header is the first call in its deduplication table, with the form of an expired call.
  */
-import { type ClaimDetails, commitId, NO_HEAD, type ProcessRow, type RowHead } from "../rules/rows.ts"
+import { type ClaimDetails, NO_HEAD, type ProcessRow, type RowHead } from "../rules/rows.ts"
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshots.ts"
 import { msgpack } from "./codec.ts"
 import { asArray, asCount, asText, asTexts, optional } from "./decoders.ts"
@@ -66,21 +65,31 @@ const decodeHead = (u: unknown): RowHead => {
   }
 }
 
-/** Decodes a process's row from the snapshot store. Throws `BadFrame` if the bytes are not a valid row. */
+/**
+ * Decodes a process's row as it is stored, which may be an old form (`storage/migrations/upgradeRow.ts`). Throws `BadFrame`
+ * if the bytes are not a valid row.
+ */
 export const decodeRow = (bytes: Uint8Array): ProcessRow => {
   const snapshot = decodeSnapshot(msgpack.decode(bytes))
-  const { epoch, holder, seq, takenMs } = snapshot
   const [encodedCalls, casts, watermarks] = asArray(snapshot.handled ?? [[], [], []])
   const calls = asArray(encodedCalls).map((call) => asArray(call))
-  // Only a header that was written at the row's own epoch counts, because an earlier release may copy an outdated
-  // header into a row with a later epoch.
-  const headEntry = calls.find(([caller, headEpoch]) => caller === HEAD_CALLER && headEpoch === epoch)
+  // A header with another epoch belongs to an earlier row, whose deduplication table this row has inherited.
+  const headEntry = calls.find(([caller, headEpoch]) => caller === HEAD_CALLER && headEpoch === snapshot.epoch)
   return {
     ...snapshot,
     state: joinedBytes(snapshot.state),
     handled: [calls.filter(([caller]) => caller !== HEAD_CALLER), casts, watermarks],
-    head: headEntry === undefined
-      ? { ...NO_HEAD, id: commitId(`${takenMs}/${epoch}/${holder}`, seq) }
-      : decodeHead(asArray(headEntry[3])[1])
+    head: headEntry === undefined ? NO_HEAD : decodeHead(asArray(headEntry[3])[1])
   }
+}
+
+/** Gives a row the collections that the process's directory lists, if those belong to the row's lineage. */
+export const withDirectory = <Row extends Pick<ProcessRow, "continuity" | "head">>(
+  row: Row,
+  directory: Uint8Array | undefined
+): Row => {
+  const [continuity, generations] = directory === undefined ? [] : asArray(msgpack.decode(directory))
+  return continuity === row.continuity
+    ? { ...row, head: { ...row.head, collections: decodeGenerations(generations) } }
+    : row
 }

@@ -42,9 +42,8 @@ export const resolutionOf = (
   const isReset = cursor.isReset && !hasFinalStop(row.state, claim.spec)
   if (snapshots.storage.isTransactional(process)) return isReset ? "replace" : "take"
   const view = directory.view(sworm, name)
-  const hasEnded = row.head.version === 0
-    ? row.epoch <= view.deletedEpoch
-    : !sharesRegistration(row, claim.registrations) && haveRegistrationsEnded(row.head.registrations, view.deletedIds)
+  const hasEnded = !sharesRegistration(row, claim.registrations) &&
+    haveRegistrationsEnded(row.head.registrations, view.deletedIds)
   // A row counts as a repetition only if the process has no collections. Equal state bytes say nothing about collection
   // entries, which another instance may have written or cleared.
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&

@@ -6,7 +6,8 @@ import { Effect, Predicate, Schedule } from "effect"
 import type { StoredName } from "../../NameStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { BUILD_PAGE_SIZE, type BuiltIndex, MAX_CONCURRENT_READS } from "./builder.ts"
-import { type Build, failureOf } from "./buildProgress.ts"
+import type { Build } from "../../protocol/rules/builds.ts"
+import { failureOf } from "./buildProgress.ts"
 
 /** The schedule on which a build checks whether a woken process has stored its first state, for about five seconds. */
 const POLLING_POLICY = { schedule: Schedule.exponential(20), times: 8 }

@@ -13,7 +13,7 @@ import * as Fiberless from "../../util/effect/fiberless.ts"
 
 const TIMEOUT_MS = 5000
 
-/** This string is part of the wire format: released nodes respond to `wake` with it, and compare it. */
+/** This string is part of the wire format: nodes respond to `wake` with it, and compare it. */
 export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
   "release that has written it, or restore the record from a backup"
 

@@ -13,6 +13,7 @@ import {
 } from "../../protocol/rules/projectionIdentity.ts"
 import type { ProjectionId } from "../../protocol/rules/projections.ts"
 import { isEmptyRow } from "../../protocol/rules/rows.ts"
+import { upgradeProjection } from "../migrations/upgradeProjection.ts"
 import { makeMarkerCheck, type MarkerCheck } from "./markerCheck.ts"
 import { observed, readIdentity, type StoredIdentity, updateIdentity } from "./storedIdentity.ts"
 import { checkSample } from "./tableComparison.ts"
@@ -23,12 +24,6 @@ import {
   warnOfProjection,
   type WriterContext
 } from "./writerContext.ts"
-
-/**
- * Versions are timestamps. In a table that 0.5.0 has begun to fill, the rows from this version on, which is in the year
- * 2004, count as the projection's own.
- */
-const FIRST_TIMESTAMP_VERSION = 2 ** 40
 
 export class TableAccess {
   readonly #writing: WriterContext
@@ -54,12 +49,10 @@ export class TableAccess {
       duration: TABLE_TIMEOUT_MS,
       orElse: () => Effect.fail(TABLE_TIMEOUT_REASON)
     })
-    const [{ record }, { compared, writerBoot }] = [yield* readIdentity(stored), yield* stored.record()]
-    const isInherited = record.table === null && compared !== null
-    const sinceVersion = Math.max(1, isInherited ? Math.min(FIRST_TIMESTAMP_VERSION, this.#startedMs) : this.#startedMs)
-    const writer = { ...identity, place: yield* readPlace, sinceVersion }
-    if (record.hasChanged && writerBoot === undefined) {
-      yield* updateIdentity(stored, (old) => ({ ...old, isOutdated: true }))
+    const [{ record }, progress] = [yield* readIdentity(stored), yield* stored.record()]
+    const writer = { ...identity, place: yield* readPlace, sinceVersion: Math.max(1, this.#startedMs) }
+    if (upgradeProjection(record, progress, writer) !== record) {
+      yield* updateIdentity(stored, (latest) => upgradeProjection(latest, progress, writer))
     }
     yield* this.#admit(writer)
     yield* checkSample(this.#writing)

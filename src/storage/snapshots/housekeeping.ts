@@ -1,16 +1,14 @@
 /**
  * Defines two kinds of auxiliary items in the snapshot store: the cleanup tasks that commits queue for the sweeper, and
- * the directory that preserves a process's collections when a node of an earlier release rewrites its row.
+ * the directory that preserves a process's collections if its row is lost or damaged.
  */
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
 import { DELETION_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
-import type { ProcessRow, RowHead } from "../../protocol/rules/rows.ts"
+import type { RowHead } from "../../protocol/rules/rows.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { asArray } from "../../protocol/wire/decoders.ts"
-import { decodeGenerations } from "../../protocol/wire/rows.ts"
 import type { NamedProcess } from "./storedResponses.ts"
 
 /** The name of the queue for cleanup tasks that any node can run. */
@@ -59,16 +57,6 @@ const entryCleanupTask = (
  * state to which they belong.
  */
 export const directoryKey = ({ name, sworm }: NamedProcess): string => `collections ${keyOf(sworm, name)}`
-
-export const withDirectory = <Row extends Pick<ProcessRow, "continuity" | "head">>(
-  row: Row,
-  directory: Uint8Array | undefined
-): Row => {
-  const [continuity, generations] = directory === undefined ? [] : asArray(msgpack.decode(directory))
-  return continuity === row.continuity
-    ? { ...row, head: { ...row.head, collections: decodeGenerations(generations) } }
-    : row
-}
 
 export const collectionItems = (
   process: NamedProcess,

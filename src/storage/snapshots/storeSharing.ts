@@ -12,6 +12,7 @@ import { collectionsOf } from "../../model/hosted/declaredCollections.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import { TICKET_MARK } from "../../protocol/rules/builds.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { ROW_STORE_KEY } from "../../protocol/wire/entries.ts"
@@ -79,7 +80,7 @@ export class StoreSharing {
 
   #draw(): Effect.Effect<void, StoreRequestFailure> {
     const { sections } = this.#core.parts
-    return Effect.map(Tickets.drawTicket(this.#rows!, this.#rows!.newId() + Tickets.TICKET_MARK), (log) => {
+    return Effect.map(Tickets.drawTicket(this.#rows!, this.#rows!.newId() + TICKET_MARK), (log) => {
       this.#log = log
       sections.write(ROW_STORE_KEY, Tickets.formatStoreLog({ ...log, tickets: log.tickets.slice(0, 1) }))
     })
@@ -92,8 +93,7 @@ export class StoreSharing {
 
   /**
    * Whether all hosts of a sworm use this node's snapshot store. The nodes of the claims in `held` must do so, too,
-   * even if they are dead. A node of an earlier release doesn't say which store it uses, and so doesn't count as
-   * sharing.
+   * even if they are dead. A node that hasn't said which store it uses doesn't count as sharing.
    */
   isShared(sworm: string, held: ReadonlyArray<Held> = []): boolean {
     return !this.doHostsUseDifferentStores(sworm) && this.#isSharedNow(sworm, held)

@@ -34,8 +34,8 @@ export const encodeBlock = ([, id]: BlockRef, { bytes }: ResponseBlock): Uint8Ar
   new Uint8Array(msgpack.encode([id, bytes]))
 
 /**
- * Returns the bytes of a stored block of responses, or `undefined` if the block is gone. The ids are compared because
- * earlier releases reuse a slot for other blocks.
+ * Returns the bytes of a stored block of responses, or `undefined` if the block is gone. A block with another id than its
+ * reference belongs to another row.
  */
 export const decodeBlock = ([, id]: BlockRef, item: Uint8Array | undefined): Uint8Array | undefined => {
   const [found, bytes] = item === undefined ? [] : asArray(msgpack.decode(item), 2)

@@ -2,7 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { awaitFirstStates } from "../../../../src/storage/indexes/awaitFirstStates.ts"
 import { BUILD_PAGE_SIZE } from "../../../../src/storage/indexes/builder.ts"
-import { NO_BUILD } from "../../../../src/storage/indexes/buildProgress.ts"
+import { NO_BUILD } from "../../../../src/protocol/rules/builds.ts"
 import { stub, times } from "../../../support/stubs.ts"
 
 it.effect("a build continues after a full page of names, and is whole after a shorter page", () =>

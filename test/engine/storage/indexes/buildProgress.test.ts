@@ -1,6 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { invalidateBuild, NO_BUILD, writeBuild } from "../../../../src/storage/indexes/buildProgress.ts"
+import { NO_BUILD } from "../../../../src/protocol/rules/builds.ts"
+import { invalidateBuild, writeBuild } from "../../../../src/storage/indexes/buildProgress.ts"
 import { stub } from "../../../support/stubs.ts"
 
 const rowsOf = (isStored: boolean) =>
@@ -12,7 +13,7 @@ const rowsOf = (isStored: boolean) =>
 
 it.effect("an invalidation resets a build in its next version, once, and fails if another host was first", () =>
   Effect.gen(function* () {
-    const build = { version: 4, generation: 2, tickets: 1, phase: "rows", from: "p", failure: "x" } as const
+    const build = { version: 4, generation: 2, phase: "rows", from: "p", failure: "x" } as const
     const invalid = yield* invalidateBuild(rowsOf(true), "i", build)
     expect(invalid).toEqual({ ...NO_BUILD, version: 5 })
     expect(yield* invalidateBuild(rowsOf(true), "i", invalid)).toEqual(invalid)
