@@ -40,7 +40,7 @@ export const add = (token: FencingToken, by: number) => (tally: Tally): Tally =>
 /**
  * Returns the key under which an instance records its additions and subtractions in a tally. The key consists of the
  * node, its boot, and the lineage of the state, which changes whenever the process starts again from its args. If the
- * lineage is unknown, the epoch is used, as in earlier releases. The prefix "since" keeps the two kinds of key apart.
+ * lineage is unknown, the epoch is used. The prefix "since" keeps the two kinds of key apart.
  */
 const entryKeyOf = (token: FencingToken): string => {
   const since = continuityOf(token)

@@ -17,8 +17,6 @@ export type {
   Members,
   NotKept,
   Refused,
-  ReleaseChecks,
-  ReleaseVerdict,
   Sections,
   View
 } from "../../src/membership/backend.ts"

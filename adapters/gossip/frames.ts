@@ -40,13 +40,13 @@ export type SyncMessage =
     readonly synced: boolean
     readonly floor: number
     readonly wants: boolean
-    /** The number of keys that the sender stores. Earlier releases omit this field. */
-    readonly keys?: number | undefined
+    /** The number of keys that the sender stores. */
+    readonly keys: number
     /**
      * The number of the sender's latest request for versions, and that of the receiver's latest request which the
-     * sender has handled. Nodes of 0.6.0 omit this field. Invariant: the field exists only together with `keys`.
+     * sender has handled.
      */
-    readonly requests?: { readonly latest: number; readonly answered: number } | undefined
+    readonly requests: { readonly latest: number; readonly answered: number }
   }
   /**
    * Carries replicated entries. `complete` is `false` if entries were left out to limit the frame's size. `awaited`
@@ -77,8 +77,9 @@ export const encodeSync = (message: SyncMessage): ReadonlyArray<unknown> => {
         message.floor,
         message.wants,
         [...message.buried].flat(),
-        ...message.keys === undefined ? [] : [message.keys],
-        ...message.requests === undefined ? [] : [message.requests.latest, message.requests.answered]
+        message.keys,
+        message.requests.latest,
+        message.requests.answered
       ]
     case "Deltas":
       return [
@@ -114,8 +115,8 @@ export const decodeSync = (input: unknown): SyncMessage => {
         floor: asCount(message[3]),
         wants: asFlag(message[4]),
         buried: decodeVersions(message[5]),
-        ...message.length > 6 ? { keys: asCount(message[6]) } : {},
-        ...message.length > 8 ? { requests: { latest: asCount(message[7]), answered: asCount(message[8]) } } : {}
+        keys: asCount(message[6]),
+        requests: { latest: asCount(message[7]), answered: asCount(message[8]) }
       }
     case 2:
       return {
@@ -161,8 +162,6 @@ const decodeDelta = (input: unknown): Delta => {
 
 const STATUSES: ReadonlyArray<Status> = ["alive", "leaving", "suspect", "dead", "left"]
 const PROBE_OUTCOMES = ["answered", "refused", "silent"] as const
-/** `confirmedStopped` travels as this label, because nodes of 0.5.0 pass labels on, but would drop a new field. */
-const STOPPED_LABEL = "sworm.stopped"
 
 const encodeUpdates = (updates: ReadonlyArray<Update>): ReadonlyArray<unknown> =>
   updates.map((update) => [
@@ -172,25 +171,26 @@ const encodeUpdates = (updates: ReadonlyArray<Update>): ReadonlyArray<unknown> =
     STATUSES.indexOf(update.status),
     update.address,
     update.synced,
-    [...Object.entries(update.labels).flat(), ...update.confirmedStopped === true ? [STOPPED_LABEL, "true"] : []],
+    Object.entries(update.labels).flat(),
     update.life ?? 0,
     update.cordoned === true,
     update.goneMs ?? 0,
-    update.forgotten === true
+    update.forgotten === true,
+    update.confirmedStopped === true
   ])
 
 const decodeUpdates = (input: unknown): ReadonlyArray<Update> =>
   asArray(input).map((item) => {
-    const [id, boot, incarnation, status, address, synced, labels, life, cordoned, goneMs, forgotten] = asArray(
-      item,
-      11
-    )
+    const [id, boot, incarnation, status, address, synced, labels, life, cordoned, goneMs, forgotten, stopped] =
+      asArray(
+        item,
+        12
+      )
     const labelPairs = asTexts(labels)
     if (labelPairs.length % 2 !== 0) fail("pairs of labels")
     const labelValues: Record<string, string> = Object.create(null)
     for (let i = 0; i + 1 < labelPairs.length; i += 2) labelValues[labelPairs[i]!] = labelPairs[i + 1]!
-    const confirmedStopped = asFlag(forgotten) && STOPPED_LABEL in labelValues
-    if (confirmedStopped) delete labelValues[STOPPED_LABEL]
+    const confirmedStopped = asFlag(forgotten) && asFlag(stopped)
     return {
       id: asText(id),
       boot: asCount(boot),

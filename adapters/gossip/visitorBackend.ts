@@ -69,6 +69,8 @@ export const makeVisitorBackend = Effect.fnUntraced(function* (
   return {
     members,
     sections: replication,
+    // A visitor keeps dialling, since it can be upgraded before the cluster is.
+    nodeOfOtherRelease: Effect.undefined,
     begin: Effect.andThen(
       runAntiEntropy(ticker, replication, transport, options, dropSectionsOfUnknownNodes, () => false),
       Effect.asVoid(Effect.forkScoped(Joiner.join(members, replication, { ...options, expect: Infinity })))

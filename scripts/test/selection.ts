@@ -25,11 +25,7 @@ const takeFlag = <A extends string>(args: Array<string>, name: string, values: R
   return value
 }
 
-/** A path may omit the folder `adapters`, so that commands of earlier releases, such as `test/postgres`, keep working. */
-const matches = (file: string, path: string): boolean => {
-  const part = path.replaceAll("\\", "/").replace(/^\.\//, "")
-  return file.includes(part) || file.replace("test/adapters/", "test/").includes(part)
-}
+const matches = (file: string, path: string): boolean => file.includes(path.replaceAll("\\", "/").replace(/^\.\//, ""))
 
 export const selectTests = (given: ReadonlyArray<string>, allFiles: ReadonlyArray<string>): TestSelection => {
   const args = [...given]

@@ -1,7 +1,4 @@
-/**
- * Frees a name for an `adopt` with `replace`. This uses the `unregister` request, since older releases support that
- * request, too.
- */
+/** Frees a name for an `adopt` with `replace`, by sending the `unregister` request to its holder. */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"

@@ -173,8 +173,8 @@ export class SettingsCheck {
   }
 
   /**
-   * Derives the settings of a node that hasn't sent any. Nodes of all releases publish the placement and the process
-   * types of their sworms.
+   * Derives the settings of a node that hasn't sent any. Every node publishes the placement and the process types of
+   * its sworms.
    */
   #publishedSettings(section: SectionId): Settings {
     const settings = this.#ownSettings().sworms.flatMap(({ id }): ReadonlyArray<Setting> => {

@@ -121,6 +121,8 @@ export const decoders: Readonly<Record<string, Decoder>> = {
     }),
     encodeSync({
       _tag: "Digest",
+      keys: 0,
+      requests: { latest: 0, answered: 0 },
       versions: new Map([["5/a", 9]]),
       buried: new Map([["5/b", 2]]),
       synced: true,

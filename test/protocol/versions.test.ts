@@ -1,20 +1,24 @@
-import { assert, describe, it } from "vitest"
-import { commonVersion, versionsText } from "../../src/protocol/rules/versions.ts"
+import { describe, expect, it } from "vitest"
+import { haveCommonVersion, isVersionMismatch, versionMismatchReason } from "../../src/protocol/rules/versions.ts"
 
 describe("[U4] versions of the protocol", () => {
-  const cases = [
-    [[1, 1], [1, 1], 1],
-    [[1, 1], [1, 3], 1],
-    [[1, 2], [2, 3], 2],
-    [[1, 4], [2, 3], 3],
-    [[1, 1], [2, 3], undefined],
-    [[4, 4], [1, 3], undefined]
-  ] as const
-  for (const [[a, b], [c, d], common] of cases) {
+  it.each(
+    [
+      [[1, 1], [1, 1], true],
+      [[1, 1], [1, 3], true],
+      [[1, 2], [2, 3], true],
+      [[1, 4], [2, 3], true],
+      [[1, 1], [2, 3], false],
+      [[4, 4], [1, 3], false]
+    ] as const
+  )("%j and %j have a version in common: %s", ([a, b], [c, d], isCommon) => {
     const [one, other] = [{ oldest: a, newest: b }, { oldest: c, newest: d }]
-    it(`${versionsText(one)} and ${versionsText(other)} have in common: ${common ?? "none"}`, () => {
-      assert.strictEqual(commonVersion(one, other), common)
-      assert.strictEqual(commonVersion(other, one), common)
-    })
-  }
+    expect([haveCommonVersion(one, other), haveCommonVersion(other, one)]).toEqual([isCommon, isCommon])
+  })
+
+  it("a rejection is recognized, and fits into the 123 bytes of a close frame", () => {
+    const reason = versionMismatchReason({ oldest: 1, newest: 7 }, { oldest: 8, newest: 8 })
+    expect([isVersionMismatch(reason), isVersionMismatch("no handshake in time")]).toEqual([true, false])
+    expect(reason.length).toBeLessThanOrEqual(123)
+  })
 })

@@ -216,10 +216,9 @@ describe("the wire format round-trips", () => {
     [list(Schema.Tuple([section, count]), 0, 4), Schema.Boolean, count, Schema.Boolean],
     ([pairs, synced, floor, wants]) => {
       const [versions, buried] = [new Map(pairs), new Map(pairs.slice(0, 2))]
-      const released: SyncMessage = { _tag: "Digest", versions, buried, synced, floor, wants }
-      for (const message of [released, { ...released, keys: floor }]) {
-        assert.deepStrictEqual(decodeSync(throughBytes(encodeSync(message))), message)
-      }
+      const requests = { latest: floor, answered: pairs.length }
+      const message: SyncMessage = { _tag: "Digest", versions, buried, synced, floor, wants, keys: floor, requests }
+      assert.deepStrictEqual(decodeSync(throughBytes(encodeSync(message))), message)
     }
   )
 
@@ -342,7 +341,9 @@ describe("the keys of entries", () => {
 })
 
 const goodClaim = encodeClaim(claim(1, ["1/1/a"]))
-const goodUpdate = ["a", 1, 0, 0, "a:1", true, [], 0, false, 0, false]
+const goodUpdate = ["a", 1, 0, 0, "a:1", true, [], 0, false, 0, false, false]
+/** The last fields of a valid digest: the buried sections, the number of keys, and the numbers of requests. */
+const digestEnd = [[], 0, 0, 0]
 const withAt = (values: ReadonlyArray<unknown>, at: number, value: unknown): ReadonlyArray<unknown> =>
   values.map((old, i) => i === at ? value : old)
 const delta = (...items: ReadonlyArray<unknown>): unknown => [2, [["1/a", 3, 9, 0, items]], true, 0, true]
@@ -374,20 +375,20 @@ describe("invalid messages", () => {
     ["a tag as text", ["0", 1]],
     ...notCounts.map((value) => [`a hash of ${String(value)}`, [0, value]] as const),
     ...notCounts.map((value) => [`a version of ${String(value)}`, [3, value]] as const),
-    ["a digest of an odd length", [1, ["1/a"], true, 0, true]],
-    ["a digest with a bad section", [1, ["a", 1], true, 0, true]],
-    ["a digest with a section without a node", [1, ["1/", 1], true, 0, true]],
-    ["a digest with a section of a negative boot", [1, ["-1/a", 1], true, 0, true]],
-    ["a digest with a section of boot zero", [1, ["0/a", 1], true, 0, true]],
-    ["a digest with a boot in another spelling", [1, ["01/a", 1], true, 0, true]],
-    ["a digest with a boot in other digits", [1, ["١/a", 1], true, 0, true]],
-    ["a digest with a boot that is no exact number", [1, ["9007199254740992/a", 1], true, 0, true]],
-    ["a digest with a boot beyond 17 digits", [1, ["10000000000000000/a", 1], true, 0, true]],
-    ["a digest with a section of an endless boot", [1, [`${"9".repeat(400)}/a`, 1], true, 0, true]],
-    ["a digest with a bad version", [1, ["1/a", -1], true, 0, true]],
+    ["a digest of an odd length", [1, ["1/a"], true, 0, true, ...digestEnd]],
+    ["a digest with a bad section", [1, ["a", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a section without a node", [1, ["1/", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a section of a negative boot", [1, ["-1/a", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a section of boot zero", [1, ["0/a", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a boot in another spelling", [1, ["01/a", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a boot in other digits", [1, ["١/a", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a boot that is no exact number", [1, ["9007199254740992/a", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a boot beyond 17 digits", [1, ["10000000000000000/a", 1], true, 0, true, ...digestEnd]],
+    ["a digest with a section of an endless boot", [1, [`${"9".repeat(400)}/a`, 1], true, 0, true, ...digestEnd]],
+    ["a digest with a bad version", [1, ["1/a", -1], true, 0, true, ...digestEnd]],
     ["a digest without flags", [1, ["1/a", 1]]],
-    ["a digest with flags that are numbers", [1, ["1/a", 1], 1, 0, 1]],
-    ["a digest whose request is a number", [1, ["1/a", 1], true, 0, 1]],
+    ["a digest with flags that are numbers", [1, ["1/a", 1], 1, 0, 1, ...digestEnd]],
+    ["a digest whose request is a number", [1, ["1/a", 1], true, 0, 1, ...digestEnd]],
     ["deltas that are no array", [2, {}, true, 0]],
     ["a delta that is too short", [2, [["1/a", 0, 1, []]], true, 0]],
     ["a delta that is too long", [2, [["1/a", 0, 1, 0, [], 0]], true, 0]],
@@ -446,8 +447,8 @@ describe("invalid messages", () => {
     assert.strictEqual(decodeSync(delta("ns\nx", 4, [null, [["1/1/a"], 1, 0]]))._tag, "Deltas")
     assert.strictEqual(decodeSync(delta("ns\nx", 4, [withAt(goodClaim, 9, "1/b"), null]))._tag, "Deltas")
     assert.strictEqual(decodeSync([2, [["1/a", 0, 1, 0, []]], true, 0, true])._tag, "Deltas")
-    assert.strictEqual(decodeSync([1, ["1/a", 1], true, 0, true, []])._tag, "Digest")
-    assert.strictEqual(decodeSync([1, ["9007199254740991/a", 1], true, 0, true, ["1/b", 7]])._tag, "Digest")
+    assert.strictEqual(decodeSync([1, ["1/a", 1], true, 0, true, ...digestEnd])._tag, "Digest")
+    assert.strictEqual(decodeSync([1, ["9007199254740991/a", 1], true, 0, true, ["1/b", 7], 1, 2, 3])._tag, "Digest")
   })
 
   const swim: ReadonlyArray<readonly [string, unknown]> = [
@@ -492,6 +493,8 @@ describe("invalid bytes", () => {
     encodeSync({ _tag: "Hash", hash: 0xdeadbeef }),
     encodeSync({
       _tag: "Digest",
+      keys: 0,
+      requests: { latest: 0, answered: 0 },
       versions: new Map([["1/a", 5], ["1790000000000/b", 2 ** 40]]),
       buried: new Map([["1/c", 7]]),
       synced: true,

@@ -75,11 +75,6 @@ describe("the arguments of `npm test`", () => {
     expect(new Set(stages.map((stage) => stage.hasOneVariant === true))).toEqual(new Set([expected]))
   })
 
-  it.each(["test/adapters/postgres", "test/postgres"])("'%s' selects the tests of that adapter", (path) => {
-    const file = "test/adapters/postgres/one.test.ts"
-    expect(selectTests([path], [...some, file]).files).toEqual([file])
-  })
-
   it("go to vitest unless they are its own", () => {
     expect(select("test/a -t title --suite long --bail=1").options).toEqual(["-t", "title", "--bail=1"])
   })

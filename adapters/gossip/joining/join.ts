@@ -40,11 +40,11 @@ export const join = Effect.fnUntraced(function* (
     Effect.gen(function* () {
       while (true) {
         // Discovery is not expected to fail. If it fails anyway, the next round tries again.
-        const silent = yield* Effect.catchCause(
+        const round = yield* Effect.catchCause(
           members.dial,
-          (cause) => Effect.as(warn("Discovery failed; it is asked again", cause), [SILENT_DISCOVERY])
+          (cause) => Effect.as(warn("Discovery failed; it is asked again", cause), { silent: [SILENT_DISCOVERY] })
         )
-        search?.recordRound(silent)
+        search?.recordRound(round)
         firstDialRoundLatch.openUnsafe()
         const awaitNextRound = replication.synced
           ? Effect.raceFirst(Effect.sleep(options.redialIntervalMs), members.withdrawnAsDuplicate)
@@ -65,6 +65,7 @@ export const join = Effect.fnUntraced(function* (
     yield* Effect.forkScoped(Effect.andThen(firstDialRoundLatch.await, log))
   }
   yield* catchUp(members, replication, options, clock, firstDialRoundLatch, search)
+  search?.recordJoin()
 })
 
 const listSilent = ({ silent }: PeerSearch): string =>
@@ -72,7 +73,7 @@ const listSilent = ({ silent }: PeerSearch): string =>
 
 const logSilentPeers = (members: GossipMembers, search: PeerSearch, { backstopMs }: ResolvedGossipOptions) =>
   Effect.suspend(() =>
-    search.isConclusive || members.view().present.length > 1 ? Effect.void : info(
+    search.isConclusive || search.silent.length === 0 || members.view().present.length > 1 ? Effect.void : info(
       `This node has no answer from ${
         listSilent(search)
       }. It waits for up to ${backstopMs} ms before it forms a cluster`

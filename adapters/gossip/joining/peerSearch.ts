@@ -1,7 +1,10 @@
 /**
  * Decides whether a starting node may conclude that no cluster exists (rule R13 in protocol.md). A refusal and an empty
  * list of addresses are answers. A timeout and a failed discovery are not, because the cluster may merely be slow.
+ * A node of another release shows that a cluster exists, although this node can't join it.
  */
+import { Effect, Latch } from "effect"
+import type { DialRound } from "../membership/dialling.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 
 export interface PeerSearchParts {
@@ -15,26 +18,44 @@ export interface PeerSearchParts {
 export class PeerSearch {
   readonly #parts: PeerSearchParts
   readonly #sinceMs: number
-  /** The silent addresses of the latest round of dials, or `undefined` during the first round. */
-  #silentInRound: ReadonlyArray<string> | undefined
+  /** The latest round of dials, or `undefined` during the first round. */
+  #round: DialRound | undefined
+  /** Opens after the first round of dials, or when this node joins a cluster before that round ends. */
+  readonly #hasFirstResult = Latch.makeUnsafe(false)
 
   constructor(parts: PeerSearchParts) {
     this.#parts = parts
     this.#sinceMs = parts.nowMs()
   }
 
-  recordRound(silent: ReadonlyArray<string>): void {
-    this.#silentInRound = silent
+  recordRound(round: DialRound): void {
+    this.#round = round
+    this.#hasFirstResult.openUnsafe()
+  }
+
+  recordJoin(): void {
+    this.#hasFirstResult.openUnsafe()
+  }
+
+  /** The address at which the latest round has found a node of another release. */
+  get otherRelease(): string | undefined {
+    return this.#round?.otherRelease
+  }
+
+  /** Waits for the first result of the search, and returns `otherRelease`. */
+  get firstOtherRelease(): Effect.Effect<string | undefined> {
+    return Effect.map(this.#hasFirstResult.await, () => this.otherRelease)
   }
 
   /** The addresses, peers and discoveries that have given no answer, as far as this node waits for them. */
   get silent(): ReadonlyArray<string> {
     const { options, unlistedPeers } = this.#parts
-    return options.awaitsSilentPeers ? [...this.#silentInRound ?? [], ...unlistedPeers()] : []
+    return options.awaitsSilentPeers ? [...this.#round?.silent ?? [], ...unlistedPeers()] : []
   }
 
-  /** Whether all sources have answered, or the backstop has passed. */
+  /** Whether no node of another release runs, and all sources have answered or the backstop has passed. */
   get isConclusive(): boolean {
+    if (this.otherRelease !== undefined) return false
     return this.silent.length === 0 || this.#elapsedMs >= this.#parts.options.backstopMs
   }
 
@@ -44,7 +65,7 @@ export class PeerSearch {
    */
   get holdsOperations(): boolean {
     const { awaitsSilentPeers, backstopMs } = this.#parts.options
-    const isOpen = this.#silentInRound === undefined || this.silent.length > 0
+    const isOpen = this.#round === undefined || this.silent.length > 0
     return awaitsSilentPeers && isOpen && this.#elapsedMs < 2 * backstopMs
   }
 

@@ -4,6 +4,7 @@
 import { Effect } from "effect"
 import type { Discovery } from "../../../src/Discovery.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
+import { isVersionMismatch } from "../../../src/protocol/rules/versions.ts"
 import type { TransportError } from "../../../src/SwormError.ts"
 import { DialFailures } from "../../../src/messaging/transport/dialFailures.ts"
 import type { Dialler } from "../../../src/messaging/transport/dialler.ts"
@@ -15,6 +16,14 @@ import { hasFamily, unusedFamily } from "./addressFamilies.ts"
 export const DIAL_TIMEOUT_MS = 2000
 /** Stands for a failed discovery in a list of silent addresses. */
 export const SILENT_DISCOVERY = "its discovery"
+
+/** The addresses of one round of dials at which a cluster may run, although this node has no connection to it. */
+export interface DialRound {
+  /** The addresses that have timed out, and `SILENT_DISCOVERY` if discovery has failed. */
+  readonly silent: ReadonlyArray<string>
+  /** The address of a node whose release can't be in one cluster with this one. */
+  readonly otherRelease?: string | undefined
+}
 
 export interface DiallingParts {
   /** The id of this node. */
@@ -35,12 +44,11 @@ const hasLeft = (address: string, members: ReadonlyArray<MemberRecord>): boolean
 
 /**
  * Returns an effect that dials every address from discovery and every unconnected member. The effect completes when
- * each dial has succeeded or failed, and returns the addresses that have timed out, and `SILENT_DISCOVERY` if discovery
- * has failed.
+ * each dial has succeeded or failed.
  */
 export const makeDial = (
   { onConnectedPeer, dialler, discovery, members, now, redialIntervalMs, self, transport }: DiallingParts
-): Effect.Effect<ReadonlyArray<string>> => {
+): Effect.Effect<DialRound> => {
   const sharedAddresses = new SharedAddresses()
   let loggedUnusedFamily: string | undefined
   const failureLog = new DialFailures(now)
@@ -84,6 +92,9 @@ export const makeDial = (
       if (error.reason !== "Refused" || !hasLeft(address, knownMembers)) yield* logFailure(error)
     }
     const timedOut = ofPeers.flatMap(([address, { reason }]) => reason === "Timeout" ? address : [])
-    return discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...timedOut] : timedOut
+    return {
+      silent: discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...timedOut] : timedOut,
+      otherRelease: ofPeers.find(([, { detail }]) => isVersionMismatch(detail))?.[0]
+    }
   })
 }

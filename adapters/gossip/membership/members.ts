@@ -22,7 +22,7 @@ import { makeTicker } from "../../../src/util/time/ticker.ts"
 import { decodeSwim, encodeSwim } from "../frames.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import { Swim, type SwimMessage, type SwimOutput } from "../swim/swim.ts"
-import { DIAL_TIMEOUT_MS, makeDial } from "./dialling.ts"
+import { DIAL_TIMEOUT_MS, type DialRound, makeDial } from "./dialling.ts"
 import * as Contesting from "./duplicateId.ts"
 import * as Redialing from "./redialing.ts"
 
@@ -44,7 +44,7 @@ export interface GossipMembers extends Members {
    * Dials every address from discovery and every unconnected member, and completes when each dial has succeeded or
    * failed. Returns the addresses that have given no answer.
    */
-  readonly dial: Effect.Effect<ReadonlyArray<string>>
+  readonly dial: Effect.Effect<DialRound>
   /** Completes when discovery may have new addresses. The field is `undefined` if discovery doesn't report changes. */
   readonly discoveryChanged: Effect.Effect<void> | undefined
   /**

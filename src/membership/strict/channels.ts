@@ -16,7 +16,6 @@ export const ownChannels = (transport: Transport): Transport => ({
   learn: (node, address) => transport.learn(node, address),
   disconnect: (node, detail) => transport.disconnect(node, detail),
   peers: () => transport.peers(),
-  versionWith: transport.versionWith,
   relayOf: transport.relayOf,
   silentMs: transport.silentMs,
   deathProofs: transport.deathProofs

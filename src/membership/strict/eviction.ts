@@ -14,6 +14,7 @@
  */
 import { Effect, Schedule, type Scope } from "effect"
 import { bootOf, nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
+import { SUPPORTED_VERSIONS } from "../../protocol/rules/versions.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { info } from "../../util/log.ts"
@@ -97,7 +98,7 @@ export class Eviction {
   putPresence(lease: string): Step {
     const { evictsOnSuspicion, layout, self, transport } = this.#parts
     const port = transport.deathProofs?.describePort() ?? ""
-    const value = encodePresence({ lease, port, evictsOnSuspicion, isSuspected: false })
+    const value = encodePresence({ lease, port, evictsOnSuspicion, isSuspected: false, versions: SUPPORTED_VERSIONS })
     return { put: layout.presence(self), value, options: { lease } }
   }
 
@@ -167,15 +168,13 @@ export class Eviction {
   readonly #evictIfDead = Effect.fnUntraced({ self: this }, function* (this: Eviction, section: SectionId) {
     const { mirror, transport: { deathProofs } } = this.#parts
     const presence = mirror.presences.get(section)
-    // No member is evicted early unless all members have a presence key. A member of an earlier release has no such
-    // key.
     const presences = [...mirror.members.keys()].map((member) => mirror.presences.get(member))
-    if (presence === undefined || presences.includes(undefined) || this.#connectedSections().has(section)) return
+    if (presence === undefined || this.#connectedSections().has(section)) return
     const hasExited = this.#exitedLeases.get(section) === presence.lease
     if (hasExited || (deathProofs !== undefined && (yield* deathProofs.isAbandoned(presence.port)))) {
       const why = hasExited ? "its program has exited" : "its program has ended, since its port is free"
       yield* this.#evict(section, presence, why)
-    } else if (presences.every((other) => other!.evictsOnSuspicion) && this.#disconnectedMembers.has(section)) {
+    } else if (presences.every((other) => other?.evictsOnSuspicion) && this.#disconnectedMembers.has(section)) {
       if (yield* this.#isGoneFromAddress(section)) yield* this.#suspectAndEvict(section)
     }
   })

@@ -2,22 +2,28 @@
  * Decides when a node may join its cluster. The node waits in three cases:
  *
  * - Another program with the same node id is running (rule R15 in protocol.md), since names are assigned to ids.
- * - The cluster has a node of an older release, and no node of this release yet.
+ * - The store lists a member whose release can't be in one cluster with this one.
  * - The members that the store lists use a different store, of which this node's store is a copy.
  */
-import { Effect } from "effect"
+import { Deferred, Effect } from "effect"
 import { isSameIdReason, PROBE_TIMEOUT_MS } from "../../protocol/rules/duplicateNodeIds.ts"
 import type { EngineEvents } from "../backend.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
-import { olderReleaseReason } from "../../protocol/rules/versions.ts"
+import {
+  haveCommonVersion,
+  isVersionMismatch,
+  otherReleaseReason,
+  SUPPORTED_VERSIONS
+} from "../../protocol/rules/versions.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { warn } from "../../util/log.ts"
-import { decodeMember, type KeyLayout } from "./keyLayout.ts"
+import { decodeMember, decodePresence, type KeyLayout } from "./keyLayout.ts"
 import { listAll } from "./listAll.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
 
 const RECHECK_MS = 1000
+const DIAL_TIMEOUT_MS = 2000
 
 const UNCONFIRMED_WARNING = "No member sees this node: its store may be a copy of theirs, or they can't reach it. " +
   "This node joins once a member sees it, or their leases have ended in its store"
@@ -26,7 +32,7 @@ export interface AdmissionParts {
   readonly store: SharedStore
   readonly layout: KeyLayout
   readonly transport: Transport
-  readonly events: Pick<EngineEvents, "releases" | "isListedBy">
+  readonly events: Pick<EngineEvents, "isListedBy">
   readonly self: SectionId
 }
 
@@ -43,8 +49,9 @@ export class JoinAdmission {
   readonly #parts: AdmissionParts
   /** The address of another running program that has this node's id. */
   #duplicateNodeAddress: string | undefined
-  /** The id of a member of an older release. */
-  #olderMemberId: string | undefined
+  /** The id of a member of another release. */
+  #otherReleaseId: string | undefined
+  readonly #firstRejection = Deferred.makeUnsafe<string | undefined>()
   #wasAdmitted = false
 
   constructor(parts: AdmissionParts) {
@@ -55,23 +62,28 @@ export class JoinAdmission {
   get obstacle(): string | undefined {
     const { self } = this.#parts
     return this.#duplicateNodeAddress === undefined
-      ? this.#olderMemberId && olderReleaseReason(this.#olderMemberId)
+      ? this.#otherReleaseId && otherReleaseReason(this.#otherReleaseId)
       : `another node runs as "${nodeOf(self)}" at ${this.#duplicateNodeAddress}, and only one of them can take part`
   }
 
+  /** Waits for the first attempt to join, and returns a member that has rejected this node because of its release. */
+  readonly nodeOfOtherRelease: Effect.Effect<string | undefined> = Deferred.await(this.#firstRejection)
+
   /**
-   * Completes when neither another program with this node's id nor a node of an older release responds. A dead
-   * program's member key stays in the store until its lease ends, so the key alone doesn't prove that the program is
-   * alive.
+   * Completes when no other program with this node's id responds, and no member runs another release. A dead program's
+   * member key stays in the store until its lease ends, so the key alone doesn't prove that the program is alive.
    */
   readonly untilAdmitted: Effect.Effect<void, StoreError> = Effect.gen({ self: this }, function* () {
     while (true) {
       const previousObstacle = this.obstacle
       const members = yield* this.#readMembers
       this.#duplicateNodeAddress = yield* this.#findDuplicateNode(members)
-      // The check for older releases is skipped when this node rejoins after losing its lease, since an older node must
-      // not get the cluster to itself.
-      this.#olderMemberId = this.#wasAdmitted ? undefined : yield* this.#findOlderMember(members)
+      // Releases are not checked when this node rejoins after losing its lease, since a node of another release must not
+      // get the cluster to itself.
+      if (!this.#wasAdmitted) {
+        yield* Deferred.succeed(this.#firstRejection, yield* this.#dialAndFindRejection(members))
+        this.#otherReleaseId = yield* this.#findOtherRelease
+      }
       if (this.obstacle === undefined) break
       if (this.obstacle !== previousObstacle) {
         const advice = this.#duplicateNodeAddress === undefined
@@ -84,7 +96,7 @@ export class JoinAdmission {
       yield* Effect.sleep(RECHECK_MS)
     }
     this.#wasAdmitted = true
-  })
+  }).pipe(Effect.tapError(() => Deferred.succeed(this.#firstRejection, undefined)))
 
   /**
    * Completes when a peer has seen this node's member key, written at `revision`, which proves that both nodes use the
@@ -92,10 +104,10 @@ export class JoinAdmission {
    * members have expired.
    */
   readonly confirmStore = Effect.fnUntraced({ self: this }, function* (this: JoinAdmission, revision: number) {
-    const { events: { isListedBy, releases }, transport } = this.#parts
-    // A node without peers has nobody to ask, and skips the confirmation. The probes for older releases have already
+    const { events: { isListedBy }, transport } = this.#parts
+    // A node without peers has nobody to ask, and skips the confirmation. `untilAdmitted` has already
     // connected this node to every member that it can reach.
-    if (releases === undefined || isListedBy === undefined || transport.peers().length === 0) return
+    if (isListedBy === undefined || transport.peers().length === 0) return
     const confirmWith = ({ id }: Peer) => Effect.filterOrFail(isListedBy(id, revision), (isListed) => isListed)
     let members = yield* this.#readMembers
     const reachedPeers = transport.peers().filter((peer) => isReachedAsMember(peer, members))
@@ -133,19 +145,29 @@ export class JoinAdmission {
     )
   }
 
-  /**
-   * Returns the id of a member with an older release. An older member that doesn't respond now is drained once it does.
-   */
-  #findOlderMember(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
-    const { events: { releases }, self, transport } = this.#parts
-    if (releases === undefined) return Effect.undefined
+  /** Connects to the members, and returns the id of one that has no version of the protocol in common with this node. */
+  #dialAndFindRejection(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
+    const { self, transport } = this.#parts
+    const rejects = ({ address }: MemberRecord): Effect.Effect<boolean> =>
+      transport.connect(address).pipe(
+        Effect.match({ onSuccess: () => false, onFailure: ({ detail }) => isVersionMismatch(detail) }),
+        Effect.timeoutOrElse({ duration: DIAL_TIMEOUT_MS, orElse: () => Effect.succeed(false) })
+      )
     const others = members.filter(({ id }) => id !== nodeOf(self))
-    for (const { address, id } of others) transport.learn(id, address)
-    return Effect.map(
-      Effect.forEach(others, releases.probe, { concurrency: "unbounded" }),
-      (verdicts) => others.some(({ id }) => releases.isCurrent(id)) ? undefined : others[verdicts.indexOf("older")]?.id
-    )
+    return Effect.map(Effect.filter(others, rejects, { concurrency: "unbounded" }), ([member]) => member?.id)
   }
+
+  /** Finds a member whose presence key shows no common version of the protocol, even if this node can't reach it. */
+  readonly #findOtherRelease: Effect.Effect<string | undefined, StoreError> = Effect.suspend(() => {
+    const { layout, store } = this.#parts
+    return Effect.map(listAll(store, layout.presences), ({ kvs }) => {
+      for (const { key, value } of kvs) {
+        const [parsedKey, versions] = [layout.parse(key), decodePresence(value)?.versions]
+        const isCompatible = versions !== undefined && haveCommonVersion(versions, SUPPORTED_VERSIONS)
+        if (parsedKey?._tag === "Presence" && !isCompatible) return nodeOf(parsedKey.section)
+      }
+    })
+  })
 
   /**
    * Whether another program with this node's id is running at an address. Such a program rejects the handshake because

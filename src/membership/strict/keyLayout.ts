@@ -3,7 +3,8 @@
  *
  * - `m/<section>`: a member. The key is bound to the member's lease, and disappears when the lease ends.
  * - `n/<name>`: the owner of a name and its epoch, or for an alias the name that it stands for.
- * - `p/<section>`: a member's presence, through which other nodes can evict the member early. It has the same lease.
+ * - `p/<section>`: a member's presence, through which other nodes can evict the member early, and
+ *   know its release. It has the same lease.
  * - `s/<section> <key>`: an entry that a node has written, such as a claim or a hosted sworm.
  * - `v/<section>`: the version of a section.
  * - `x/<name>`: the state of a process during a move. This key is not watched.
@@ -13,6 +14,7 @@
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord, Status } from "../../protocol/rules/members.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
+import type { Versions } from "../../protocol/rules/versions.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asArray, asCount, asFlag, asIndexOf, asSection, asText } from "../../protocol/wire/decoders.ts"
 import { decodeValue, encodeValue } from "../../protocol/wire/entries.ts"
@@ -78,6 +80,10 @@ export class KeyLayout {
 
   get members(): { readonly from: string; readonly to: string } {
     return { from: `${this.prefix}m/`, to: `${this.prefix}m0` }
+  }
+
+  get presences(): { readonly from: string; readonly to: string } {
+    return { from: `${this.prefix}p/`, to: `${this.prefix}p0` }
   }
 
   /** The range of watched keys, which excludes only the states and responses of moving processes. */
@@ -152,19 +158,22 @@ export interface Presence {
    * key again.
    */
   readonly isSuspected: boolean
+  /** The protocol versions that the member supports. */
+  readonly versions: Versions
 }
 
-export const encodePresence = ({ evictsOnSuspicion, isSuspected, lease, port }: Presence): Uint8Array =>
-  msgpack.encode([lease, port, evictsOnSuspicion, isSuspected])
+export const encodePresence = ({ evictsOnSuspicion, isSuspected, lease, port, versions }: Presence): Uint8Array =>
+  msgpack.encode([lease, port, evictsOnSuspicion, isSuspected, versions.oldest, versions.newest])
 
 export const decodePresence = (value: Uint8Array): Presence | undefined =>
   orUndefined(() => {
-    const [lease, port, evicts, suspected] = asArray(msgpack.decode(value))
+    const [lease, port, evicts, suspected, oldest, newest] = asArray(msgpack.decode(value))
     return {
       lease: asText(lease),
       port: asText(port),
       evictsOnSuspicion: asFlag(evicts),
-      isSuspected: asFlag(suspected)
+      isSuspected: asFlag(suspected),
+      versions: { oldest: asCount(oldest), newest: asCount(newest) }
     }
   })
 

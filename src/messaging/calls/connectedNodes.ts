@@ -8,7 +8,7 @@ import { RateLimit } from "../../util/time/rateLimit.ts"
 
 const DIAL_EVERY_MS = 100
 const MAX_LOST_NODES = 1000
-/** No call has the number 0, so every release ignores this frame. */
+/** No call has the number 0, so its receiver ignores this frame. */
 const EMPTY_FRAME = [CANCEL, 0]
 
 export class ConnectedNodes {

@@ -1,6 +1,6 @@
 /**
  * Encodes a caller's headers (`RpcClient.withHeaders`) for the middleware of its message. The headers and the trace
- * context are the last fields of a call or cast frame, which nodes of earlier releases ignore.
+ * context are the last fields of a call or cast frame.
  */
 import { Fiber } from "effect"
 import type { Headers } from "effect/http"

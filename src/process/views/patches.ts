@@ -1,7 +1,6 @@
 /**
  * Finds the JSON Patch (RFC 6902) between two values of a view. Unlike effect's `JsonPatch.get` it keeps the order of
- * an object's keys. It uses only `add`, `remove` and `replace`, which followers of all releases apply: `add` puts a key
- * last.
+ * an object's keys. It uses only `add`, `remove` and `replace`, and `add` puts a key last.
  */
 import { type JsonPatch, JsonPointer, type Schema } from "effect"
 

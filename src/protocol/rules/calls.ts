@@ -76,7 +76,7 @@ export interface MovedCall {
 
 /**
  * When a process moves, each caller's watermark for that process is sent among the responses, as a pseudo-call with
- * this call number. Earlier releases skip the pseudo-call, because its number is below every watermark.
+ * this call number. No real call has this number.
  */
 const WATERMARK_SEQ = 0
 

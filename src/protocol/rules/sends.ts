@@ -377,7 +377,7 @@ export type SendObstacle =
    */
   | { readonly _tag: "Doubted"; readonly proof: Proof }
   | { readonly _tag: "Alias"; readonly name: string }
-  /** The process has called `stop`, and takes no new sends. A node of an earlier release doesn't report `wait`. */
+  /** The process has called `stop`, and takes no new sends. */
   | { readonly _tag: "Ending"; readonly wait: SendWait | undefined }
 
 export interface Receipt {

@@ -1,6 +1,6 @@
 /**
  * A format is the encoder and the decoder of one type, defined together. Formats describe the positional arrays that
- * every release sends. `Schema` would need a transformation for each array, and would cost several times as much.
+ * nodes send. `Schema` would need a transformation for each array, and would cost several times as much.
  */
 import {
   asArray,
@@ -38,10 +38,6 @@ export interface WireFormat<A> {
    * the decoded object.
    */
   readonly isConstant?: true
-  /**
-   * Whether encoded data has the constant fields of this format. The function is absent if the format has no constants.
-   */
-  readonly matches?: (u: unknown) => boolean
 }
 
 /** The wire format of an optional field of an object. */
@@ -168,8 +164,8 @@ export type FieldsOf<S> =
 export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<S>> => {
   const keys = Object.keys(formats)
   const fieldFormats = Object.values<unknown>(formats) as ReadonlyArray<WireFormat<unknown>>
-  const shapes = fieldFormats.map(({ isRest, matches, omits, shape }, at) =>
-    matches !== undefined ? shape : `${isRest ? "…" : ""}${keys[at]}${omits === undefined ? "" : "?"}`
+  const shapes = fieldFormats.map(({ isConstant, isRest, omits, shape }, at) =>
+    isConstant ? shape : `${isRest ? "…" : ""}${keys[at]}${omits === undefined ? "" : "?"}`
   )
   const encode = (record: Readonly<Record<string, unknown>>): ReadonlyArray<unknown> => {
     let length = fieldFormats.length
@@ -187,16 +183,10 @@ export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<
     }
     return record as FieldsOf<S>
   }
-  const recordFormat = format(`[${shapes.join(", ")}]`, decode, encode)
-  return fieldFormats.some(({ matches }) => matches !== undefined)
-    ? { ...recordFormat, matches: (u) => fieldFormats.every(({ matches }, at) => matches?.(asArray(u)[at]) ?? true) }
-    : recordFormat
+  return format(`[${shapes.join(", ")}]`, decode, encode)
 }
 
-/**
- * Makes a format reject arrays of any other length. Nodes of earlier releases reject them, too, so such a format can
- * never get more fields.
- */
+/** Makes a format reject arrays of any other length. */
 export const ofLength = <A>(length: number, { decode, encode, shape }: WireFormat<A>): WireFormat<A> =>
   format(shape, (u) => decode(asArray(u, length)), encode)
 
@@ -213,15 +203,11 @@ export const omissible = <A>(inner: WireFormat<A>): OptionalField<A> => ({
   omits: (value) => value === undefined
 })
 
-/**
- * Returns the format of a field with a fixed value. Such a field distinguishes two kinds of request that share a type
- * number, or fills an unused position.
- */
+/** Returns the format of a field with a fixed value, which exists only on the wire. */
 export const constant = (value: Literal): OptionalField<never> => ({
   ...format(shapeOf([value]), () => undefined, () => value),
   isOptional: true,
-  isConstant: true,
-  matches: (u) => u === value
+  isConstant: true
 })
 
 export const rest = <A>(inner: WireFormat<ReadonlyArray<A>>): WireFormat<ReadonlyArray<A>> => ({

@@ -5,18 +5,29 @@
  */
 import { Effect, Exit } from "effect"
 import { sectionOf } from "../../membership/memberViews.ts"
+import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/retries.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 
 /**
- * Returns whether all members support sleeping processes. Returns `undefined` while some member has not responded, and
- * no other member is known to lack the support.
+ * Returns an effect that says whether all members support sleeping processes. Its result is `undefined` while some
+ * member has not responded, and no other member is known to lack the support.
  */
-export const doAllSupportSleeping = (
-  { parts: { authority, members, node, requests: { peers } } }: Core
-): Effect.Effect<boolean | undefined> =>
-  Effect.suspend(() => {
-    if (authority?.letsSleep === false) return Exit.succeed(false)
-    const others = members.view().present.filter(({ id }) => id !== node.id)
-    return peers.doAllSupportSleeping(others.map(sectionOf), QUICK_REQUEST_TIMEOUT_MS)
+export const makeSleepSupportCheck = (core: Core): Effect.Effect<boolean | undefined> => {
+  let responses = new Map<SectionId, boolean | undefined>()
+  const supportOf = (section: SectionId): Effect.Effect<boolean | undefined> =>
+    responses.get(section) !== undefined ? Exit.succeed(responses.get(section)) : Effect.orElseSucceed(
+      core.parts.requests.ask(nodeOf(section), Method.letsSleep, undefined, QUICK_REQUEST_TIMEOUT_MS),
+      () => undefined
+    )
+  return Effect.suspend(() => {
+    const { authority, members, node } = core.parts
+    if (authority?.letsSleep !== true) return Exit.succeed(authority === undefined)
+    const others = members.view().present.filter(({ id }) => id !== node.id).map(sectionOf)
+    return Effect.map(Effect.forEach(others, supportOf, { concurrency: "unbounded" }), (all) => {
+      responses = new Map(others.map((section, at) => [section, all[at]]))
+      return all.includes(false) ? false : all.includes(undefined) ? undefined : true
+    })
   })
+}

@@ -15,7 +15,7 @@ import { parseKey } from "../../protocol/wire/wire.ts"
 import type { Core } from "../../node/core.ts"
 import { info } from "../../util/log.ts"
 import type { DurableNames } from "./durableNames.ts"
-import { doAllSupportSleeping } from "./sleepSupport.ts"
+import { makeSleepSupportCheck } from "./sleepSupport.ts"
 import type { WakeLimiter } from "./wakeLimiter.ts"
 
 const POLL_MS = 1000
@@ -34,11 +34,13 @@ export interface StrictBackendSyncParts {
 /** Decides for which sworms a node with a strict backend uses its name store, and keeps that store up to date. */
 export class StrictBackendSync {
   readonly #parts: StrictBackendSyncParts
+  readonly #doAllSupportSleeping: Effect.Effect<boolean | undefined>
   /** The hosted sworms with durable names for which this node doesn't use its store yet. */
   readonly #notYetDurable = new Set<string>()
 
   constructor(parts: StrictBackendSyncParts) {
     this.#parts = parts
+    this.#doAllSupportSleeping = makeSleepSupportCheck(parts.core)
   }
 
   clusterChanged(): void {
@@ -116,7 +118,7 @@ export class StrictBackendSync {
     return Effect.gen({ self: this }, function* () {
       yield* core.initialSync.untilSyncedOrTimeout
       for (let isComplete = false; durable.storesNamesOf(sworm); yield* Effect.sleep(POLL_MS)) {
-        if (!durable.isScannerOfSworm(sworm) || (yield* doAllSupportSleeping(core)) === true) isComplete = false
+        if (!durable.isScannerOfSworm(sworm) || (yield* this.#doAllSupportSleeping) === true) isComplete = false
         else if (!isComplete) {
           isComplete = yield* Effect.orElseSucceed(this.#wakeAll(sworm), () => false)
           if (isComplete) {
@@ -134,10 +136,10 @@ export class StrictBackendSync {
   #wakeAll(sworm: string): Effect.Effect<boolean, string> {
     const { core, durable, wakeLimiter } = this.#parts
     const { directory } = core.parts
-    return Effect.gen(function* () {
+    return Effect.gen({ self: this }, function* () {
       let isComplete = true
       for (let after: string | undefined, hasMore = true; hasMore;) {
-        if ((yield* doAllSupportSleeping(core)) !== false || !durable.isScannerOfSworm(sworm)) return false
+        if ((yield* this.#doAllSupportSleeping) !== false || !durable.isScannerOfSworm(sworm)) return false
         const page = yield* durable.access.use("list names", (store) => store.list(sworm, { after, limit: PAGE_SIZE }))
         const sleepingNames = page.map(({ name }) => name).filter((name) => !directory.isClaimed(sworm, name))
         yield* wakeLimiter.each(sworm, sleepingNames, (_, outcome) =>

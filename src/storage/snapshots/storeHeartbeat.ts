@@ -25,15 +25,23 @@ export interface StoreHeartbeat {
   readonly node: string
   /** Time of writing, in ms since 1970. */
   readonly atMs: number
-  /** The backend of the node that wrote this entry. Releases up to 0.1.3 don't write this field. */
+  /** The backend of the node that wrote this entry, or `undefined` if that node can't be in one cluster with this one. */
   readonly backend?: string | undefined
 }
+
+/**
+ * The stored name of the backend ends with this suffix. A node refuses to start beside any other name than its own, so
+ * the suffix also keeps out the nodes of releases that can't be in one cluster with this one.
+ */
+const PROTOCOL_SUFFIX = " (protocol 8)"
 
 export const heartbeatAge = (heartbeat: StoreHeartbeat | undefined, wallMs: number): number =>
   heartbeat === undefined ? Infinity : Math.abs(wallMs - heartbeat.atMs)
 
 export const encodeHeartbeat = (heartbeat: StoreHeartbeat): Uint8Array =>
-  new TextEncoder().encode(JSON.stringify(heartbeat))
+  new TextEncoder().encode(
+    JSON.stringify({ ...heartbeat, backend: heartbeat.backend && heartbeat.backend + PROTOCOL_SUFFIX })
+  )
 
 /**
  * Reads the entry that says which cluster uses the store. A damaged entry counts as missing, so that it is written
@@ -48,6 +56,11 @@ export const readHeartbeat = (store: SnapshotStore): Effect.Effect<StoreHeartbea
 const decode = (bytes: Uint8Array): StoreHeartbeat | undefined => {
   const { atMs, backend, cluster, node } = JSON.parse(new TextDecoder().decode(bytes)) as Partial<StoreHeartbeat>
   return typeof atMs === "number" && typeof cluster === "string" && typeof node === "string"
-    ? { atMs, backend, cluster, node }
+    ? {
+      atMs,
+      backend: backend?.endsWith(PROTOCOL_SUFFIX) ? backend.slice(0, -PROTOCOL_SUFFIX.length) : undefined,
+      cluster,
+      node
+    }
     : undefined
 }

@@ -4,7 +4,6 @@ import { Clock, Context, Effect, Layer } from "effect"
 import { Membership, Node, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { SUPPORTED_VERSIONS } from "../../../src/protocol/rules/versions.ts"
 import { Transport } from "../../../src/Transport.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { loggingTo } from "../setup/support.ts"
@@ -17,19 +16,13 @@ class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Count
 const LEASE_SECONDS = 10
 type Store = Effect.Success<typeof Etcd.EtcdMemory.make>
 
-/** Tells versions, as the transport over WebSockets does. */
-const layerVersions = Layer.effect(Transport)(Transport.useSync((transport) => ({
-  ...transport,
-  versionWith: (node: string) => transport.peers().some(({ id }) => id === node) ? SUPPORTED_VERSIONS.newest : undefined
-})))
-
 /** Copies a store as a snapshot does: its leases begin anew. */
 const copyOf = Effect.fnUntraced(function* (store: Store) {
   const copy = yield* Etcd.EtcdMemory.make
   const [from, to] = [yield* store.client({ name: "backup" }), yield* copy.client({ name: "backup" })]
   const lease = yield* to.grant(LEASE_SECONDS)
   for (const { key, value } of (yield* from.range({ from: "!", to: "~" })).kvs) {
-    yield* to.put(key, value, key.includes("/m/") ? { lease: lease.id } : {})
+    yield* to.put(key, value, key.includes("/m/") || key.includes("/p/") ? { lease: lease.id } : {})
   }
   return copy
 })
@@ -42,7 +35,7 @@ const world = Effect.gen(function* () {
     const services = yield* Layer.build(Counters.layer.pipe(
       Layer.provide(Counters.toLayer(Counter, counting)),
       Layer.provideMerge(Etcd.layerClient({ leaseTtl: 1000 * LEASE_SECONDS })),
-      Layer.provideMerge(Layer.provide(layerVersions, VirtualNetwork.layerTransportOn(host))),
+      Layer.provideMerge(VirtualNetwork.layerTransportOn(host)),
       Layer.provide(Layer.effect(Etcd.EtcdClient)(on.client({ name: id, requestTimeout: "500 millis" }))),
       Layer.provide([Node.layer({ id }), Layer.succeed(VirtualNetwork.VirtualNetwork)(network)]),
       Layer.provide(loggingTo(lines)),

@@ -15,13 +15,23 @@ interface Situation extends GossipOptions {
   readonly isWithdrawn?: boolean
   /** The addresses whose dials time out. */
   readonly silent?: Array<string>
+  /** The addresses of nodes of another release. */
+  readonly otherRelease?: Array<string>
   /** The connected peers that have sent no member list. */
   readonly unlisted?: ReadonlyArray<string>
 }
 
 /** Lets the node "m" join, and records when it does what. */
 const start = Effect.fnUntraced(function* (situation: Situation) {
-  const { dialMs = 0, isWithdrawn = false, others = [], silent = [], unlisted = [], ...userOptions } = situation
+  const {
+    dialMs = 0,
+    isWithdrawn = false,
+    others = [],
+    silent = [],
+    otherRelease = [],
+    unlisted = [],
+    ...userOptions
+  } = situation
   const clock = yield* Clock.Clock
   const nowMs = () => clock.currentTimeMillisUnsafe()
   const ids = ["m", ...others]
@@ -34,7 +44,7 @@ const start = Effect.fnUntraced(function* (situation: Situation) {
     withdrawnAsDuplicate: Effect.never,
     discoveryChanged: Effect.andThen(discovery.await, discovery.close),
     dial: Effect.suspend(() => (seen.dialsMs.push(nowMs()), dialMs === 0 ? Effect.void : Effect.sleep(dialMs))).pipe(
-      Effect.map(() => [...silent])
+      Effect.map(() => ({ silent: [...silent], otherRelease: otherRelease[0] }))
     ),
     announce: () => seen.syncedMs = nowMs()
   }
@@ -96,6 +106,17 @@ it.effect("a node holds its operations while an address is silent, and forms a c
     yield* TestClock.adjust(1000)
     expect(search.holdsOperations).toBe(false)
     expect(seen.syncedMs).toBeCloseTo(2200, -2)
+  }))
+
+it.effect("a node forms no cluster beside a node of another release, until that node has stopped", () =>
+  Effect.gen(function* () {
+    const otherRelease = ["old:1"]
+    const { search, seen } = yield* start({ otherRelease, formDelay: 200 })
+    yield* TestClock.adjust(20_500)
+    expect([yield* search.firstOtherRelease, seen.syncedMs]).toEqual(["old:1", Infinity])
+    otherRelease.pop()
+    yield* TestClock.adjust(1000)
+    expect(seen.syncedMs).toBeCloseTo(21_200, -2)
   }))
 
 it.effect("a node that waits for a lower id holds its operations for two backstops at most", () =>

@@ -33,6 +33,8 @@ const digest = (versions: Versions = {}, fields: Partial<Message<"Digest">> = {}
   synced: false,
   floor: 0,
   wants: false,
+  keys: 0,
+  requests: { latest: 0, answered: 0 },
   ...fields
 })
 
@@ -315,10 +317,9 @@ describe("a comparison", () => {
     { peer: "is synced and has the same data", versions: { "1/b": 2 }, isSynced: true },
     { peer: "has a section that this node has dropped", versions: { "1/dead": 1 }, isSynced: true },
     { peer: "has one more write in any section", versions: { "1/b": 2, "1/c": 1 }, isSynced: false },
-    { peer: "isn't synced", versions: {}, synced: false, isSynced: false },
-    { peer: "has an incompatible release", versions: {}, mayJoin: false, isSynced: false }
-  ])("with a peer that $peer syncs a joining node: $isSynced", ({ isSynced, mayJoin, synced = true, versions }) => {
-    const { hear, node } = nodeWith(["b"], { hooks: { mayJoin: () => mayJoin ?? true } })
+    { peer: "isn't synced", versions: {}, synced: false, isSynced: false }
+  ])("with a peer that $peer syncs a joining node: $isSynced", ({ isSynced, synced = true, versions }) => {
+    const { hear, node } = nodeWith(["b"])
     hear("b", deltas("1/b", 0, 2))
     hear("b", deltas("1/dead", 0, 1))
     node.bury("1/dead")
@@ -326,19 +327,11 @@ describe("a comparison", () => {
     expect(node.synced).toBe(isSynced)
   })
 
-  it("tells only the members that may join through this node that it is synced", () => {
-    const { node, sent } = nodeWith(["b", "old", "visitor"], { hooks: { mayJoin: (id) => id !== "old" } })
-    node.caughtUp()
-    node.requestVersions(["b", "old"])
-    expect(sent).toMatchObject([["b", { synced: true }], ["old", { synced: false }]])
-  })
-
-  it("takes only a digest with the request's number for a response, or any digest of a node of 0.6.0", () => {
-    const { hear, node } = nodeWith(["b", "old"])
+  it("takes only a digest with the request's number for a response", () => {
+    const { hear, node } = nodeWith(["b"])
     const request = node.peerVersions.beginRequest()
     hear("b", digest({}, { keys: 0, requests: { latest: 0, answered: request - 1 } }))
-    expect(node.peerVersions.outstanding(request)).toEqual(["b", "old"])
-    hear("old", digest())
+    expect(node.peerVersions.outstanding(request)).toEqual(["b"])
     hear("b", digest({}, { keys: 0, requests: { latest: 0, answered: request } }))
     expect(node.peerVersions.outstanding(request)).toEqual([])
   })

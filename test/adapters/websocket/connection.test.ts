@@ -14,7 +14,6 @@ const setUp = (maxBufferedBytes = Infinity) => {
   const connection = new Connection(
     {} as never,
     socket as never,
-    1,
     true,
     { beforeSend: () => {} } as never,
     { countSent } as never,

@@ -89,24 +89,21 @@ describe("before the handshake", () => {
       const hello = helloOf({ id: "x" })
       const saying = (change: object) => says((peer) => peer.text(JSON.stringify({ ...hello, ...change })))
       yield* refuses(node, saying({ cluster: "other" }), /cluster.*"other".*"default"|cluster.*"default".*"other"/)
-      yield* refuses(node, saying({ version: 99, newest: 99 }), /versions 99 and 1 to 7 of/)
-      yield* refuses(node, saying({ version: 8, newest: 9 }), /versions 8 to 9 and 1 to 7 of/)
+      yield* refuses(node, saying({ version: 99, newest: 99 }), /versions 99 and 8 of/)
+      yield* refuses(node, saying({ version: 1, newest: 7 }), /versions 1 to 7 and 8 of.*start the newer ones$/)
       yield* refuses(node, saying({ hash: "md5" }), /hash.*"md5"/)
       yield* refuses(node, saying({ id: "node" }), /two nodes run as "node"/)
       yield* takesFriends(node)
     }))
 
-  it.live("a node of the first release, with one protocol version, and a later one with more are accepted", () =>
+  it.live("a node of a later release that supports more versions of the protocol is accepted", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node" })
-      const { newest: _, ...first } = helloOf({ id: "first" })
-      for (const hello of [first, { ...helloOf({ id: "later" }), newest: 8 }]) {
-        const peer = yield* dialRaw(node.address)
-        const greeted = yield* greet(peer, hello)
-        assert.isTrue(isProof(greeted.proof, "", "acceptor", greeted.mine, greeted.theirs))
-        peer.text(proofOf(greeted))
-        assert.strictEqual((yield* peer.next("the acceptor's last word")).toString(), "ready")
-      }
+      const peer = yield* dialRaw(node.address)
+      const greeted = yield* greet(peer, { ...helloOf({ id: "later" }), newest: 9 })
+      assert.isTrue(isProof(greeted.proof, "", "acceptor", greeted.mine, greeted.theirs))
+      peer.text(proofOf(greeted))
+      assert.strictEqual((yield* peer.next("the acceptor's last word")).toString(), "ready")
     }))
 
   for (const [what, boot] of [["an earlier", 1], ["a later", 3]] as const) {

@@ -79,6 +79,8 @@ const lies: Readonly<Record<string, SyncMessage>> = {
   "the least epoch of all": { ...nothing, floor: LAST - 1 },
   "the same in a summary": {
     _tag: "Digest",
+    keys: 0,
+    requests: { latest: 0, answered: 0 },
     versions: new Map(),
     buried: new Map(),
     synced: true,

@@ -51,10 +51,9 @@ const askAll = (
         return reply(node, method, body)
       },
       answer: () => {},
-      announce: () => {},
       countInFlight: () => 0
     }
-    const requests = makeRequests(exchange, { member: () => undefined, letsSleep: undefined })
+    const requests = makeRequests(exchange)
     const requestOf = (body: ToDo) => {
       const node = nodeOf(body)
       return node === undefined ? undefined : { node, body, timeoutMs: 1000 }

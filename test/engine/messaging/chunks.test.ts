@@ -227,7 +227,7 @@ describe("messages that are sent together", () => {
     const sent: Array<{ readonly to: string; readonly messages: ReadonlyArray<unknown>; readonly bytes: number }> = []
     const outbox = new RequestOutbox({
       frameBytes: 1000,
-      header: () => [7],
+      watermark: () => 7,
       send: (to, frame) => {
         const [header, ...messages] = asArray(msgpack.decode(frame))
         assert.strictEqual(header, 7)

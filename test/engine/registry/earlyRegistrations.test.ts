@@ -2,9 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Ref, Schema, Tracer } from "effect"
 import { Rpc } from "effect/rpc"
-import { onTestFinished, vi } from "vitest"
 import { Process, Sworm } from "@sworm/sworm"
-import { Peers } from "../../../src/messaging/requests/peers.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { asArray, Channel } from "../../../src/protocol/wire/wire.ts"
@@ -238,16 +236,6 @@ describe("the first call to a name of another node", { timeout: TIMEOUT_MS }, ()
     expect((await timed(name)).exit).toEqual(Exit.succeed(1))
     expect(requests).toEqual(["acknowledge", "register", "locate", "register"])
     expect(inits).toEqual([name])
-  })
-
-  it("begins with the lookup if the registrar is of an earlier release", async () => {
-    const { name, requests, timed } = await open()
-    const can = vi.spyOn(Peers.prototype, "can").mockImplementation((_, ability) =>
-      ability !== Method.acknowledge.number
-    )
-    onTestFinished(() => can.mockRestore())
-    expect((await timed(name)).exit).toEqual(Exit.succeed(1))
-    expect(requests).toEqual(["locate", "register"])
   })
 
   it("begins with the lookup just after a change of the members", async () => {

@@ -57,7 +57,16 @@ it("[R12] [H11] the deletion marker of a replicated key is kept until all nodes 
   const replication = new Replication(own, transport, view, 1000, () => 0, () => {}, { onChange: () => {} })
   const told = (version: number) => {
     const versions = new Map([[own, version]])
-    const digest = { _tag: "Digest", versions, buried: new Map(), synced: true, floor: 0, wants: false } as const
+    const digest = {
+      _tag: "Digest",
+      versions,
+      buried: new Map(),
+      synced: true,
+      floor: 0,
+      wants: false,
+      keys: 0,
+      requests: { latest: 0, answered: 0 }
+    } as const
     replication.receive(peer, msgpack.encode(encodeSync(digest)))
   }
   const marks = () => {

@@ -65,7 +65,6 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
   const exchange: Exchange = {
     answer: (_, handler) => void (answer ??= handler),
     ask: (_node, _method, body) => answer!({ id: "caller", boot: 1, address: "" }, body),
-    announce: () => {},
     countInFlight: () => 0
   }
   const listingOf = (storesNames: boolean): NameLister => {
@@ -77,7 +76,7 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
         fork,
         nowMs: () => 0,
         authority: { holds: () => true, letsSleep: true },
-        requests: makeRequests(exchange, { member: () => undefined, letsSleep: true })
+        requests: makeRequests(exchange)
       }
     } as unknown as Core
     const durable = {

@@ -40,8 +40,9 @@ const cases: Record<string, readonly [ReadonlyArray<Partial<StoreHeartbeat>>, st
   "nodes that take turns": [["a", "b", "c"].map((node) => ({ ...gossip, node })), "is refused after 20 s"],
   "killed nodes of another backend": [[gossip], "starts after 12 s"],
   "a mark of another time": [[{ ...gossip, atMs: 2 ** 50 }], "starts after 0 s"],
-  "a running node of 0.1.3": [[{}, {}], "is refused after 10 s"],
-  "a killed node of 0.1.3": [[{}], "starts after 12 s"]
+  "a running node of another release": [[{}, {}], "is refused after 10 s"],
+  "a running node of another release and cluster": [[{ cluster: "old" }, { cluster: "old" }], "is refused after 10 s"],
+  "a killed node of another release": [[{}], "starts after 12 s"]
 }
 
 for (const [title, [marks, expected]] of Object.entries(cases)) {
@@ -61,6 +62,19 @@ for (const [title, [marks, expected]] of Object.entries(cases)) {
   )
 }
 
+itVirtual(
+  "the stored name of a backend differs from the plain name, which nodes of older releases expect and write",
+  () =>
+    Effect.gen(function* () {
+      const store = SnapshotStore.makeMemory()
+      yield* write(store, gossip)
+      const stored = JSON.parse(new TextDecoder().decode(yield* store.get(...HEARTBEAT_KEY)))
+      expect(stored.backend).toBe("gossip (protocol 8)")
+      yield* store.put(...HEARTBEAT_KEY, new TextEncoder().encode(JSON.stringify({ ...stored, ...gossip })))
+      expect(yield* readHeartbeat(store)).toMatchObject({ node: "other", backend: undefined })
+    })
+)
+
 itVirtual("of two backends that start on one store at the same moment, one is rejected", () =>
   Effect.gen(function* () {
     const memory = SnapshotStore.makeMemory()
@@ -78,7 +92,7 @@ itVirtual(
   () =>
     Effect.gen(function* () {
       const store = SnapshotStore.makeMemory()
-      yield* write(store, { cluster: "staging" })
+      yield* write(store, { cluster: "staging", backend: "etcd" })
       yield* start(store, "etcd")
       expect((yield* readHeartbeat(store))?.cluster).toBe("staging")
     })
