@@ -6,8 +6,9 @@ import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database } from "./database.ts"
 import { GroupCommit } from "./GroupCommit.ts"
 import { makeNames } from "./nameStore.ts"
+import { raiseVersion } from "./raiseVersion.ts"
 import { makeSnapshots } from "./snapshotStore.ts"
-import { prepareTables, tablesOf } from "./tables.ts"
+import { MustExist, prepareTables, tablesOf, VERSION } from "./tables.ts"
 
 export const DEFAULT_PREFIX = "sworm_"
 
@@ -18,9 +19,11 @@ export const makeStores = (
 ): Effect.Effect<Context.Context<SnapshotStore | NameStore>, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
     const tables = tablesOf(prefix, schema)
-    const id = yield* prepareTables(database, tables)
+    const { id, neededVersion } = yield* prepareTables(database, tables)
     const queue = new GroupCommit(database)
     yield* queue.run
     const names = makeNames(database, queue, tables, id)
-    return Context.add(Context.make(SnapshotStore, makeSnapshots(database, queue, tables, names)), NameStore, names)
+    const snapshots = makeSnapshots(database, queue, tables, names)
+    if (neededVersion < VERSION && !(yield* MustExist)) yield* raiseVersion(database, tables, neededVersion, snapshots)
+    return Context.add(Context.make(SnapshotStore, snapshots), NameStore, names)
   })

@@ -18,7 +18,8 @@ import {
   rightsParam
 } from "./privileges.ts"
 
-const VERSION = 1
+/** The tables of the versions 1 and 2 are the same, but the nodes that need one or the other can't share them. */
+export const VERSION = 2
 
 /** This offset is added to `neededVersion` while `sworm copy` fills the tables, so that every release rejects them. */
 export const INCOMPLETE = 1_000_000
@@ -86,8 +87,15 @@ const createStatements = (
 
 const withoutParams = (sql: string): Statement => ({ sql, params: [] })
 
-/** Creates the tables if they are missing, and returns the store's id. Several nodes may do this at the same time. */
-export const prepareTables = (database: Database, tables: Tables): Effect.Effect<string, SnapshotStoreError> =>
+export interface PreparedTables {
+  /** The id of the store. */
+  readonly id: string
+  /** The version that a node must support to start on the tables. */
+  readonly neededVersion: number
+}
+
+/** Creates the tables if they are missing. Several nodes may do this at the same time. */
+export const prepareTables = (database: Database, tables: Tables): Effect.Effect<PreparedTables, SnapshotStoreError> =>
   Effect.gen(function* () {
     const { about } = tables
     const { dialect } = database
@@ -104,7 +112,7 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
     if (firstRead._tag === "Success" && firstRead.success.has("id")) {
       const missingGrants = yield* describeMissingGrants(database, tables)
       if (missingGrants !== undefined) yield* warn(missingRightsWarning(missingGrants))
-      return yield* checkVersionAndGetId(firstRead.success)
+      return yield* checkVersion(firstRead.success)
     }
     if (firstRead._tag === "Failure" && isDenied(firstRead.failure)) {
       return yield* withExplanation(firstRead.failure, (yield* describeMissingGrants(database, tables)) ?? NEEDS_USAGE)
@@ -127,7 +135,7 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
     const creationResult = yield* Effect.result(createTables)
     const secondRead = yield* Effect.result(read)
     if (secondRead._tag === "Success" && secondRead.success.has("id")) {
-      return yield* checkVersionAndGetId(secondRead.success)
+      return yield* checkVersion(secondRead.success)
     }
     if (secondRead._tag === "Failure" && !isTableMissing(secondRead.failure)) return yield* secondRead.failure
     if (creationResult._tag === "Success") return yield* new SnapshotStoreError({ detail: `${about} is empty` })
@@ -174,9 +182,9 @@ const failIfRowsAreHidden = Effect.fnUntraced(function* (
 
 const aboutMapOf = (rows: SqlRows): ReadonlyMap<unknown, unknown> => new Map(rows.map(({ key, value }) => [key, value]))
 
-const checkVersionAndGetId = (about: ReadonlyMap<unknown, unknown>): Effect.Effect<string, SnapshotStoreError> => {
+const checkVersion = (about: ReadonlyMap<unknown, unknown>): Effect.Effect<PreparedTables, SnapshotStoreError> => {
   const needed = Number(about.get("neededVersion"))
-  if (needed <= VERSION) return Effect.succeed(String(about.get("id")))
+  if (needed <= VERSION) return Effect.succeed({ id: String(about.get("id")), neededVersion: needed })
   if (needed > INCOMPLETE) {
     const detail = 'the copy into its tables is not complete: let "sworm copy" finish, or run it again'
     return Effect.fail(new SnapshotStoreError({ detail }))

@@ -9,7 +9,7 @@
 import { Effect } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
 import type { Database, Statement } from "../database.ts"
-import { INCOMPLETE, prepareTables, type Tables } from "../tables.ts"
+import { INCOMPLETE, prepareTables, type Tables, VERSION } from "../tables.ts"
 import { type ColumnKind, type CopiedRow, layouts, readAboutTable, StoreTable } from "./rows.ts"
 
 /** The value of the key `copy` in the metadata table `about` once the copy is complete. */
@@ -50,7 +50,7 @@ export class CopyTarget {
     const copyToken = about.get("copy") ?? COMPLETE
     this.#database = database
     this.#aboutTable = tables.about
-    this.#neededVersion = Number(about.get("neededVersion")) % INCOMPLETE
+    this.#neededVersion = Math.max(VERSION, Number(about.get("neededVersion")) % INCOMPLETE)
     this.#guardRow = copyToken === COMPLETE ? ["id", about.get("id")!] : ["copy", copyToken]
     this.tables = layouts.map((layout) => new StoreTable(database, tables, layout))
     this.isComplete = copyToken === COMPLETE && about.get("id") === id
@@ -72,7 +72,7 @@ export class CopyTarget {
       })
       if (tableCheck!["missing"] === true) yield* prepareTables(database, tables)
       const about = yield* readAboutTable(database, tables)
-      if (!(Number(source.get("neededVersion")) <= Number(about.get("version")))) {
+      if (!(Number(source.get("neededVersion")) <= VERSION)) {
         const detail = "a later release of Sworm has written the file: copy it with that one"
         return yield* new SnapshotStoreError({ detail })
       }

@@ -54,7 +54,12 @@ needing(withPostgres).describe("PostgreSQL", () => {
           return Effect.succeed([])
         }
       }
-      const names = makeNames(explaining, new GroupCommit(database), tables, yield* prepareTables(database, tables))
+      const names = makeNames(
+        explaining,
+        new GroupCommit(database),
+        tables,
+        (yield* prepareTables(database, tables)).id
+      )
       const series = "convert_to('n' || i, 'UTF8') AS name FROM generate_series(1, 30000) i"
       const run = (text: string) => database.write([{ sql: text, params: [] }])
       for (const table of [tables.names, tables.keys]) yield* run(`ALTER TABLE ${table} SET (autovacuum_enabled = off)`)

@@ -19,7 +19,7 @@ const open = Effect.fnUntraced(function* (database: Database, prefix: string) {
   const tables = tablesOf(prefix)
   const queue = new GroupCommit(database)
   yield* queue.run
-  const names = makeNames(database, queue, tables, yield* prepareTables(database, tables))
+  const names = makeNames(database, queue, tables, (yield* prepareTables(database, tables)).id)
   const { commit } = transactionsOf(makeSnapshots(database, queue, tables, names))!
   const contents = Effect.forEach(
     [`* FROM ${tables.snapshots}`, `sworm, name, revision, data, keys, due, ended FROM ${tables.names}`],

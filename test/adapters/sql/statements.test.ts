@@ -49,7 +49,7 @@ const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:
         })
     }
     const tables = tablesOf("t_")
-    const id = yield* prepareTables(database, tables)
+    const { id } = yield* prepareTables(database, tables)
     const queue = new GroupCommit(database)
     yield* queue.run
     const records = makeNames(database, queue, tables, id)

@@ -12,7 +12,7 @@ type Response = SqlRows | string
 const tables = tablesOf("sworm_")
 const [MISSING, DENIED, DOWN] = ["42P01", "42501", "08006"]
 const about = (values: object = {}): SqlRows =>
-  Object.entries({ id: "store", version: 1, neededVersion: 1, ...values }).map(([key, value]) => ({
+  Object.entries({ id: "store", version: 2, neededVersion: 2, ...values }).map(([key, value]) => ({
     key,
     value: `${value}`
   }))
@@ -42,18 +42,18 @@ const outcomeOf = (effect: Effect.Effect<unknown, { readonly detail: string }>):
 const READ = "SELECT key, value"
 
 it.each<[string, Record<string, Array<Response>>, RegExp, boolean]>([
-  ["a later release has only added to them", { [READ]: [about({ version: 2 })] }, /^store$/, false],
-  ["they need a later release", { [READ]: [about({ neededVersion: 2 })] }, /Update Sworm/, false],
+  ["a later release has only added to them", { [READ]: [about({ version: 3 })] }, /^store$/, false],
+  ["they need a later release", { [READ]: [about({ neededVersion: 3 })] }, /Update Sworm/, false],
   ["a copy is filling them", { [READ]: [about({ neededVersion: INCOMPLETE + 1 })] }, /not complete/, false],
   ["their rows are hidden", { [READ]: [[]], pg_policy: [[{ policy: "CREATE POLICY" }]] }, /run: CREATE POLICY/, false],
   ["their schema is closed", { [READ]: [DENIED] }, /needs USAGE/, false],
   ["another node creates them first", { [READ]: [MISSING, about()], CREATE: ["42P07"] }, /^store$/, true],
-  ["a later release creates them first", { [READ]: [MISSING, about({ neededVersion: 2 })] }, /Update Sworm/, true],
+  ["a later release creates them first", { [READ]: [MISSING, about({ neededVersion: 3 })] }, /Update Sworm/, true],
   ["they can't be created", { [READ]: [MISSING, MISSING], CREATE: [DENIED] }, /needs CREATE/, true],
   ["the server is down", { [READ]: [DOWN, DOWN], CREATE: [DENIED] }, /no connection/, true]
 ])("A node gets the id of its tables or the reason why not, if %s", (_, script, outcome, writes) => {
   const { database, written } = databaseOf(script)
-  expect(outcomeOf(prepareTables(database, tables))).toMatch(outcome)
+  expect(outcomeOf(Effect.map(prepareTables(database, tables), ({ id }) => id))).toMatch(outcome)
   expect(written[0]?.sql).toEqual(writes ? expect.stringContaining("pg_advisory_xact_lock") : undefined)
 })
 
@@ -84,11 +84,15 @@ describe("a copy", () => {
     ["has the finished copy", { copy: "complete" }, { "sworm_names WHERE": ROW }, /^complete$/],
     ["has other data in its last table", { id: "other" }, { "sworm_snapshots WHERE length": ROW }, /another store/],
     ["is empty but in use", { id: "other" }, { "used by cluster": ROW }, /nodes use the database/],
-    ["is older than the file needs", { version: 0 }, {}, /a later release/]
+    ["has tables of an older release", { id: "other", version: 1, neededVersion: 1 }, {}, /^incomplete$/]
   ])("checks without a write whether the target %s", (_, target, script, outcome) => {
     const { opened, written } = open(target, script)
     expect(outcomeOf(Effect.map(opened, ({ isComplete }) => isComplete ? "complete" : "incomplete"))).toMatch(outcome)
     expect(written).toEqual([])
+  })
+
+  it("rejects a file of a later release", () => {
+    expect(outcomeOf(open({ id: "other" }, {}, sourceOf({ neededVersion: 3 })).opened)).toMatch(/a later release/)
   })
 
   it("locks nodes out until it finishes, and stops when another copy takes over", () => {
@@ -103,9 +107,9 @@ describe("a copy", () => {
     expect(begin).toEqual({
       guard: "earlier",
       id: "store",
-      neededVersion: `${INCOMPLETE + 1}`,
+      neededVersion: `${INCOMPLETE + 2}`,
       copy: expect.any(String)
     })
-    expect(finish).toEqual({ guard: begin!["copy"], neededVersion: "1", copy: "complete" })
+    expect(finish).toEqual({ guard: begin!["copy"], neededVersion: "2", copy: "complete" })
   })
 })
