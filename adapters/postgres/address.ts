@@ -34,6 +34,11 @@ const PARAMETERS = [
 type PgParameter = (typeof PARAMETERS)[number]
 type PgParameters = { [Name in PgParameter]?: string }
 
+/** Matches the names of the parameters that protect a connection, such as `sslcrl`, and misspellings such as `sslmod`. */
+const PROTECTION = /^(ssl|tls|require)/i
+/** Matches those of these parameters that can be ignored without weakening the connection. */
+const HARMLESS_TLS_PARAMETER = /^(ssl(compression|negotiation|sni)=.*|ssl=(false|0)?)$/i
+
 /** A parsed address. */
 export interface PgAddress {
   readonly hosts: ReadonlyArray<PgHost>
@@ -82,13 +87,22 @@ const parseOrThrow = (text: string): PgAddress => {
     dbname: decodePart(path.replace(/^\//, ""), "database")
   }
   const ignored: Array<string> = []
+  let needsKnownServer = false
   let mayBeSecret = false
   for (const [name, value] of pairs) {
     if (name === "sslmode") givenParameters.sslmode = normalizeSslMode(value)
     else if (isParameter(name)) givenParameters[name] = value
     // `ssl=true` is JDBC's form, which libpq also accepts.
     else if (name === "ssl" && /^true$/i.test(value)) givenParameters.sslmode ??= "require"
-    // Sworm always connects to the primary, so values of `target_session_attrs` that allow the primary need no warning.
+    else if (name === "channel_binding") needsKnownServer = /^require$/i.test(value)
+    else if (PROTECTION.test(name) && !HARMLESS_TLS_PARAMETER.test(`${name}=${value}`)) {
+      throw new UnreadableAddress(
+        `Sworm can't enforce ${
+          mayBeSecret ? "a parameter that follows the password" : `the parameter ${name}`
+        }, so the ` +
+          "connection would be less secure than it asks for. Correct or remove it, and use sslmode=verify-full"
+      )
+    } // Sworm always connects to the primary, so values of `target_session_attrs` that allow the primary need no warning.
     else if (name !== "target_session_attrs" || !["any", "read-write", "primary"].includes(value)) {
       ignored.push(mayBeSecret ? "one that follows the password" : name)
     }
@@ -108,7 +122,9 @@ const parseOrThrow = (text: string): PgAddress => {
     throw new UnreadableAddress("connect_timeout must be whole seconds")
   }
   const parameters = Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== ""))
-  return { hosts: parseHosts(host, port), sslmode, parameters, ignored }
+  // The driver has no channel binding, so the server's certificate must prove its identity instead.
+  const isTooWeak = needsKnownServer && !sslmode.startsWith("verify")
+  return { hosts: parseHosts(host, port), sslmode: isTooWeak ? "verify-ca" : sslmode, parameters, ignored }
 }
 
 /** Normalizes an `sslmode`. `no-verify` is node-postgres's name for `require`. */

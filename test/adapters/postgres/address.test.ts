@@ -29,9 +29,12 @@ const readable: ReadonlyArray<readonly [address: string, hosts: string, rest?: R
   ["postgres://h?sslrootcert=system", "h:5432", { sslmode: "verify-full", sslrootcert: "system" }],
   ["postgres://h?ssl=true", "h:5432", { sslmode: "require" }],
   ["postgres://h?sslmode=verify-full&ssl=true", "h:5432", { sslmode: "verify-full" }],
-  ["postgres://h?sslmod=require&target_session_attrs=standby", "h:5432", {
-    ignored: ["sslmod", "target_session_attrs"]
+  ["postgres://h?sslnegotiation=direct&target_session_attrs=standby", "h:5432", {
+    ignored: ["sslnegotiation", "target_session_attrs"]
   }],
+  ["postgres://h?sslmode=require&channel_binding=require", "h:5432", { sslmode: "verify-ca" }],
+  ["postgres://h?sslmode=verify-full&channel_binding=require", "h:5432", { sslmode: "verify-full" }],
+  ["postgres://h?channel_binding=prefer", "h:5432"],
   ["postgres://h?password=a&b", "h:5432", { password: "a", ignored: ["one that follows the password"] }]
 ]
 
@@ -52,6 +55,10 @@ const unreadable: ReadonlyArray<readonly [address: string, problem: string]> = [
   ["postgres://u:s3cret@::1", "a host is neither"],
   ["postgres://u:s3cret@a,b,c?port=1,2", "2 ports for 3 hosts"],
   ["postgres://h?sslmode=s3cret", "sslmode must be one of"],
+  ["postgres://h?sslmod=require", "can't enforce the parameter sslmod"],
+  ["postgres://h?sslcrl=revoked.pem", "can't enforce the parameter sslcrl"],
+  ["postgres://h?require_auth=scram-sha-256", "can't enforce the parameter require_auth"],
+  ["postgres://h?password=a&ssls3cret", "a parameter that follows the password"],
   ["postgres://h?connect_timeout=s3cret", "connect_timeout"]
 ]
 

@@ -141,8 +141,8 @@ needing(withPostgres, withOpenssl).describe("TLS to PostgreSQL", () => {
         assert.match(yield* failureOf("sslmode=require&sslrootcert={missing.pem}"), /missing.pem\) can't be read/)
         assert.include(yield* failureOf("sslmode=verify-ca&sslrootcert={ext}"), "must be in the PEM format")
         assert.include(yield* failureOf("sslcert={client.pem}&sslkey={missing.key}"), "missing.key) can't be read")
-        yield* open("sslmode=require&sslcert={client.pem}&channel_binding=require")
-        assert.match(logged.join(), /no effect: channel_binding.*no client certificate/)
+        yield* open("sslmode=require&sslcert={client.pem}&keepalives=1")
+        assert.match(logged.join(), /no effect: keepalives.*no client certificate/)
       })
   )
 
