@@ -48,7 +48,7 @@ const summaryOf = (
       "durable sworms survive kills and restarts, but not the loss of this disk"
   }
   const remoteAdvice = listen === undefined || isOnThisMachine(listen)
-    ? ". Nodes on other machines need the options listen and secret"
+    ? ". Nodes on other machines need the options listen, secret and tls"
     : ""
   if (database._tag === "None") {
     return `Sworm runs ${BACKEND_PHRASES[backend]} without a database: states move when a node leaves, ` +

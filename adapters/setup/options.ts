@@ -48,9 +48,15 @@ export interface SetupOptions extends
   readonly listen?: string | undefined
   /** The address at which other nodes reach this one. Default: `listen`, or the host's name. */
   readonly advertise?: string | undefined
-  /** The secret of the cluster, the same on all nodes. Required unless the node listens on loopback. */
+  /**
+   * The secret of the cluster, of at least 16 characters and the same on all nodes. Required unless the node listens on
+   * loopback.
+   */
   readonly secret?: WebSocketOptions["secret"]
-  /** Encrypts the connections between nodes, as for `WebSocketTransport.layer`. */
+  /**
+   * Encrypts the connections between nodes, as for `WebSocketTransport.layer`. A node that listens beyond loopback needs
+   * either TLS or `false`.
+   */
   readonly tls?: WebSocketOptions["tls"]
   /**
    * Serves the dashboard, metrics and health checks. Pass `true`, an address, or the options of `Observe.layer`.

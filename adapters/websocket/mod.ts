@@ -9,9 +9,9 @@ import { hostname } from "node:os"
 import * as Discovery from "../../src/Discovery.ts"
 import * as Relaying from "../../src/messaging/transport/relaying.ts"
 import * as Node from "../../src/Node.ts"
-import { type InvalidInput, TransportError } from "../../src/SwormError.ts"
+import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { Transport } from "../../src/Transport.ts"
-import { peersOfEnvironment, variable } from "../../src/util/environment.ts"
+import { flagOf, peersOfEnvironment, variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { validOptions } from "../../src/util/options/checks.ts"
@@ -22,7 +22,7 @@ import { listenToCommand } from "../internal/run/ipcChannel.ts"
 import { type Address, advertised, DEFAULT_PORT, formatAddress, isLoopback, parseAddress } from "./address.ts"
 import { makeDeathProofs } from "./deathProofs.ts"
 import { makeReadMemory } from "./memoryUsage.ts"
-import { isBlank, type Secret, secretsOf } from "./secrets.ts"
+import { type Secret, secretsOf } from "./secrets.ts"
 import { listen } from "./server.ts"
 import { signing } from "./signing.ts"
 import { type Tls, watchTls } from "./tls.ts"
@@ -46,7 +46,8 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
    */
   readonly advertise?: string | undefined
   /**
-   * The cluster's secret, which must be the same on all nodes. Required unless the node listens on loopback.
+   * The cluster's secret, which needs at least 16 characters and must be the same on all nodes. Required unless the
+   * node listens on loopback.
    *
    * To rotate the secret without downtime, pass `[new, old]`.
    *
@@ -66,13 +67,15 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
    */
   readonly visitor?: boolean | undefined
   /**
-   * Encrypts connections between nodes, and admits only nodes with one of the cluster's certificates.
+   * Encrypts connections between nodes, and admits only nodes with one of the cluster's certificates. A node that
+   * listens beyond loopback needs either TLS or `false`, with which anybody who controls the network can read and change
+   * all traffic.
    *
    * Set it on all nodes or on none. Use `tlsFiles` to read the settings from files. If you pass an effect, it runs
-   * every 5 seconds, so a renewed certificate takes effect without a restart. Default: no TLS, so anybody who controls
-   * the network can read and change all traffic.
+   * every 5 seconds, so a renewed certificate takes effect without a restart. Default: none, or `false` if the variable
+   * `SWORM_TLS` is `false`.
    */
-  readonly tls?: Tls | Effect.Effect<Tls, unknown> | undefined
+  readonly tls?: Tls | Effect.Effect<Tls, unknown> | false | undefined
   /**
    * Where to find the first peers: a list (`Discovery.seeds`), or a source from `@sworm/sworm/discovery`. Default: the
    * nodes that `sworm run` has started; otherwise none, and others must find this node.
@@ -115,7 +118,8 @@ export type Services = Node.Node | Transport | Discovery.Discovery
 
 /**
  * Provides a node that listens on a WebSocket port. The layer fails with `TransportError` if the port is taken, if an
- * address is invalid, or if the node would listen beyond loopback without a secret.
+ * address is invalid, or if the node would listen beyond loopback without a secret. It fails with `InvalidInput` if an
+ * option is invalid, or if such a node has no option `tls`.
  *
  * @example
  * ```ts fragment no-run layers
@@ -133,21 +137,18 @@ const make = Effect.fnUntraced(function* (
   const options = yield* validOptions("WebSocketTransport.layer", Known.webSockets, userOptions, rules)
   const node = yield* Node.make({ ...options, host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node" })
   const secrets = secretsOf(options.secret)
-  if (secrets instanceof TransportError) return yield* secrets
-  if (secrets.some(isBlank)) {
-    yield* warn(
-      "The secret of this node is blank, which anybody can guess: check the file or variable that it comes from"
-    )
-  }
+  if (secrets instanceof InvalidInput) return yield* secrets
   const visitorKinds = resolveVisitorKinds(options.visitors ?? {}, secrets)
-  if (visitorKinds instanceof TransportError) return yield* visitorKinds
+  if (visitorKinds instanceof InvalidInput) return yield* visitorKinds
   const isVisitor = options.visitor === true
   if (isVisitor && typeof options.listen === "string") return yield* visitorListenError(options.listen)
-  const listenAddress = isVisitor || options.listen === false
-    ? undefined
-    : yield* checkListenAddress(options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`, secrets)
+  const listenAddress = isVisitor || options.listen === false ? undefined : yield* checkListenAddress(
+    options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`,
+    secrets,
+    options.tls
+  )
   const limits = {
-    getTls: options.tls === undefined ? undefined : yield* watchTls(options.tls),
+    getTls: options.tls ? yield* watchTls(options.tls) : undefined,
     maxFrameBytes: options.maxFrameBytes ?? 1024 * 1024,
     maxBufferedBytes: options.maxBufferedBytes ?? 64 * 1024 * 1024,
     maxConnections: options.maxConnections ?? 1024,
@@ -202,16 +203,27 @@ const visitorListenError = (address: string): TransportError =>
     detail: "a visitor doesn't listen, since no member dials it: leave listen out"
   })
 
-const checkListenAddress = (text: string, secrets: ReadonlyArray<string>): Effect.Effect<Address, TransportError> =>
-  Effect.suspend(() => {
-    const address = parseAddress(text)
-    if (address instanceof TransportError) return Effect.fail(address)
-    if (!secrets.includes("") || isLoopback(address.host)) return Effect.succeed(address)
-    const detail = secrets.length > 1
-      ? "one of the secrets is empty, so anybody could join: remove it"
-      : "a node that other machines can reach needs a secret, the same on all nodes: set the option secret"
-    return Effect.fail(new TransportError({ reason: "Configuration", address: text, detail }))
+/** Parses the address to listen on. If other machines can reach it, the node needs a secret and a decision about TLS. */
+const checkListenAddress = Effect.fnUntraced(function* (
+  text: string,
+  secrets: ReadonlyArray<string>,
+  tls: WebSocketOptions["tls"]
+): Effect.fn.Return<Address, TransportError | InvalidInput> {
+  const address = parseAddress(text)
+  if (address instanceof TransportError) return yield* address
+  if (isLoopback(address.host)) return address
+  if (secrets.includes("")) {
+    const detail = "a node that other machines can reach needs a secret, the same on all nodes: set the option secret"
+    return yield* new TransportError({ reason: "Configuration", address: text, detail })
+  }
+  if (tls || (tls ?? flagOf(variable("SWORM_TLS")?.trim() ?? "")) === false) return address
+  return yield* new InvalidInput({
+    what: "option tls",
+    detail: `other machines can reach this node at ${text}, and without TLS they could read and change its traffic. ` +
+      "Set the option tls, or with Setup.config the variables SWORM_TLS_CERT, SWORM_TLS_KEY, SWORM_TLS_CA and " +
+      "SWORM_TLS_NAME. If you trust the network, set tls: false or SWORM_TLS=false"
   })
+})
 
 /**
  * Returns the address at which other nodes reach this node, which is `advertise` if given, and otherwise the listening

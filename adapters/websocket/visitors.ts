@@ -1,7 +1,8 @@
 /** Admits visitors, which are nodes that have their own secrets and permissions and are not members of the cluster. */
 import type { Right, Visitor } from "../../src/protocol/rules/visitors.ts"
-import { TransportError } from "../../src/SwormError.ts"
+import { InvalidInput } from "../../src/SwormError.ts"
 import type { Peer } from "../../src/Transport.ts"
+import { optionsError } from "../../src/util/options/checks.ts"
 import { type Hello, isProof } from "./handshake.ts"
 import { type Secret, secretsOf } from "./secrets.ts"
 
@@ -9,15 +10,15 @@ export type { Right } from "../../src/protocol/rules/visitors.ts"
 
 /** The secret and permissions of one kind of visitor. */
 export interface VisitorOptions {
-  /** The secret that these visitors share with all members. To rotate it, pass `[new, old]`. */
+  /** The secret that these visitors share with all members, of at least 16 characters. To rotate it, pass `[new, old]`. */
   readonly secret: Secret | ReadonlyArray<Secret>
   /**
    * What these visitors can do: `"find"` allows lookups, and `"call"` also allows calls.
    *
    * Pass one permission for all sworms, or an object with one permission per sworm, which denies access to unlisted
-   * sworms. Default `"call"`.
+   * sworms.
    */
-  readonly may?: Right | Readonly<Record<string, Right>> | undefined
+  readonly may: Right | Readonly<Record<string, Right>>
 }
 
 /** The secrets of this node, and of the visitors that it admits. */
@@ -43,35 +44,54 @@ const MAX_SECRETS = 32
 /** A visitor that uses the cluster's own secret. */
 const trustedVisitor: Visitor = { name: "", may: "call" }
 
+const isRight = (value: unknown): value is Right => value === "find" || value === "call"
+
+/** Checks the options of one kind of visitor. */
+const visitorKindOf = (name: string, options: VisitorOptions | undefined): VisitorKind | InvalidInput => {
+  const what = `option visitors.${name}`
+  if (!/^[\w-]{1,32}$/.test(name)) {
+    return new InvalidInput({ what, detail: "that is not a valid name: use up to 32 letters, digits, _ and -" })
+  }
+  const unknownOptions = optionsError(`the visitors "${name}"`, { secret: {}, may: {} }, options)
+  if (unknownOptions !== undefined) return unknownOptions
+  const { may, secret } = options ?? {}
+  if (may === undefined || !(typeof may === "object" && may !== null ? Object.values(may) : [may]).every(isRight)) {
+    const detail = 'say what these visitors may do: "find" or "call" for all sworms, or one of them for each sworm, ' +
+      'as in { Carts: "call", Prices: "find" }'
+    return new InvalidInput({ what: `${what}.may`, detail })
+  }
+  const secrets = secretsOf(secret, `${what}.secret`)
+  if (secrets instanceof InvalidInput) return secrets
+  return secrets.includes("")
+    ? new InvalidInput({ what, detail: "these visitors have no secret, so anybody could connect: give them one" })
+    : { visitor: { name, may }, secrets }
+}
+
 /** Returns all kinds of visitors that this node admits, including visitors that use the members' secret. */
 export const resolveVisitorKinds = (
   optionsByName: Readonly<Record<string, VisitorOptions>>,
   memberSecrets: ReadonlyArray<string>
-): ReadonlyArray<VisitorKind> | TransportError => {
-  const visitorKinds: Array<VisitorKind> = [{ visitor: trustedVisitor, secrets: memberSecrets }]
+): ReadonlyArray<VisitorKind> | InvalidInput => {
+  const visitorKinds: Array<VisitorKind> = []
   const usedSecrets = new Set(memberSecrets)
-  let secretCount = 0
-  const configError = (name: string, detail: string): TransportError =>
-    new TransportError({ reason: "Configuration", address: "", detail: `visitors: "${name}" ${detail}` })
-  for (const [name, { may = "call", secret }] of Object.entries(optionsByName)) {
-    const secrets = secretsOf(secret)
-    if (secrets instanceof TransportError) return secrets
-    secretCount += Array.isArray(secret) ? secret.length : 1
-    if (!/^[\w-]{1,32}$/.test(name)) return configError(name, "is not a valid name: use letters, digits, _ and -")
-    for (const visitorSecret of secrets) {
-      if (visitorSecret === "") return configError(name, "have no secret, so anybody could connect: give them one")
-      if (usedSecrets.has(visitorSecret)) {
-        return configError(name, "share their secret with others: give them one of their own")
+  for (const [name, options] of Object.entries(optionsByName)) {
+    const kind = visitorKindOf(name, options)
+    if (kind instanceof InvalidInput) return kind
+    for (const secret of kind.secrets) {
+      if (usedSecrets.has(secret)) {
+        const detail = "these visitors share their secret with others: give them one of their own"
+        return new InvalidInput({ what: `option visitors.${name}`, detail })
       }
-      usedSecrets.add(visitorSecret)
+      usedSecrets.add(secret)
     }
-    visitorKinds.push({ visitor: { name, may }, secrets })
+    visitorKinds.push(kind)
   }
-  return secretCount <= MAX_SECRETS ? visitorKinds : new TransportError({
-    reason: "Configuration",
-    address: "",
-    detail: `visitors: they can have ${MAX_SECRETS} secrets in all, not ${secretCount}`
-  })
+  const secretCount = visitorKinds.flatMap(({ secrets }) => secrets).length
+  if (secretCount > MAX_SECRETS) {
+    const detail = `they can have ${MAX_SECRETS} secrets in all, not ${secretCount}`
+    return new InvalidInput({ what: "option visitors", detail })
+  }
+  return [{ visitor: trustedVisitor, secrets: memberSecrets }, ...visitorKinds]
 }
 
 /** Returns the kind of visitor whose secret has produced this HMAC proof in the handshake. */

@@ -108,6 +108,7 @@ export class Cluster {
       listen: `${host.address}:${port}`,
       advertise: cluster.proxiesPeers ? fromPeers.address : undefined,
       secret: "the secret of the incidents' benchmark",
+      tls: false,
       evictOnSuspicion: cluster.evictOnSuspicion
     }
     return { checkout, host, options, toDatabase, fromPeers }

@@ -144,7 +144,12 @@ describe("a node that doesn't belong to the cluster", () => {
         const host = yield* start(three[2], { id: "host" })
         const join = [host.address()]
         const [wrongSecret, wrongCluster] = yield* Effect.all([
-          start(three[0], { id: "wrong-secret", join, secret: "another secret", redialMs: REDIAL_MS }),
+          start(three[0], {
+            id: "wrong-secret",
+            join,
+            secret: "another secret than that of the cluster",
+            redialMs: REDIAL_MS
+          }),
           start(three[1], { id: "wrong-cluster", join, cluster: "another", redialMs: REDIAL_MS })
         ], { concurrency: "unbounded" })
         for (

@@ -25,8 +25,10 @@ const hosts = ["127.0.0.1", "localhost", "0.0.0.0", "[::]", ...hasIPv6 ? ["[::1]
 
 /** Options without TLS, and with it where certificates can be made. */
 const securities: Effect.Effect<ReadonlyArray<WebSocketTransport.WebSocketOptions>> = hasOpenssl
-  ? Effect.scoped(Effect.map(anAuthority, ({ ca, issue }) => [{}, { tls: { ca, name: "prod.sworm", ...issue() } }]))
-  : Effect.succeed([{}])
+  ? Effect.scoped(
+    Effect.map(anAuthority, ({ ca, issue }) => [{ tls: false }, { tls: { ca, name: "prod.sworm", ...issue() } }])
+  )
+  : Effect.succeed([{ tls: false }])
 
 /** Opens a transport, and returns the description of its port. */
 const open = (child: Child, options: WebSocketTransport.WebSocketOptions = {}) =>

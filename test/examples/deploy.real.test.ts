@@ -12,8 +12,10 @@ import { root } from "../../scripts/run.ts"
 import type { RuntimeName } from "../../scripts/runtimes.ts"
 import { startServer, withPostgres } from "../adapters/postgres/servers.ts"
 import { newFile } from "../adapters/setup/support.ts"
+import { makeAuthority } from "../support/authority.ts"
 import { needing, onLinux } from "../support/needs.ts"
-import { blocks, commands, container, deployment, gossipContainer } from "./manifests.ts"
+import { temporaryFiles } from "../support/temporaryFiles.ts"
+import { blocks, commands, container, deployment, gossipContainer, tlsFolder } from "./manifests.ts"
 import { Server } from "./server.ts"
 
 type Secrets = Readonly<Record<string, string>>
@@ -101,6 +103,12 @@ const killAndReplace = async (
 const podStarter = Effect.fnUntraced(function* (entry: string, variables: ReadonlyArray<IEnvVar>, secrets: Secrets) {
   const program = join(yield* newFile, "../main.mjs")
   bundle(entry, program)
+  // A temporary folder stands for the mounted Secret.
+  const { ca, issue } = makeAuthority("counters")
+  const { cert, key } = issue("prod.sworm")
+  const folder = temporaryFiles({ "ca.crt": ca, "node.crt": cert, "node.key": key })
+  const mount = (text: string): string => text.replace(tlsFolder, folder)
+  const mounted = variables.map((one) => one.value === undefined ? one : { ...one, value: mount(one.value) })
   const subnet = `127.${randomInt(1, 255)}.${randomInt(1, 255)}`
   const started: Array<Pod> = []
   yield* Effect.addFinalizer(() => Effect.promise(() => Promise.all(started.map((pod) => pod.stop("SIGKILL")))))
@@ -109,14 +117,14 @@ const podStarter = Effect.fnUntraced(function* (entry: string, variables: Readon
     const peers = started.flatMap((pod, at) => pod.hasEnded ? [] : [`${subnet}.${at + 1}:4100`])
     const ip = `${subnet}.${started.length + 1}`
     const list = { name: "SWORM_PEERS", value: [...peers, `${ip}:4100`].join() }
-    const env = [...variables.map((one) => one.name === "PEERS_DNS" ? list : one), {
+    const env = [...mounted.map((one) => one.name === "PEERS_DNS" ? list : one), {
       name: "DENO_DIR",
       value: join(program, "cache")
     }]
     const [runtime, ...flags] = commands[started.length % commands.length]!
     class PodOfImage extends Pod {
       static override readonly runtime = runtime as RuntimeName
-      static override readonly flags = flags
+      static override readonly flags = flags.map(mount)
     }
     const pod = new PodOfImage(program, env, ip, secrets)
     started.push(pod)

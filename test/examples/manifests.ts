@@ -39,6 +39,9 @@ export const deployment = deployments[0]!.spec!
 export const pod = deployment.template.spec!
 export const container = pod.containers[0]!
 
+/** The folder in which the container finds its certificates. */
+export const tlsFolder: string = container.volumeMounts![0]!.mountPath
+
 /** The container without a database, whose variables the page describes as a change to those of `container`. */
 export const gossipContainer: typeof container = {
   ...container,
@@ -46,5 +49,8 @@ export const gossipContainer: typeof container = {
 }
 
 /** The program's service in Docker Compose. */
-export const compose: { readonly environment: object; readonly stop_grace_period: string } =
-  parse(blocks("yaml").find(isCompose)!).services.counters
+export const compose: {
+  readonly environment: object
+  readonly volumes: ReadonlyArray<string>
+  readonly stop_grace_period: string
+} = parse(blocks("yaml").find(isCompose)!).services.counters

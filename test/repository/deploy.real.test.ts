@@ -3,6 +3,7 @@
 import { Deployment } from "kubernetes-models/apps/v1"
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1"
 import { Service } from "kubernetes-models/v1"
+import { basename, dirname } from "node:path"
 import { describe, expect, it } from "vitest"
 import { parse } from "yaml"
 import { textOf } from "../../scripts/manual.ts"
@@ -15,7 +16,8 @@ import {
   gossipContainer,
   manifests,
   page,
-  pod
+  pod,
+  tlsFolder
 } from "../examples/manifests.ts"
 import { freePort, Server, until } from "../examples/server.ts"
 
@@ -37,11 +39,12 @@ describe("docs/deploy.md", () => {
   })
 
   it("meets the Pod Security Standard `restricted`", () => {
-    // other fields, such as volumes and the host's namespaces, have rules of their own
+    // other fields, such as other kinds of volumes and the host's namespaces, have rules of their own
     expect(pod).toEqual({
       terminationGracePeriodSeconds: expect.any(Number),
       securityContext: { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } },
-      containers: [container]
+      containers: [container],
+      volumes: [{ name: "tls", secret: { secretName: "counters-tls" } }]
     })
     expect(container.securityContext).toEqual({
       allowPrivilegeEscalation: false,
@@ -69,6 +72,15 @@ describe("docs/deploy.md", () => {
     expect(unit).toContain("Environment=SWORM_ID=%H")
     expect(compose.environment).toEqual(expected)
     expect(Object.fromEntries(ofSystemd)).toEqual(expected)
+  })
+
+  it("puts the certificates where the variables say, and where Deno may read them", () => {
+    const paths = ["CERT", "KEY", "CA"].map((part) => ofKubernetes[`SWORM_TLS_${part}`]!)
+    expect(paths.map((path) => dirname(path))).toEqual(paths.map(() => tlsFolder))
+    expect(page).toContain(paths.map((path) => `--from-file=${basename(path)}`).join(" "))
+    expect(compose.volumes).toEqual([`./tls:${tlsFolder}:ro`])
+    expect(commands[0]).toContain(`--allow-read=${tlsFolder}`)
+    expect(textOf("security")).toContain(`subjectAltName=DNS:${ofKubernetes["SWORM_TLS_NAME"]}'`)
   })
 
   it("has variables for gossip that match the number of pods, and name the headless service", () => {

@@ -1,14 +1,9 @@
 /** Prepares access tokens for HTTP headers. Tokens are often read from files, which end with a line break. */
 import { Redacted } from "effect"
 
-/**
- * Trims a token for use in a header. A token that contains only white space stays unchanged, so that no request can
- * match it.
- */
-export const tokenOf = (token: string | Redacted.Redacted): string => {
-  const text = typeof token === "string" ? token : Redacted.value(token)
-  return text.trim() || text
-}
+/** Trims a token for use in a header. */
+export const tokenOf = (token: string | Redacted.Redacted): string =>
+  (typeof token === "string" ? token : Redacted.value(token)).trim()
 
 /** Whether a token is valid in a header: one line of single-byte characters. */
 export const isValidInHeader = (token: string): boolean =>

@@ -4,6 +4,7 @@ import { Effect, Layer, Redacted } from "effect"
 import { Discovery } from "@sworm/sworm"
 import * as Discover from "@sworm/sworm/discovery"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
+import { secretNamed } from "../../support/secrets.ts"
 
 const selfOf = (options: WebSocketTransport.WebSocketOptions) =>
   Effect.gen(function* () {
@@ -32,9 +33,9 @@ describe("a discovery source that uses `Discovery.Self`", () => {
   it.effect("can sign data for nodes with the same secret", () =>
     Effect.gen(function* () {
       const [a, b, stranger, none] = yield* Effect.all([
-        selfOf({ secret: "one" }),
-        selfOf({ secret: Redacted.make("one") }),
-        selfOf({ secret: "two" }),
+        selfOf({ secret: secretNamed("one") }),
+        selfOf({ secret: Redacted.make(secretNamed("one")) }),
+        selfOf({ secret: secretNamed("two") }),
         selfOf({})
       ])
       const signature = a.sign(bytes)
@@ -51,8 +52,11 @@ describe("a discovery source that uses `Discovery.Self`", () => {
 
   it.effect("has its signature accepted by all nodes that share a secret", () =>
     Effect.gen(function* () {
-      const selves = yield* Effect.forEach([["old"], ["new", "old"], ["new"]], (secret) => selfOf({ secret }))
-      const hears = selves.map((hearer) => selves.map((self) => hearer.isSigned(bytes, self.sign(bytes))))
+      const selves = yield* Effect.forEach([["old"], ["new", "old"], ["new"]], (names) =>
+        selfOf({ secret: names.map(secretNamed) }))
+      const hears = selves.map((hearer) =>
+        selves.map((self) => hearer.isSigned(bytes, self.sign(bytes)))
+      )
       expect(hears).toEqual([[true, true, false], [true, true, true], [false, true, true]])
     }))
 })

@@ -8,6 +8,7 @@ import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import { newFile } from "../setup/support.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { planServers, startAll, withEtcd } from "./servers.ts"
 import { LEASE_MS, namesOf, Note, TabsCluster } from "./tabs.ts"
 
@@ -37,7 +38,7 @@ needing(withEtcd).describe("the cluster recovers", () => {
       const { endpoints, servers } = yield* planServers(3)
       yield* Effect.andThen(startAll(servers), addHistory(endpoints))
       const cluster = new TabsCluster({ etcd: endpoints })
-      const observe = { listen: yield* freeAddress, token: "t" }
+      const observe = { listen: yield* freeAddress, token: TOKEN }
       const [a, b] = [yield* cluster.start("a", { observe }), yield* cluster.start("b")]
       assert.deepStrictEqual(yield* a.callAll("Add", names), all(1))
       assert.strictEqual(yield* a.tabs.ensure(Note, "note", {}).Add(), 1)

@@ -36,8 +36,8 @@ it("a failed request is described by its innermost cause", () => {
 })
 
 describe("a token", () => {
-  it("is trimmed, unless it would become empty", () => {
-    assert.deepStrictEqual([" a\n", Redacted.make("b\r\n"), "\n"].map(tokenOf), ["a", "b", "\n"])
+  it("is trimmed", () => {
+    assert.deepStrictEqual([" a\n", Redacted.make("b\r\n"), "\n"].map(tokenOf), ["a", "b", ""])
   })
 
   it("is valid in a header only if it is one trimmed line of single-byte characters", () => {

@@ -6,14 +6,15 @@ import { Process, Sworm } from "@sworm/sworm"
 import type { Finding } from "../../../adapters/observe/doctor.ts"
 import { freeAddress } from "../../cluster/proxy.ts"
 import { waitUntil } from "../../cluster/wait.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { sworm } from "./inProcessCommand.ts"
 import { Counter, start } from "./support.ts"
 
 describe("the sworm command", () => {
   it.live("shows a cluster, and changes it", () =>
     Effect.gen(function* () {
-      const a = yield* start({ id: "a", token: "t" })
-      const b = yield* start({ id: "b", token: "t", join: [a.nodeAddress] })
+      const a = yield* start({ id: "a", token: TOKEN })
+      const b = yield* start({ id: "b", token: TOKEN, join: [a.nodeAddress] })
       const run = (...args: ReadonlyArray<string>) => sworm(a.address, args)
       const odd = "\u001b[2Jodd"
       for (const name of ["device-1", "device-2", odd]) yield* a.counters.register(name, Counter, {})
@@ -88,10 +89,10 @@ describe("the sworm command", () => {
         return { Clock, Clocks, layer }
       }
       const [earlier, later] = [programWith("Ring"), programWith("Chime" as never)]
-      const a = yield* start({ id: "a", token: "t" })
-      yield* start({ id: "b", token: "t", join: [a.nodeAddress], also: later.layer })
+      const a = yield* start({ id: "a", token: TOKEN })
+      yield* start({ id: "b", token: TOKEN, join: [a.nodeAddress], also: later.layer })
       const setTimer = Effect.gen(function* () {
-        const { services } = yield* start({ id: "c", token: "t", join: [a.nodeAddress], also: earlier.layer })
+        const { services } = yield* start({ id: "c", token: TOKEN, join: [a.nodeAddress], also: earlier.layer })
         const clocks = Context.get(services as Context.Context<InstanceType<typeof earlier.Clocks>>, earlier.Clocks)
         for (let n = 0;; n++) {
           if ((yield* clocks.register(`clock-${n}`, earlier.Clock, {})).node === "c") return `clock-${n}`
@@ -110,7 +111,7 @@ describe("the sworm command", () => {
 
   it.live("follows events", () =>
     Effect.gen(function* () {
-      const node = yield* start({ token: "t" })
+      const node = yield* start({ token: TOKEN })
       const registering = Effect.gen(function* () {
         for (let i = 0;; i++) yield* Effect.delay(node.counters.register(`new-${i}`, Counter, {}), 10)
       })
@@ -128,7 +129,7 @@ describe("the sworm command", () => {
     "shows each error's reason, with different exit codes for a refusal, wrong usage and an unreachable node",
     () =>
       Effect.gen(function* () {
-        const node = yield* start({ token: "another" })
+        const node = yield* start({ token: `another-${TOKEN}` })
         const cases: ReadonlyArray<readonly [string, ReadonlyArray<string>, number, RegExp]> = [
           [yield* freeAddress, ["members"], 3, /Nobody answers at http:\/\/127\.0\.0\.1:\d+.*--url/],
           [node.address, ["members"], 1, /show the token.*SWORM_TOKEN/],

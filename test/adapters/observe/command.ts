@@ -5,6 +5,7 @@ import { join } from "node:path"
 import process from "node:process"
 import { root } from "../../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../../scripts/runtimes.ts"
+import { TOKEN } from "../../support/secrets.ts"
 
 export interface Ran {
   readonly code: number | null
@@ -23,7 +24,7 @@ export const sworm = (
 ): Effect.Effect<Ran> =>
   Effect.callback<Ran>((resume) => {
     const child = spawn(runtime.command, runtime.argsFor(join(root, "adapters/cli/main.ts"), args), {
-      env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: "t", NO_COLOR: "1", ...env }
+      env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: TOKEN, NO_COLOR: "1", ...env }
     })
     let [out, err] = ["", ""]
     child.stdout.on("data", (data) => {
@@ -40,7 +41,7 @@ export const piped = (address: string, args: ReadonlyArray<string>, redirect: st
   Effect.callback<{ readonly out: string; readonly err: string }>((resume) => {
     const command = [runtime.command, ...runtime.argsFor(join(root, "adapters/cli/main.ts"), args)]
     const child = spawn("sh", ["-c", `{ "$@"; echo "exit $?" >&2; } ${redirect}`, "sh", ...command], {
-      env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: "t", NO_COLOR: "1" },
+      env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: TOKEN, NO_COLOR: "1" },
       detached: true
     })
     let [out, err] = ["", ""]

@@ -4,6 +4,7 @@ import { type Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { MAX_DEPTH } from "../../../adapters/observe/depthLimit.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { start } from "./support.ts"
 
 interface Chain {
@@ -28,11 +29,11 @@ const chainOf = (levels: number, text: string): string =>
 it.live("a payload and a state may be nested up to the limit", () =>
   Effect.gen(function* () {
     const also = Layer.provide(Keepers.layer, KeeperLayer)
-    const { ask, read, services } = yield* start({ also, storesStates: true, states: true, token: "t" })
+    const { ask, read, services } = yield* start({ also, storesStates: true, states: true, token: TOKEN })
     const keepers = yield* Effect.provideContext(Keepers, services as unknown as Context.Context<Keepers>)
     yield* keepers.register("one", Keeper, {})
     const post = Effect.fnUntraced(function* (path: string, fields: string) {
-      const headers = { authorization: "Bearer t", "content-type": "application/json" }
+      const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" }
       const response = yield* ask(path, { method: "POST", headers, body: `{"sworm":"Keepers","name":"one",${fields}}` })
       return `${response.status} ${yield* Effect.promise(() => response.text())}`
     })

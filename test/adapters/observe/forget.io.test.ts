@@ -3,13 +3,14 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { timeout_ms } from "../../cluster/wait.ts"
 import { until } from "../workflow/support.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { sworm } from "./inProcessCommand.ts"
 import { start } from "./support.ts"
 
 it.live("an operator can evict a member only if it is gone", () =>
   Effect.gen(function* () {
-    const { act, address, nodeAddress } = yield* start({ token: "t" })
-    const forget = (node: string) => act("/forget", { node }, { authorization: "Bearer t" })
+    const { act, address, nodeAddress } = yield* start({ token: TOKEN })
+    const forget = (node: string) => act("/forget", { node }, { authorization: `Bearer ${TOKEN}` })
     assert.include((yield* forget("b"))[1], "no such member")
     yield* Effect.scoped(Effect.andThen(
       start({ id: "b", join: [nodeAddress] }),

@@ -3,6 +3,7 @@ import { Deferred, Effect } from "effect"
 import process from "node:process"
 import { vi } from "vitest"
 import { main } from "../../../adapters/cli/mod.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import type { Ran } from "./command.ts"
 
 /**
@@ -25,6 +26,6 @@ export const captured = (command: Effect.Effect<number>, until?: RegExp): Effect
     return { code: yield* Effect.raceFirst(command, Deferred.await(matched)), ...output }
   }))
 
-/** Runs a subcommand against the node at `address`, with the token "t". */
+/** Runs a subcommand against the node at `address`, with `TOKEN`. */
 export const sworm = (address: string, args: ReadonlyArray<string>, until?: RegExp): Effect.Effect<Ran> =>
-  captured(main([...args, "--url", `http://${address}`, "--token", "t"]), until)
+  captured(main([...args, "--url", `http://${address}`, "--token", TOKEN]), until)

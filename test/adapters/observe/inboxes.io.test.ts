@@ -9,6 +9,7 @@ import { json } from "node:stream/consumers"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Inbox from "@sworm/sworm/inbox"
 import { timeout_ms, waitUntil } from "../../cluster/wait.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { sworm } from "./inProcessCommand.ts"
 import { start } from "./support.ts"
 
@@ -31,9 +32,9 @@ it.live("an operator lists, retries and discards dead letters, and sees no paylo
       }
     })
     const also = Layer.merge(CardInbox.layer, Layer.provide(Cards.layer, cards))
-    const { act, address, ask, read, services } = yield* start({ also, storesStates: true, states: true, token: "t" })
+    const { act, address, ask, read, services } = yield* start({ also, storesStates: true, states: true, token: TOKEN })
     const command = (line: string) => sworm(address, line.split(" "))
-    const headers = { authorization: "Bearer t" }
+    const headers = { authorization: `Bearer ${TOKEN}` }
     for (const [name, id] of [["ada", "1"], ["ada", "2"], ["bo", "1"]] as const) {
       yield* CardInbox.send(name, "Pay", { pin: PIN }, { id, start: {} }).pipe(
         Effect.provide(CardInbox.layerClient),

@@ -13,6 +13,7 @@ import { allowAll, makeChat } from "../room/chat.ts"
 import { Browser, type Page, withChromium } from "../../support/browser.ts"
 import { same, start as startProgram } from "../../cluster/harness.ts"
 import { needing } from "../../support/needs.ts"
+import { SECRET, TOKEN } from "../../support/secrets.ts"
 import { type MadeUp, serveMadeUp } from "./madeUp.ts"
 import { Counter, start } from "./support.ts"
 
@@ -185,7 +186,7 @@ needing(withChromium).describe("the dashboard of a node", () => {
 
   it.live("shows that a node was killed, and what to do", () =>
     Effect.gen(function* () {
-      const secret = "of both"
+      const secret = SECRET
       const a = yield* start({ id: "a", secret })
       const other = yield* startProgram(same, { id: "other", secret, join: [a.nodeAddress] })
       const browser = yield* aBrowser
@@ -201,14 +202,14 @@ needing(withChromium).describe("the dashboard of a node", () => {
 
   it.live("requires the token, and shows nothing without it", () =>
     Effect.gen(function* () {
-      const a = yield* start({ id: "a", token: "let me see" })
+      const a = yield* start({ id: "a", token: TOKEN })
       yield* a.counters.register("hidden", Counter, {})
       const browser = yield* aBrowser
       const page = yield* Effect.promise(() => browser.open(`http://${a.address}/#/processes`))
       yield* until(page, `document.getElementById("token")`)
       assert.notInclude(yield* evaluate(page, "document.body.innerText"), "hidden")
       yield* evaluate(page, `document.getElementById("token").focus()`)
-      yield* type(page, "let me see")
+      yield* type(page, TOKEN)
       yield* click(page, "Continue")
       yield* shows(page, "#results", "hidden")
     }), 120_000)

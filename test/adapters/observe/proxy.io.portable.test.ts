@@ -5,6 +5,7 @@ import { createServer } from "node:http"
 import { connect } from "node:net"
 import { CommandError, get, Target, urlOf } from "../../../adapters/cli/httpClient.ts"
 import { rejectionOf } from "../../../adapters/observe/server.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { start } from "./support.ts"
 
 /**
@@ -34,13 +35,13 @@ const throughNginx = (address: string, path: string, headers: Record<string, str
     }).on("close", end).on("error", end)
   })
 
-const authorization = "Bearer right"
+const authorization = `Bearer ${TOKEN}`
 const browser = { origin: "https://cluster.example", "sec-fetch-site": "same-origin" }
 
 describe("a node behind a reverse proxy", () => {
   it.live("handles the actions of its dashboard, and streams events immediately", () =>
     Effect.gen(function* () {
-      const { address } = yield* start({ token: "right" })
+      const { address } = yield* start({ token: TOKEN })
       const shown = { ...browser, authorization }
       assert.match(yield* throughNginx(address, "/cordon", shown, "{}"), /^HTTP\/1\.1 200 [^]*\{"done":true\}/)
       assert.match(yield* throughNginx(address, "/cordon", browser, "{}"), /^HTTP\/1\.1 401 /)
@@ -71,8 +72,8 @@ describe("a node behind a reverse proxy", () => {
     ) {
       assert.strictEqual(get({ [name]: "10.0.0.5" }), 403, name)
       assert.isUndefined(get({ [name]: "10.0.0.5" }, "/ready"), name)
-      assert.strictEqual(get({ [name]: "10.0.0.5" }, "/members", "1.1", "right"), 401, name)
-      assert.isUndefined(get({ [name]: "10.0.0.5", authorization }, "/members", "1.1", "right"), name)
+      assert.strictEqual(get({ [name]: "10.0.0.5" }, "/members", "1.1", TOKEN), 401, name)
+      assert.isUndefined(get({ [name]: "10.0.0.5", authorization }, "/members", "1.1", TOKEN), name)
     }
   })
 
@@ -90,7 +91,7 @@ describe("a node behind a reverse proxy", () => {
           origin: "https://evil.example"
         },
         socket: { remoteAddress: "127.0.0.1" }
-      }, "right")?.[0]
+      }, TOKEN)?.[0]
     assert.strictEqual(act("cross-site"), 403)
     assert.strictEqual(act("same-site"), 403)
     assert.isUndefined(act("same-origin"))

@@ -17,6 +17,7 @@ import { waitUntil } from "../../cluster/wait.ts"
 import { ONE, plainProgram, programOf, upTo } from "../../engine/storage/data/shelves.ts"
 import { loggingTo, newFile } from "../setup/support.ts"
 import { skippingPauses } from "../../support/skippedPauses.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { sworm } from "./inProcessCommand.ts"
 import { start } from "./support.ts"
 
@@ -41,7 +42,7 @@ const open = Effect.fnUntraced(
   ) {
     const logged: Array<string> = []
     const services = yield* layer.pipe(
-      Layer.provideMerge(Observe.layer({ listen: "127.0.0.1:0", token: "t", states: true })),
+      Layer.provideMerge(Observe.layer({ listen: "127.0.0.1:0", token: TOKEN, states: true })),
       Layer.provideMerge(Gossip.layer({ shutdownTimeout: "200 millis", formDelay: join.length === 0 ? 0 : undefined })),
       Layer.provideMerge(Sql.layerSqlite({ file })),
       Layer.provide(WebSocketTransport.layer({ id, listen: "127.0.0.1:0", discovery: Discovery.seeds(join) })),
@@ -70,8 +71,8 @@ describe("stored states", () => {
   it.live("are not exposed by default, and need the token", () =>
     Effect.gen(function* () {
       assert.match(String(yield* Effect.flip(start({ states: true }))), /give the option token/)
-      const [off, on] = [yield* start({ token: "t" }), yield* start({ token: "t", states: true })]
-      for (const [node, token, status] of [[off, "t", 403], [on, "wrong", 401], [on, undefined, 401]] as const) {
+      const [off, on] = [yield* start({ token: TOKEN }), yield* start({ token: TOKEN, states: true })]
+      for (const [node, token, status] of [[off, TOKEN, 403], [on, "wrong", 401], [on, undefined, 401]] as const) {
         const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
         for (const path of ["/state", "/export"]) {
           same((yield* node.ask(`${path}?sworm=Counters&name=x`, { headers })).status, status)

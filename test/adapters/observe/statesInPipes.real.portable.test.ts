@@ -8,10 +8,11 @@ import * as Observe from "@sworm/sworm/observe"
 import * as Setup from "@sworm/sworm/setup"
 import * as Workflows from "@sworm/sworm/workflow"
 import { ONE, programOf, upTo } from "../../engine/storage/data/shelves.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { piped, sworm } from "./command.ts"
 
 const Node = Layer.provideMerge(
-  Observe.layer({ listen: "127.0.0.1:0", token: "t", states: true }),
+  Observe.layer({ listen: "127.0.0.1:0", token: TOKEN, states: true }),
   Setup.layer({ database: ":memory:" })
 )
 const open = <A, E>(layer: Layer.Layer<A, E, Layer.Success<typeof Node>>) =>

@@ -11,6 +11,7 @@ import { programOf, upTo } from "../../engine/storage/data/shelves.ts"
 import { Browser, withChromium } from "../../support/browser.ts"
 import { needing } from "../../support/needs.ts"
 import { Notes, until } from "../workflow/support.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { start } from "./support.ts"
 
 const EVIL = `<img src=x onerror="document.title='broken'">`
@@ -30,7 +31,7 @@ const open = Effect.fnUntraced(function* (states: boolean) {
     yield* Effect.orDie(notes.step(EVIL, Effect.die(new TypeError(EVIL))))
   }))
   const also = Layer.merge(Layer.provideMerge(orders, Workflows.layer()), shelves.layer)
-  const node = yield* start({ also, storesStates: true, token: "t", states })
+  const node = yield* start({ also, storesStates: true, token: TOKEN, states })
   yield* Effect.provideContext(
     Effect.andThen(Order.execute(card, { discard: true }), shelves.fill(upTo(30, -2), card, "shelf")),
     node.services as unknown as Context.Context<Workflows.WorkflowServices | "Shelves">
@@ -50,7 +51,7 @@ it.live(
         assert.deepStrictEqual([text.includes("Lovelace"), text.includes("hunter2")], [true, false])
         assert.strictEqual((yield* on.ask(path)).status, 401)
       }
-      const headers = { authorization: "Bearer t" }
+      const headers = { authorization: `Bearer ${TOKEN}` }
       assert.strictEqual((yield* on.ask(`${CONTENTS}&after=x`, { headers })).status, 400)
       const { id: name } = yield* off.read(TIMELINE)
       const call = {
@@ -82,7 +83,9 @@ needing(withChromium).live(
       yield* Effect.promise(async () => {
         const page = await browser.open(`http://${address}/#/workflows`)
         await page.until(`document.querySelector("#token")`)
-        await page.evaluate(`Object.assign(document.querySelector("#token"), { value: "t" }).form.requestSubmit()`)
+        await page.evaluate(
+          `Object.assign(document.querySelector("#token"), { value: "${TOKEN}" }).form.requestSubmit()`
+        )
         const all = (selector: string): string => `[...document.querySelectorAll("main ${selector}")]`
         const has = (selector: string, text: string): string =>
           `${all(selector)}.find((one) => !one.disabled && one.textContent.includes(${JSON.stringify(text)}))`

@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { timeout_ms } from "../../cluster/wait.ts"
 import { until } from "../workflow/support.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { sworm } from "./inProcessCommand.ts"
 import { EVIL, PIN, withOrders } from "./orders.ts"
 
@@ -37,7 +38,7 @@ it.live(
 
 it.live("the command and the routes find executions by key, resume and interrupt them", () =>
   Effect.gen(function* () {
-    const { act, address, ids, notes, read } = yield* withOrders({ token: "t" })
+    const { act, address, ids, notes, read } = yield* withOrders({ token: TOKEN })
     const run = (line: string) => sworm(address, line.split(" "))
     const becomes = (key: string, wanted: string) =>
       until(Effect.map(read(`/execution?workflow=Order&id=${key}`), ({ status }) => status === wanted))
@@ -53,7 +54,10 @@ it.live("the command and the routes find executions by key, resume and interrupt
     for (const path of ["/resume", "/interrupt"]) {
       assert.strictEqual((yield* act(path, { workflow: "Order", id: "waiting" }))[0], 401)
       for (const [id, status] of [["done", 409], ["none", 404], [1, 400], ["waiting", 200]] as const) {
-        assert.strictEqual((yield* act(path, { workflow: "Order", id }, { authorization: "Bearer t" }))[0], status)
+        assert.strictEqual(
+          (yield* act(path, { workflow: "Order", id }, { authorization: `Bearer ${TOKEN}` }))[0],
+          status
+        )
       }
     }
     yield* becomes(ids.waiting, "Interrupted")

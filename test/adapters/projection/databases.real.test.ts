@@ -13,6 +13,7 @@ import { startServer, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "../setup/support.ts"
 import { layerSqliteClient } from "../sql/clients.ts"
 import { needing } from "../../support/needs.ts"
+import { TOKEN } from "../../support/secrets.ts"
 import { billing, MemoryTable, namesOf, plainProgram, storedTotals } from "./billing.ts"
 import type { Program } from "./cluster.ts"
 import { createTable, query, table, tableTotals } from "./report.ts"
@@ -97,7 +98,7 @@ it.live(
       const on = (program: Program) =>
         Effect.provide(
           Layer.provide(
-            Layer.merge(program, Observe.layer({ listen: "127.0.0.1:0", token: "t" })),
+            Layer.merge(program, Observe.layer({ listen: "127.0.0.1:0", token: TOKEN })),
             Setup.layer({ database })
           )
         )
@@ -121,8 +122,9 @@ it.live(
         waitUntil(
           "the metrics show the change",
           Effect.promise(async () => {
-            const text = await (await fetch(`http://${address}/metrics`, { headers: { authorization: "Bearer t" } }))
-              .text()
+            const text =
+              await (await fetch(`http://${address}/metrics`, { headers: { authorization: `Bearer ${TOKEN}` } }))
+                .text()
             return /^sworm_projection_backlog\{.*projection="report".*\} 1$/m.test(text) &&
               Number(/^sworm_projection_lag_seconds\{.*\} (.*)$/m.exec(text)![1]) > 0
           })

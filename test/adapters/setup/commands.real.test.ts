@@ -8,6 +8,7 @@ import { timeout_ms, waitUntil } from "../../cluster/harness.ts"
 import { sworm } from "../observe/command.ts"
 import { swormRun } from "../observe/running.ts"
 import { needing, onNode } from "../../support/needs.ts"
+import { SECRET } from "../../support/secrets.ts"
 import { newFile } from "./support.ts"
 
 const tests = needing(onNode)
@@ -62,7 +63,28 @@ tests.live("sworm run distinguishes its own SWORM_PEERS from an equal list of th
 for (const [SWORM_LISTEN, listen, peer] of [["::1", "[::1]", "[::1]"], [":4100", "0.0.0.0", "127.0.0.1"]] as const) {
   tests.live(`sworm run reads SWORM_LISTEN=${SWORM_LISTEN} as the transport does`, () =>
     Effect.gen(function* () {
-      const given = yield* givenBy({ DATABASE_URL: url, SWORM_SECRET: "s", SWORM_LISTEN })
+      const given = yield* givenBy({ DATABASE_URL: url, SWORM_SECRET: SECRET, SWORM_LISTEN })
       expect(given).toContain(`listen ${listen}:4300 peers ${peer}:4300 found ${peer}:4300 end`)
     }), timeout_ms)
+}
+
+const nodeProgram = `
+import { Layer } from "${import.meta.resolve("effect")}"
+import * as Setup from "${import.meta.resolve("@sworm/sworm/setup")}"
+Setup.runMain(Layer.launch(Setup.layerWithoutDatabase({ secret: process.env.SWORM_SECRET })))`
+
+for (const [SWORM_TLS, outcome] of [["", "Invalid option tls"], ["false", "has no such address"]] as const) {
+  tests.live(
+    `a node of sworm run beyond loopback with SWORM_TLS=${SWORM_TLS} says: ${outcome}`,
+    () =>
+      Effect.gen(function* () {
+        const cwd = dirname(yield* newFile)
+        writeFileSync(join(cwd, "main.mjs"), nodeProgram)
+        // No machine has this address (RFC 5737), so the node opens no port.
+        const env = { DATABASE_URL: url, SWORM_SECRET: SECRET, SWORM_LISTEN: "192.0.2.1", SWORM_TLS }
+        const { said } = yield* swormRun(["main.mjs", "--nodes", "1", "--port", "4300"], "node", { cwd, env })
+        yield* waitUntil(`it says: ${outcome}`, Effect.sync(() => said().includes(outcome)))
+      }),
+    timeout_ms
+  )
 }

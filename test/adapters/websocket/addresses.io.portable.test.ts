@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type ListenOptions, type Server } from 
 import { formatAddress, parseAddress } from "../../../adapters/websocket/address.ts"
 import { openPort } from "../../../adapters/websocket/openPort.ts"
 import { TransportError } from "../../../src/SwormError.ts"
+import { SECRET } from "../../support/secrets.ts"
 import { open } from "./support.ts"
 
 describe("an address", () => {
@@ -31,7 +32,7 @@ describe("a node's own address", () => {
   it.live("has the port on which it listens if `advertise` has no port", () =>
     Effect.gen(function* () {
       for (const [advertise, host] of [["127.0.0.1", "127.0.0.1"], ["::1", "[::1]"], ["a.example:0", "a.example"]]) {
-        const { address } = yield* open({ listen: "[::]:0", secret: "x", advertise })
+        const { address } = yield* open({ listen: "[::]:0", secret: SECRET, tls: false, advertise })
         assert.match(address, /:[1-9]\d*$/)
         assert.notMatch(address, /:4100$/)
         assert.strictEqual(address.replace(/:\d+$/, ""), host)
@@ -41,17 +42,17 @@ describe("a node's own address", () => {
   it.live("is never that of all interfaces, which would lead back to the caller", () =>
     Effect.gen(function* () {
       for (const advertise of [":4100", "0.0.0.0:4100", "::"]) {
-        const { address } = yield* open({ listen: "[::]:0", secret: "x", advertise })
+        const { address } = yield* open({ listen: "[::]:0", secret: SECRET, tls: false, advertise })
         assert.notMatch(address, /^(0\.0\.0\.0|\[::\])/)
       }
     }))
 
   it.live("on [::] can be reached by IPv4 and IPv6", () =>
     Effect.gen(function* () {
-      const node = yield* open({ id: "a", listen: "[::]:0", secret: "x", advertise: "127.0.0.1" })
+      const node = yield* open({ id: "a", listen: "[::]:0", secret: SECRET, tls: false, advertise: "127.0.0.1" })
       const port = node.address.replace(/.*:/, "")
       for (const host of ["127.0.0.1", "[::1]"]) {
-        const other = yield* open({ secret: "x" })
+        const other = yield* open({ secret: SECRET })
         assert.strictEqual((yield* other.transport.connect(`${host}:${port}`)).id, "a")
       }
     }))
@@ -72,7 +73,7 @@ describe("a node's own address", () => {
 
   it.live("with IPv6 is reported as a mistake if the node listens on IPv4 only", () =>
     Effect.gen(function* () {
-      const { log } = yield* open({ listen: "0.0.0.0:0", secret: "x", advertise: "fd00::3" })
+      const { log } = yield* open({ listen: "0.0.0.0:0", secret: SECRET, tls: false, advertise: "fd00::3" })
       assert.match(log.join(), /listens on IPv4 only.*advertises \[fd00::3\]:\d+: listen on \[::\]/)
     }))
 

@@ -4,6 +4,7 @@ import { Context, Effect, Layer, Stream } from "effect"
 import { Discovery, Membership, NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
+import { secretNamed } from "../../support/secrets.ts"
 import { waitUntil } from "./support.ts"
 import { counter, counting } from "../../support/counter.ts"
 
@@ -25,13 +26,18 @@ const run = <A>(app: Layer.Layer<A, never, Sworm.Backend>, options: WebSocketTra
 describe("a sleeping process", () => {
   it.live("is woken by the call of a client, and by that of a visitor", () =>
     Effect.gen(function* () {
-      const secret = "the members'"
-      const visitors = { shop: { secret: "the shop's", may: "call" } } as const
+      const secret = secretNamed("members")
+      const visitors = { shop: { secret: secretNamed("shop"), may: "call" } } as const
       const host = yield* run(Hosting, { id: "host", secret, visitors, listen: "127.0.0.1:0" })
       const { address } = yield* Context.get(host, Membership.Membership).self
       const discovery = Discovery.seeds([address])
       const client = yield* run(Counters.layerClient, { id: "client", secret, discovery })
-      const visitor = yield* run(Counters.layerClient, { id: "web", visitor: true, secret: "the shop's", discovery })
+      const visitor = yield* run(Counters.layerClient, {
+        id: "web",
+        visitor: true,
+        secret: secretNamed("shop"),
+        discovery
+      })
 
       const counters = Context.get(host, Counters)
       yield* counters.register("count", Counter, {})

@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { connect, type Socket } from "node:net"
 import { parseAddress } from "../../../adapters/websocket/address.ts"
+import { SECRET } from "../../support/secrets.ts"
 import { dialProven, dialRaw, greet, helloOf } from "./raw.ts"
 import { open, rejections, waitUntil } from "./support.ts"
 
@@ -34,8 +35,8 @@ describe("a port with many clients", () => {
 
   it.live("accepts a new node and keeps a connected one despite unfinished handshakes", () =>
     Effect.gen(function* () {
-      const node = yield* open({ id: "node", secret: "s", maxConnections: 50, handshakeTimeout: "30 seconds" })
-      const friend = yield* open({ id: "friend", secret: "s" })
+      const node = yield* open({ id: "node", secret: SECRET, maxConnections: 50, handshakeTimeout: "30 seconds" })
+      const friend = yield* open({ id: "friend", secret: SECRET })
       yield* friend.transport.connect(node.address)
       const strangers = yield* Effect.forEach(
         Array.from({ length: CROWD }, (_, i) => `stranger-${i}`),
@@ -46,7 +47,7 @@ describe("a port with many clients", () => {
         "most of them had to make room",
         () => strangers.filter(({ closed }) => closed !== undefined).length > CROWD / 2
       )
-      const late = yield* open({ id: "late", secret: "s" })
+      const late = yield* open({ id: "late", secret: SECRET })
       assert.strictEqual((yield* late.transport.connect(node.address)).id, "node")
       assert.deepStrictEqual(friend.reported.down, [])
     }))

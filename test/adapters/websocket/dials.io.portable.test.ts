@@ -1,10 +1,11 @@
 // Dials that are interrupted, or meet. No timeout decides these tests, so a busy machine only makes them slower.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
+import { SECRET } from "../../support/secrets.ts"
 import { serveTcp } from "./raw.ts"
 import { bytes, CHANNEL, open, waitUntil } from "./support.ts"
 
-const patient = { secret: "open sesame", handshakeTimeout: "1 hour" } as const
+const patient = { secret: SECRET, handshakeTimeout: "1 hour" } as const
 
 describe("dialling", () => {
   it.live("is cancelled immediately if it is interrupted", () =>

@@ -3,11 +3,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { randomBytes } from "node:crypto"
 import { isProof, prove } from "../../../adapters/websocket/handshake.ts"
+import { SECRET, secretNamed } from "../../support/secrets.ts"
 import { dialProven, dialRaw, dialTcp, frame, greet, helloOf, Opcode, proofOf, type RawPeer, serveRaw } from "./raw.ts"
 import { bytes, CHANNEL, type Listening, open, rejections, waitUntil } from "./support.ts"
 
 const REFUSED = 4001
-const secret = "open sesame"
+const secret = SECRET
 
 /**
  * Misbehaves on a new connection; checks that it is refused and counted, and that the node still accepts valid peers.
@@ -305,7 +306,7 @@ describe("the dial fails with the reason, and the acceptor logs it once, if", ()
   const cases = [
     ["the dialler has no secret", { secret }, {}, /same secret on both.*"dialler" has none/],
     ["the acceptor has no secret", {}, { secret }, /same secret on both.*"acceptor" has none/],
-    ["their secrets differ", { secret }, { secret: "other" }, /same secret on both.*different/],
+    ["their secrets differ", { secret }, { secret: secretNamed("other") }, /same secret on both.*different/],
     ["their clusters differ", { cluster: "one" }, { cluster: "other" }, /cluster/]
   ] as const
   for (const [what, here, there, why] of cases) {

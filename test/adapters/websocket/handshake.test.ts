@@ -1,9 +1,8 @@
 import { expect, it } from "@effect/vitest"
 import { isLoopback, parseAddress } from "../../../adapters/websocket/address.ts"
 import { type Hello, helloText, isProof, makeHello, prove, readHello } from "../../../adapters/websocket/handshake.ts"
-import { findSharedSecret, proofsForSecrets, secretsOf } from "../../../adapters/websocket/secrets.ts"
+import { findSharedSecret, proofsForSecrets } from "../../../adapters/websocket/secrets.ts"
 import { TransportError } from "../../../src/SwormError.ts"
-import { times } from "../../support/stubs.ts"
 
 const dialler = makeHello("cluster", { id: "a", boot: 1, address: "a:1" })
 const acceptor = makeHello("cluster", { id: "b", boot: 1, address: "b:1" })
@@ -38,16 +37,9 @@ it.each(["version", "newest", "cluster", "hash", "id", "boot", "address", "nonce
   }
 )
 
-it("A node may have eight secrets, and adds the forms without a line break only while those fit", () => {
-  const secretsFrom = (count: number) => secretsOf(times(count, (index) => `${index}\r\n`))
-  expect(secretsFrom(4)).toEqual(times(4, (index) => [`${index}`, `${index}\r\n`]).flat())
-  expect([5, 8].map((count) => (secretsFrom(count) as ReadonlyArray<string>).length)).toEqual([5, 8])
-  expect(secretsFrom(9)).toBeInstanceOf(TransportError)
-})
-
-it("An acceptor proves its oldest secret first, and a dialler prefers its own first secret", () => {
+it("An acceptor proves each of its secrets, and a dialler prefers its own first secret", () => {
   const proofs = proofsForSecrets(["new", "current", "old"], dialler, acceptor)
-  expect(isProof(proofs[0], "old", "acceptor", dialler, acceptor)).toBe(true)
+  expect(proofs).toHaveLength(3)
   expect(findSharedSecret(["newer", "current", "old"], proofs, dialler, acceptor)).toBe("current")
 })
 

@@ -2,9 +2,10 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { times } from "../../support/stubs.ts"
+import { SECRET } from "../../support/secrets.ts"
 import { bytes, CHANNEL, open, waitUntil } from "./support.ts"
 
-const patient = { secret: "open sesame", handshakeTimeout: "1 hour", silenceTimeout: "1 hour" } as const
+const patient = { secret: SECRET, handshakeTimeout: "1 hour", silenceTimeout: "1 hour" } as const
 
 it.live("4,096 frames wait for a dial and arrive in order, and further ones are not accepted", () =>
   Effect.gen(function* () {

@@ -1,9 +1,9 @@
 // Changing a cluster's secret node by node: nodes with a common secret connect, and none is refused meanwhile.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
+import { SECRET, secretNamed } from "../../support/secrets.ts"
 import { dialRaw, greet, helloOf, proofOf } from "./raw.ts"
-import { isProof } from "../../../adapters/websocket/handshake.ts"
-import { findSharedSecret, proofsForSecrets, secretsOf } from "../../../adapters/websocket/secrets.ts"
+import { findSharedSecret, proofsForSecrets } from "../../../adapters/websocket/secrets.ts"
 import { open } from "./support.ts"
 
 type Secrets = ReadonlyArray<string>
@@ -15,7 +15,6 @@ describe("two nodes", () => {
     [["old", "new"], ["new", "old"]],
     [["new"], ["new", "old"]],
     [["c", "b"], ["b", "a"]],
-    [["new", ""], [""]],
     [["from a file\n"], ["from a file"]],
     [["from a file\r\n"], ["new", "from a file\n"]]
   ]
@@ -23,8 +22,8 @@ describe("two nodes", () => {
     it.live(`with ${JSON.stringify(one)} and ${JSON.stringify(other)} connect, whoever dials`, () =>
       Effect.gen(function* () {
         for (const [here, there] of [[one, other], [other, one]] as const) {
-          const acceptor = yield* open({ id: "acceptor", secret: here })
-          const dialler = yield* open({ id: "dialler", secret: there.map((text) => Redacted.make(text)) })
+          const acceptor = yield* open({ id: "acceptor", secret: here.map(secretNamed) })
+          const dialler = yield* open({ id: "dialler", secret: there.map((text) => Redacted.make(secretNamed(text))) })
           assert.strictEqual((yield* dialler.transport.connect(acceptor.address)).id, "acceptor")
           assert.deepStrictEqual([...acceptor.log, ...dialler.log], [])
         }
@@ -33,8 +32,8 @@ describe("two nodes", () => {
 
   it.live("without a common secret reject each other", () =>
     Effect.gen(function* () {
-      const acceptor = yield* open({ id: "acceptor", secret: ["c", "d"] })
-      const dialler = yield* open({ id: "dialler", secret: ["a", "b"] })
+      const acceptor = yield* open({ id: "acceptor", secret: ["c", "d"].map(secretNamed) })
+      const dialler = yield* open({ id: "dialler", secret: ["a", "b"].map(secretNamed) })
       const error = yield* Effect.flip(dialler.transport.connect(acceptor.address))
       assert.match(error.detail, /same secret on both.*different/)
     }))
@@ -43,10 +42,10 @@ describe("two nodes", () => {
 describe("a node with several secrets", () => {
   it.live("accepts a proof with any of them, and no other", () =>
     Effect.gen(function* () {
-      const node = yield* open({ id: "node", secret: ["new", "old"] })
+      const node = yield* open({ id: "node", secret: ["new", "old"].map(secretNamed) })
       for (const [secret, isTaken] of [["new", true], ["old", true], ["older", false], ["", false]] as const) {
         const peer = yield* dialRaw(node.address)
-        peer.text(proofOf(yield* greet(peer, helloOf({ id: `with-${secret}` })), secret))
+        peer.text(proofOf(yield* greet(peer, helloOf({ id: `with-${secret}` })), secret && secretNamed(secret)))
         if (isTaken) assert.strictEqual(String(yield* peer.next("its last word")), "ready")
         else assert.match((yield* peer.ended).reason, /secret/)
       }
@@ -60,34 +59,32 @@ describe("a node with several secrets", () => {
     assert.strictEqual(chosen(["new", "old"], ["old"]), "old")
     assert.isUndefined(chosen(["new", "old"], ["older"]))
   })
+})
 
-  it("accepts a secret with and without its trailing line break, which the first releases kept", () => {
-    const [dialler, acceptor] = [helloOf({ id: "dialler" }), helloOf({ id: "acceptor" })]
-    const secrets = secretsOf(["new\n", "old\n"]) as Secrets
-    assert.deepStrictEqual(secrets, ["new", "new\n", "old", "old\n"])
-    // 0.1.0 reads the first proof alone, and has the secret that was there first
-    assert.isTrue(isProof(proofsForSecrets(secrets, dialler, acceptor)[0], "old\n", "acceptor", dialler, acceptor))
-    assert.strictEqual(
-      findSharedSecret(secrets, proofsForSecrets(["old\n"], dialler, acceptor), dialler, acceptor),
-      "old\n"
-    )
-    // a proof for each has to fit into a greeting, and a signature into a datagram
-    const many = Array.from({ length: 8 }, (_, at) => `${at}\n`)
-    assert.deepStrictEqual(secretsOf(many), many)
-    assert.deepStrictEqual(secretsOf("\n"), ["\n"])
-  })
+describe("a node", () => {
+  const start = (secret: unknown) => Effect.scoped(open({ secret: secret as Secrets }))
 
-  it.live("warns about a blank one", () =>
-    Effect.gen(function* () {
-      const { log } = yield* open({ secret: "\n" })
-      assert.match(log.join(), /secret of this node is blank/)
-    }))
+  it.live.each(
+    [
+      ["one letter", "x", /^Invalid option secret: it is so short.*at least 16 characters.*openssl rand/],
+      ["15 characters and a line break", `${"x".repeat(15)}\r\n`, /so short/],
+      ["15 characters, redacted", Redacted.make("x".repeat(15)), /so short/],
+      ["no character", "", /it is blank, so check the file or variable/],
+      ["only spaces", " ".repeat(32), /it is blank/],
+      ["a short entry", [SECRET, "xxx"], /^Invalid entry 2 of option secret: it is so short/],
+      ["an entry from an unset variable", [undefined, SECRET], /^Invalid entry 1 .*must be a string/],
+      ["nine entries", Array.from("123456789", secretNamed), /8 secrets.*remove/]
+    ] as const
+  )(
+    "doesn't start with a secret that has %s, even on loopback",
+    ([, secret, expected]) =>
+      Effect.map(Effect.flip(start(secret)), ({ _tag, message }) => {
+        assert.strictEqual(_tag, "InvalidInput")
+        assert.match(message, expected)
+        assert.notInclude(message, "xxx")
+      })
+  )
 
-  it.live("doesn't start on all interfaces if one is empty, or if there are too many", () =>
-    Effect.gen(function* () {
-      const start = (secret: Secrets) => Effect.flip(Effect.scoped(open({ listen: "0.0.0.0:0", secret })))
-      assert.match((yield* start(["new", ""])).message, /one of the secrets is empty.*remove it/)
-      assert.match((yield* start([])).message, /needs a secret/)
-      assert.match((yield* start(Array.from("123456789"))).message, /8 secrets.*remove/)
-    }))
+  it.live("starts with a secret of 16 characters, and with eight secrets", () =>
+    Effect.forEach(["x".repeat(16), Array.from("12345678", secretNamed)], start))
 })

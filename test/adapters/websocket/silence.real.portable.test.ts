@@ -5,6 +5,7 @@ import { connect, createServer } from "node:net"
 import type { AddressInfo } from "node:net"
 import { setTimeout } from "node:timers"
 import { freeAddress, makeNetwork, silentAddress } from "../../cluster/proxy.ts"
+import { secretNamed } from "../../support/secrets.ts"
 import { bytes, CHANNEL, type Listening, open, waitUntil } from "./support.ts"
 
 const silenceTimeout = "800 millis"
@@ -57,9 +58,9 @@ describe("a connection that becomes silent", () => {
 
   it.live("isn't closed because of a client that claims the peer's id with the wrong secret", () =>
     Effect.gen(function* () {
-      const a = yield* open({ id: "a", secret: "one", silenceTimeout })
-      const b = yield* open({ id: "b", secret: "one", silenceTimeout })
-      const stranger = yield* open({ id: "b", secret: "another", silenceTimeout })
+      const a = yield* open({ id: "a", secret: secretNamed("one"), silenceTimeout })
+      const b = yield* open({ id: "b", secret: secretNamed("one"), silenceTimeout })
+      const stranger = yield* open({ id: "b", secret: secretNamed("another"), silenceTimeout })
       yield* a.transport.connect(b.address)
       // some come when it has proven itself a moment ago, others when it has been at rest
       const dial = (_: unknown, index: number) =>

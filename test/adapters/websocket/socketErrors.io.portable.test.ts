@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { dialFailure, listenFailure } from "../../../adapters/websocket/socketErrors.ts"
+import { SECRET } from "../../support/secrets.ts"
 import { serveTcp } from "./raw.ts"
 import { open } from "./support.ts"
 
@@ -46,7 +47,7 @@ describe("a node that can't listen", () => {
   it.live("because the address is another machine's suggests `advertise`", () =>
     Effect.gen(function* () {
       // reserved for documentation (RFC 5737): no machine has it
-      const error = yield* Effect.flip(Effect.scoped(open({ listen: "192.0.2.1:0", secret: "x" })))
+      const error = yield* Effect.flip(Effect.scoped(open({ listen: "192.0.2.1:0", secret: SECRET, tls: false })))
       assert.match(error.message, /no such address.*advertise/)
     }))
 })

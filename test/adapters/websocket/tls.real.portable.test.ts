@@ -15,6 +15,7 @@ import { check, expiryWarning, watchTls } from "../../../adapters/websocket/tls.
 import { withOpenssl } from "../../support/certificates.ts"
 import { needing } from "../../support/needs.ts"
 import { temporaryFiles } from "../../support/temporaryFiles.ts"
+import { SECRET, secretNamed } from "../../support/secrets.ts"
 import { aDirectory, anAuthority, type Issued } from "./certificates.ts"
 import { dialTcp } from "./raw.ts"
 import { bytes, CHANNEL, type Listening, open, waitUntil } from "./support.ts"
@@ -63,8 +64,8 @@ needing(withOpenssl).describe("two nodes with TLS", () => {
   it.live("connect, whoever dials, and know each other by the cluster's name, not by an address", () =>
     Effect.gen(function* () {
       const { ca, issue } = yield* anAuthority
-      const one = yield* open({ id: "one", secret: "s", tls: { ca, name, ...issue() } })
-      const other = yield* open({ id: "other", secret: "s", tls: Effect.succeed({ ca, name, ...issue() }) })
+      const one = yield* open({ id: "one", secret: SECRET, tls: { ca, name, ...issue() } })
+      const other = yield* open({ id: "other", secret: SECRET, tls: Effect.succeed({ ca, name, ...issue() }) })
       yield* saysTo(one, other, "hello")
       yield* saysTo(other, one, "x".repeat(900_000))
       assert.deepStrictEqual([...one.log, ...other.log], [])
@@ -74,8 +75,8 @@ needing(withOpenssl).describe("two nodes with TLS", () => {
     Effect.gen(function* () {
       const { ca, issue } = yield* anAuthority
       const tls = { ca, name, ...issue() }
-      const acceptor = yield* open({ id: "acceptor", secret: "s", tls })
-      const dialler = yield* open({ id: "dialler", secret: "t", tls })
+      const acceptor = yield* open({ id: "acceptor", secret: SECRET, tls })
+      const dialler = yield* open({ id: "dialler", secret: secretNamed("t"), tls })
       assert.match((yield* Effect.flip(dialler.transport.connect(acceptor.address))).detail, /same secret/)
     }))
 })
@@ -84,8 +85,8 @@ needing(withOpenssl).describe("a ca file with the issuing authority only, as cer
   it.live("is sufficient, whoever dials", () =>
     Effect.gen(function* () {
       const { ca, issue } = (yield* anAuthority).below()
-      const one = yield* open({ id: "one", secret: "s", tls: { ca, name, ...issue() } })
-      const other = yield* open({ id: "other", secret: "s", tls: { ca, name, ...issue() } })
+      const one = yield* open({ id: "one", secret: SECRET, tls: { ca, name, ...issue() } })
+      const other = yield* open({ id: "other", secret: SECRET, tls: { ca, name, ...issue() } })
       yield* saysTo(one, other, "hello")
       yield* saysTo(other, one, "hello")
       assert.deepStrictEqual([...one.log, ...other.log], [])
@@ -116,8 +117,8 @@ needing(withOpenssl).describe("while TLS is introduced", () => {
       const optional = { ...required, optional: true }
       const pairs = [[undefined, optional], [optional, optional], [optional, required]] as const
       for (const [one, other] of [...pairs, ...pairs.map(([one, other]) => [other, one] as const)]) {
-        const acceptor = yield* open({ id: "acceptor", secret: "s", tls: one })
-        const dialler = yield* open({ id: "dialler", secret: "s", tls: other })
+        const acceptor = yield* open({ id: "acceptor", secret: SECRET, tls: one })
+        const dialler = yield* open({ id: "dialler", secret: SECRET, tls: other })
         yield* saysTo(dialler, acceptor, "hello")
         assert.deepStrictEqual([...acceptor.log, ...dialler.log], [])
       }
@@ -326,7 +327,7 @@ needing(withOpenssl).describe("a certificate", () => {
       const renewed = after.issue()
       write({ key: renewed.key })
       yield* waitUntil("it says that the key doesn't fit", () =>
-        node.log.some((line) => /node.key\) is not the key/.test(line)))
+        node.log.some((line) => /key\) is not the key/.test(line)))
       const second = yield* open({ id: "second", tls: { ca: before.ca, name, ...before.issue() } })
       yield* saysTo(second, node, "the pair before stays")
 

@@ -1,11 +1,14 @@
 // The transport alone: addresses, dialling, one connection per pair, order, limits, and closing.
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
+import type { WebSocketOptions } from "@sworm/sworm/websocket"
+import { makeAuthority } from "../../support/authority.ts"
 import { type AddressInfo, createServer } from "node:net"
+import { SECRET } from "../../support/secrets.ts"
 import { dialProven, frame, refusedAddress, serveRaw, serveTcp } from "./raw.ts"
 import { bytes, CHANNEL, type Listening, open, waitUntil } from "./support.ts"
 
-const secret = "open sesame"
+const secret = SECRET
 const texts = (node: Listening): ReadonlyArray<string> => node.received.map(({ text }) => text)
 const numbered = (prefix: string, count: number): Array<string> =>
   Array.from({ length: count }, (_, i) => `${prefix}${i}`)
@@ -33,16 +36,43 @@ describe("listening", () => {
   ) {
     it.live(`beyond loopback (${listen}) without a secret fails with Configuration`, () =>
       Effect.gen(function* () {
-        for (const none of [undefined, ""]) {
-          const error = yield* Effect.flip(Effect.scoped(open({ listen, secret: none })))
+        for (const none of [undefined, []]) {
+          const error = yield* Effect.flip(Effect.scoped(open({ listen, secret: none, tls: false })))
           assert.strictEqual(error._tag === "TransportError" && error.reason, "Configuration", error.message)
         }
       }))
+
+    it.live(`beyond loopback (${listen}) without the option tls fails with both remedies`, () =>
+      Effect.gen(function* () {
+        const error = yield* Effect.flip(Effect.scoped(open({ listen, secret })))
+        assert.strictEqual(error._tag, "InvalidInput")
+        assert.match(error.message, /^Invalid option tls: .*Set the option tls.*tls: false or SWORM_TLS=false/)
+      }))
   }
+
+  it.live("beyond loopback is attempted with TLS, with `tls: false`, or with SWORM_TLS=false", ({ onTestFinished }) =>
+    Effect.gen(function* () {
+      onTestFinished(() => void vi.unstubAllEnvs())
+      // This address is reserved for documentation (RFC 5737), so an attempt to listen fails, and opens no port.
+      const failureWith = (tls: WebSocketOptions["tls"]) =>
+        Effect.map(
+          Effect.flip(Effect.scoped(open({ listen: "192.0.2.1:0", secret, tls }))),
+          (error) => error._tag === "TransportError" ? error.reason : error.what
+        )
+      const { ca, issue } = makeAuthority("ours")
+      assert.strictEqual(yield* failureWith({ ca, name: "a.sworm", ...issue("a.sworm") }), "Listen")
+      assert.strictEqual(yield* failureWith(false), "Listen")
+      for (
+        const [value, failure] of [["false", "Listen"], ["Off\r", "Listen"], ["true", "option tls"], ["", "option tls"]]
+      ) {
+        vi.stubEnv("SWORM_TLS", value)
+        assert.strictEqual(yield* failureWith(undefined), failure, value)
+      }
+    }))
 
   it.live("on all interfaces with a secret succeeds", () =>
     Effect.gen(function* () {
-      const node = yield* open({ listen: "0.0.0.0:0", secret, advertise: "127.0.0.1:1" })
+      const node = yield* open({ listen: "0.0.0.0:0", secret, tls: false, advertise: "127.0.0.1:1" })
       assert.strictEqual(node.address, "127.0.0.1:1")
     }))
 

@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { makeAuthority } from "../../support/authority.ts"
+import { SECRET } from "../../support/secrets.ts"
 import { bytes, CHANNEL, open, waitUntil } from "./support.ts"
 
 const name = "prod.sworm"
@@ -16,8 +17,8 @@ const inBothDirections = (one: typeof tls, other: typeof tls | undefined) =>
     [[one, other], [other, one]],
     ([dialler, acceptor]) =>
       Effect.all([
-        open({ id: "dialler", secret: "s", tls: dialler }),
-        open({ id: "acceptor", secret: "s", tls: acceptor })
+        open({ id: "dialler", secret: SECRET, tls: dialler }),
+        open({ id: "acceptor", secret: SECRET, tls: acceptor })
       ])
   )
 
@@ -61,7 +62,7 @@ describe("a node with TLS", () => {
     "doesn't start with a certificate that %s",
     ([, change, why]) =>
       Effect.map(
-        Effect.flip(open({ secret: "s", tls: { ...tls, ...change } })),
+        Effect.flip(open({ secret: SECRET, tls: { ...tls, ...change } })),
         ({ message }) => assert.match(message, why)
       )
   )
