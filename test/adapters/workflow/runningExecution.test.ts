@@ -82,17 +82,13 @@ it.effect("A parent checks its child after pauses as long as its wait so far, fr
     expect(pausesMs.map((ms) => Math.floor(ms / MINUTE_MS))).toEqual([10, 25, 24 * 60])
   }))
 
-it.effect.each([[16, {}], [17, { Poke: 10 * MINUTE_MS }]] as const)(
-  "An execution that waits for %i signals lists 16, and needs a timer only for the rest",
-  ([count, timers]) =>
+it.effect.each([16, 17])(
+  "An execution that waits for %i signals lists 16, and needs no timer",
+  (count) =>
     Effect.gen(function* () {
       const { execution, start } = yield* open(awaitSignals(count))
       yield* start()
-      expect([execution.state.status, execution.state.missed.length, execution.timers]).toEqual([
-        "Suspended",
-        16,
-        timers
-      ])
+      expect([execution.state.status, execution.state.missed.length, execution.timers]).toEqual(["Suspended", 16, {}])
     })
 )
 

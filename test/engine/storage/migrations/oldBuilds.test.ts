@@ -1,0 +1,47 @@
+// A node upgrades the stored build of an index when it starts.
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { SnapshotStore } from "@sworm/sworm"
+import { ITEMS } from "../../../../src/model/rows/transactions.ts"
+import { ALL_TICKETS, type StoredBuild } from "../../../../src/protocol/rules/builds.ts"
+import { indexPrefix } from "../../../../src/protocol/rules/indexes.ts"
+import { open } from "../indexes/cluster.ts"
+import { indexed, onceBuilt } from "../indexes/twins.ts"
+
+const BUILD_KEY = `build of ${indexPrefix("Fleet", "Twin", "bySite")}`
+
+const readText = (key: string) =>
+  SnapshotStore.SnapshotStore.use((store) =>
+    Effect.map(store.get(ITEMS, key), (bytes) => new TextDecoder().decode(bytes))
+  )
+
+const writeText = (key: string, text: string, epoch: number) =>
+  SnapshotStore.SnapshotStore.use((store) =>
+    store.fenced!.put(ITEMS, key, new TextEncoder().encode(text), { epoch, copy: "old" })
+  )
+
+const readBuild = Effect.map(readText(BUILD_KEY), (text) => JSON.parse(text) as StoredBuild)
+
+/** Makes the build one that has checked only the first ticket, and adds a second ticket. */
+const makeOld = Effect.fnUntraced(function* (ticket: string) {
+  const build = yield* readBuild
+  const [id, , firstTicket] = (yield* readText("store id")).split(" ")
+  const version = build.version + 1
+  yield* writeText(BUILD_KEY, JSON.stringify({ ...build, version, tickets: 1 }), version)
+  yield* writeText("store id", `${id} 2 ${ticket} ${firstTicket}`, 2)
+  return build
+})
+
+it.each([["marked+", false], ["unmarked", true]])(
+  "after the ticket %s, an old build is repeated: %s",
+  async (ticket, isRepeated) => {
+    const { join, leave, run } = await open("gossip", "a")
+    await run("a", Effect.andThen(indexed.create("x", "oslo"), onceBuilt))
+    const before = await run("a", makeOld(ticket))
+    await leave("a")
+    await join("b")
+    expect(await run("b", onceBuilt)).toEqual(["x oslo"])
+    const { generation, tickets } = await run("b", readBuild)
+    expect([generation > before.generation, tickets]).toEqual([isRepeated, ALL_TICKETS])
+  }
+)
