@@ -130,7 +130,7 @@ export const EMPTY_LEDGER: SendLedger = {
 
 /**
  * Returns the first `SendLedger` of a process. The ledger treats all earlier sends as possible duplicates, and all
- * earlier tickets as expired, because the process may have had a ledger that a node of an earlier release has erased.
+ * earlier tickets as expired, because the process may have had a ledger that its stored state lacks.
  */
 export const firstLedger = (wallMs: number): SendLedger => {
   const now = Math.floor(wallMs) * NUMBERS_PER_MS
