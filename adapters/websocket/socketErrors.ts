@@ -7,7 +7,6 @@ type DialFailure = readonly [reason: TransportError["reason"], detail: string]
 
 const UNRESOLVED_NAME = "the name does not resolve: check it, or give an IP address"
 const FAILED_LOOKUP = "the name does not resolve, because the DNS server fails or does not respond: check that server"
-const NOT_A_NODE = "something other than a node answers there: check the port"
 
 /** The reason decides how gossip counts a dial: only after a `Timeout` may a node still be at the address. */
 const DIAL_FAILURES: { readonly [Failure in NetworkFailure]?: DialFailure } = {
@@ -16,7 +15,7 @@ const DIAL_FAILURES: { readonly [Failure in NetworkFailure]?: DialFailure } = {
   NoSuchName: ["Closed", UNRESOLVED_NAME],
   LookupFailed: ["Closed", FAILED_LOOKUP],
   NoRoute: ["Closed", "there is no route to it: check the address and the network"],
-  NotHttp: ["Closed", NOT_A_NODE]
+  WrongProtocol: ["Closed", "something other than a node answers there: check the port"]
 }
 
 const LISTEN_FAILURES: { readonly [Failure in NetworkFailure]?: string } = {
@@ -28,15 +27,26 @@ const LISTEN_FAILURES: { readonly [Failure in NetworkFailure]?: string } = {
   LookupFailed: FAILED_LOOKUP
 }
 
-/** The error for an HTTP response that is no upgrade, to which `ws` gives no code. */
-const NO_UPGRADE = /^Unexpected server response/
+/**
+ * Classifies a failed dial. `ws` gives no code to a response that is no upgrade. Before Bun 1.4.4, its `ws` gives no codes at
+ * all, and has a single message for every failure to connect.
+ */
+const failureOfDial = (error: Error): NetworkFailure =>
+  /Unexpected server response|Expected 101 status code/.test(error.message)
+    ? "WrongProtocol"
+    : error.message.endsWith("failed: Failed to connect")
+    ? "Refused"
+    : networkFailureOf(error)
 
 const textOf = ({ code, message }: NodeJS.ErrnoException): string => asLine(message) || code || "the connection failed"
 
 /** Returns the reason and the explanation for a failed dial. */
-export const dialFailure = (error: Error): DialFailure =>
-  DIAL_FAILURES[networkFailureOf(error)] ??
-    ["Closed", NO_UPGRADE.test(error.message) ? `${NOT_A_NODE} (${textOf(error)})` : textOf(error)]
+export const dialFailure = (error: Error): DialFailure => {
+  const failure = failureOfDial(error)
+  const [reason, detail] = DIAL_FAILURES[failure] ?? ["Closed", textOf(error)]
+  // The status of a response, such as a proxy's 502, helps to find out who has answered.
+  return [reason, failure === "WrongProtocol" ? `${detail} (${textOf(error)})` : detail]
+}
 
 /** Explains why listening has failed. */
 export const listenFailure = (error: Error): string => LISTEN_FAILURES[networkFailureOf(error)] ?? textOf(error)

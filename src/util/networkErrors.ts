@@ -4,7 +4,7 @@
 const CODES_BY_FAILURE = {
   Refused: /^(ECONNREFUSED|ConnectionRefused)$/,
   NoSuchName: /^ENOTFOUND$/,
-  LookupFailed: /^EAI_/,
+  LookupFailed: /^(EAI_.*|ETIMEOUT|ESERVFAIL)$/,
   NoRoute: /^E(HOST|NET)UNREACH$/,
   Timeout: /^ETIMEDOUT$/,
   /** No connection was made, for a reason that the code doesn't reveal. */
@@ -12,7 +12,7 @@ const CODES_BY_FAILURE = {
   TlsHandshake: /CERT|SIGNATURE|_CA$|INVALID_PURPOSE|SSL_.*(VERSION|HANDSHAKE)|^EPROTO$/,
   /** TLS has failed, possibly after the handshake. */
   Tls: /^ERR_(TLS|O?SSL)_/,
-  NotHttp: /^HPE_/,
+  WrongProtocol: /^HPE_/,
   AddressInUse: /^EADDRINUSE$/,
   /** The machine has no such address, which Deno reports as `EINVAL`. */
   NoSuchAddress: /^(EADDRNOTAVAIL|EINVAL)$/,

@@ -32,7 +32,7 @@ describe("a real request", () => {
   it.live("to a server that speaks neither HTTP nor TLS says which protocol has failed", () =>
     Effect.gen(function* () {
       const address = yield* serveTcp((socket) => socket.once("data", () => socket.write("SSH-2.0-x\r\n\r\n")))
-      assert.strictEqual(networkFailureOf(yield* errorOfRequest(`http://${address}`)), "NotHttp")
+      assert.strictEqual(networkFailureOf(yield* errorOfRequest(`http://${address}`)), "WrongProtocol")
       assert.strictEqual(networkFailureOf(yield* errorOfRequest(`https://${address}`)), "TlsHandshake")
       assert.isTrue(isUnsent(yield* errorOfFetch(`https://${address}`)))
     }))
