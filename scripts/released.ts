@@ -1,27 +1,19 @@
-// `node scripts/released.ts COMMIT` writes test/released/COMMIT.json.br: the package as built from that commit, and
-// programs that were written for it. Needs git with the full history, and npm.
-import { execFileSync } from "node:child_process"
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+// `node scripts/released.ts COMMIT [DUMP...]` writes the dumps of a release to test/released/dumps. It needs git with the
+// full history, npm, etcd and PostgreSQL. docs/internals/dumps.md describes the dumps.
+import { Effect } from "effect"
+import { execFileSync, spawnSync } from "node:child_process"
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { basename, dirname, join } from "node:path"
 import process from "node:process"
 import { brotliCompressSync, constants } from "node:zlib"
-import { packed, type Released } from "../test/released/version.ts"
+import { type Dump, dumps } from "../test/released/catalog.ts"
+import type { Place } from "../test/released/nodes.ts"
+import { install, type Packed, sourcesOf } from "../test/released/packages.ts"
+import type { Release } from "../test/released/releases.ts"
+import { makePlace, saveDump } from "../test/released/stores.ts"
 import { root } from "./run.ts"
-import type { Snippet } from "./snippets.ts"
-
-const release = process.argv[2]
-if (release === undefined) throw new Error("Name the commit of the release: node scripts/released.ts COMMIT")
-const commit = execFileSync("git", ["rev-parse", "--verify", `${release}^{commit}`], { cwd: root, encoding: "utf8" })
-  .trim()
-
-/** Programs of the repository that use the package like users do. */
-const folders = ["examples", "test/types"]
-const files = [
-  "scripts/runtimes.ts",
-  ...["program", "protocol", "counter", "journal", "burden"].map((name) => `test/cluster/${name}.ts`)
-]
 
 /** The used part of esbuild, which comes with tsup. */
 interface Esbuild {
@@ -30,7 +22,7 @@ interface Esbuild {
 
 const esbuild = createRequire(import.meta.url)("esbuild") as Esbuild
 
-/** names must stay: errors and services are identified by them */
+/** Identifiers are not minified, because errors and services are identified by their names. */
 const shrink = (code: string): string =>
   esbuild.transformSync(code, { minifyWhitespace: true, minifySyntax: true, format: "esm", legalComments: "none" }).code
 
@@ -38,39 +30,61 @@ const textsIn = (folder: string, ending: string): ReadonlyArray<readonly [path: 
   readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(ending)).sort()
     .map((path) => [path.replaceAll("\\", "/"), readFileSync(join(folder, path), "utf8")])
 
-const make = async (checkout: string): Promise<Released> => {
-  const at = { cwd: checkout, stdio: "inherit" } as const
-  execFileSync("npm", ["ci", "--no-audit", "--no-fund"], at)
-  execFileSync("npm", ["run", "build"], at)
-  const dist = join(checkout, "dist")
-  const manifest = JSON.parse(readFileSync(join(dist, "package.json"), "utf8")) as Record<string, unknown>
-  const { findSnippets } = await import(join(checkout, "scripts/snippets.ts")) as { findSnippets: () => Array<Snippet> }
-  return {
-    commit,
-    package: Object.fromEntries([
-      ["package.json", JSON.stringify(manifest)],
-      ...textsIn(dist, ".js").map(([path, code]) => [path, shrink(code)] as const)
-    ]),
-    programs: Object.fromEntries([
-      ...folders.flatMap((folder) =>
-        textsIn(join(checkout, folder), ".ts").map(([path, text]) => [`${folder}/${path}`, text] as const)
-      ),
-      ...files.filter((path) => existsSync(join(checkout, path))).map((path) =>
-        [path, readFileSync(join(checkout, path), "utf8")] as const
-      )
-    ]),
-    snippets: findSnippets()
+const build = (commit: string): Packed => {
+  const checkout = mkdtempSync(join(tmpdir(), "sworm-released-"))
+  execFileSync("git", ["worktree", "add", "--detach", checkout, commit], { cwd: root, stdio: "inherit" })
+  try {
+    const at = { cwd: checkout, stdio: "inherit" } as const
+    execFileSync("npm", ["ci", "--no-audit", "--no-fund"], at)
+    execFileSync("npm", ["run", "build"], at)
+    const dist = join(checkout, "dist")
+    const modules = textsIn(dist, ".js").map(([path, code]) => [path, shrink(code)] as const)
+    const manifest = readFileSync(join(dist, "package.json"), "utf8")
+    return { commit, package: { "package.json": manifest, ...Object.fromEntries(modules) } }
+  } finally {
+    execFileSync("git", ["worktree", "remove", "--force", checkout], { cwd: root, stdio: "inherit" })
+    rmSync(checkout, { recursive: true, force: true })
   }
 }
 
-const checkout = mkdtempSync(join(tmpdir(), "sworm-released-"))
-execFileSync("git", ["worktree", "add", "--detach", checkout, commit], { cwd: root, stdio: "inherit" })
-try {
-  const json = JSON.stringify(await make(checkout))
+/** Returns the file with the package of a release, and builds the package if that file is missing. */
+const packageOf = (release: Release): string => {
+  const file = join(root, ".reports", "packages", `${release}.json.br`)
+  if (existsSync(file)) return file
   const params = { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_LGWIN]: 24 }
-  writeFileSync(packed(release), brotliCompressSync(json, { params }))
-} finally {
-  execFileSync("git", ["worktree", "remove", "--force", checkout], { cwd: root, stdio: "inherit" })
-  rmSync(checkout, { recursive: true, force: true })
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, brotliCompressSync(JSON.stringify(build(release)), { params }))
+  return file
 }
-process.stdout.write(`${packed(release)}\n`)
+
+/** The writer, and the helpers that its samples import. */
+const programs = sourcesOf(
+  ...textsIn(join(root, "test/released"), ".ts").map(([path]) => `test/released/${path}`),
+  "test/cluster/wait.ts",
+  "test/adapters/sql/clients.ts"
+)
+
+const runWriter = (node: "older" | "old", release: Release, dump: Dump, place: Place): void => {
+  const writer = join(install(programs, packageOf(release)), "test/released/writer.ts")
+  const args = [node, dump, place].map((value) => JSON.stringify(value))
+  const { signal, status } = spawnSync(process.execPath, [writer, ...args], { stdio: "inherit" })
+  if (node === "old" ? signal === "SIGKILL" : status === 0) return
+  throw new Error(`The node "${node}" has failed to write ${dump.path}. Its log is above.`)
+}
+
+const writeDump = Effect.fnUntraced(function* (dump: Dump) {
+  const place = yield* makePlace(dump.store)
+  runWriter("older", dump.preparedBy, dump, place)
+  runWriter("old", dump.release, dump, place)
+  yield* saveDump(dump, place)
+  process.stdout.write(`Wrote test/released/dumps/${dump.path}\n`)
+}, Effect.scoped)
+
+const [commit, ...names] = process.argv.slice(2)
+const selected = dumps.filter(({ path, release }) =>
+  release === commit && (names.length === 0 || names.includes(basename(path)))
+)
+if (selected.length === 0) {
+  throw new Error("Name a commit that test/released/releases.ts lists: node scripts/released.ts COMMIT [DUMP...]")
+}
+await Effect.runPromise(Effect.forEach(selected, writeDump))

@@ -47,6 +47,7 @@ const working: Array<Item> = [
       page("Protocol of storage", "/internals/storage"),
       page("Requests between nodes", "/internals/requests"),
       page("Stored formats", "/internals/formats"),
+      page("Dumps of stored data", "/internals/dumps"),
       page("Mechanisms and timings", "/internals/mechanisms"),
       page("Decisions", "/internals/decisions"),
       page("Reliances on internals", "/internals/reliances"),

@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { parseArgs } from "node:util"
 import { Membership, Placement, Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
-import { type CommandsOf, Quiet, runUntilStopped, serve } from "../released/commands.ts"
+import { type CommandsOf, Quiet, runUntilStopped, serve } from "./commands.ts"
 
 export interface Settings {
   readonly etcd: NonNullable<Setup.SetupOptions["etcd"]>

@@ -2,7 +2,7 @@
 // The recommended cluster, with `Setup` and `keepMajority`, keeps its states through ordinary crashes and deploys.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect } from "effect"
-import { becomes } from "../released/banks.ts"
+import { becomes } from "./wait.ts"
 import {
   forget,
   formCluster,
@@ -11,8 +11,8 @@ import {
   seesStatus,
   startCluster,
   startLibrary
-} from "../released/libraries.ts"
-import type { Title } from "../released/library.ts"
+} from "./library/libraries.ts"
+import type { Title } from "./library/library.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { survivors, three, timeout_ms } from "./harness.ts"
 import { named } from "./load.ts"

@@ -13,8 +13,6 @@ export interface Replacing {
   readonly nodes: number
   readonly replacements: number
   readonly runtimes: ReadonlyArray<Runtime>
-  /** The program of the node that is started as the n-th. Default: that of the cluster tests. */
-  readonly programAt?: (at: number) => string | undefined
   readonly onReplaced?: (found: Found) => void
 }
 
@@ -113,17 +111,15 @@ type Failed = NeverCame | NodeGone | CommandFailed
 
 /** Starts the n-th node; done within a millisecond of its being ready. */
 const startNext = (
-  { programAt, runtimes }: Replacing,
+  { runtimes }: Replacing,
   at: number,
   others: ReadonlyArray<TestNode>
 ): Effect.Effect<TestNode, Failed, Scope.Scope> =>
   Effect.gen(function* () {
-    const program = programAt?.(at)
     const node = yield* launch(
       runtimes[at % runtimes.length]!,
       // no node dies here: one that a busy machine holds up for seconds must not be taken for dead
-      { id: `node-${at}`, preset: "wan", join: others.map((other) => other.address()) },
-      program === undefined ? {} : { program }
+      { id: `node-${at}`, preset: "wan", join: others.map((other) => other.address()) }
     )
     let hasEnded = false
     yield* Effect.forkScoped(Effect.map(node.ended, () => void (hasEnded = true)))

@@ -33,7 +33,6 @@ import { replace } from "./replacements.ts"
 import { waitUntil } from "./wait.ts"
 import { soak as histories } from "../adapters/etcd/soak.ts"
 import { soak as postgresSoak } from "../adapters/postgres/soak.ts"
-import { releases, unpack } from "../released/version.ts"
 import { notOnce, restartAll } from "../adapters/web/rolling.ts"
 
 const { positionals: [kind], values: flags } = parseArgs({
@@ -249,30 +248,21 @@ const durable = Effect.map(
   }
 )
 
-const RELEASE = releases.at(-1)!
-
-/** Clusters of one, two and three nodes: all of this version; then each generation of the other one, the release first. */
+/** Replaces the nodes of clusters of one, two and three nodes. */
 const replaced = Effect.gen(function* () {
-  const released = join(unpack({}, RELEASE).released, "test/cluster/program.ts")
   const clusters: Array<object> = []
   let failed = 0
-  for (const isMixed of [false, true]) {
-    for (const nodes of [1, 2, 3]) {
-      const versions = isMixed ? `${RELEASE} and this` : "this"
-      const programAt = (at: number): string | undefined =>
-        isMixed && Math.floor(at / nodes) % 2 === 0 ? released : undefined
-      const { lost, thoughtDead, ...found } = yield* Effect.scoped(replace({
-        nodes,
-        replacements: runs,
-        runtimes: three,
-        programAt,
-        onReplaced: (found) =>
-          console.error(`${versions}, ${nodes} nodes, ${found.replaced} replaced: ${found.lost.length} states lost`)
-      }))
-      for (const line of [...lost, ...thoughtDead.map((who) => `thought dead: ${who}`)]) console.error(line)
-      if (thoughtDead.length === 0) failed += lost.length
-      clusters.push({ versions, ...found, lost: lost.length, thought_dead: thoughtDead.length })
-    }
+  for (const nodes of [1, 2, 3]) {
+    const { lost, thoughtDead, ...found } = yield* Effect.scoped(replace({
+      nodes,
+      replacements: runs,
+      runtimes: three,
+      onReplaced: (found) =>
+        console.error(`${nodes} nodes, ${found.replaced} replaced: ${found.lost.length} states lost`)
+    }))
+    for (const line of [...lost, ...thoughtDead.map((who) => `thought dead: ${who}`)]) console.error(line)
+    if (thoughtDead.length === 0) failed += lost.length
+    clusters.push({ ...found, lost: lost.length, thought_dead: thoughtDead.length })
   }
   return { kind: "replaced", failed, clusters }
 })

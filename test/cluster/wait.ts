@@ -1,5 +1,7 @@
 /** Waits for conditions. */
 import { Effect } from "effect"
+import { deepStrictEqual } from "node:assert"
+import { inspect, isDeepStrictEqual } from "node:util"
 
 const POLL_MS = 15
 
@@ -30,4 +32,20 @@ export const waitUntil = <A, E = never, R = never>(
     duration: limit,
     orElse: () => Effect.fail(new NeverCame(`Waited ${limit} in vain until ${what}`))
   })
+}
+
+/** Waits until `look` returns the expected value. Fails with the difference if it never does. */
+export const becomes = <A, E, R = never>(
+  what: string,
+  look: Effect.Effect<A, E, R>,
+  expected: NoInfer<A>
+): Effect.Effect<void, E, R> => {
+  let last: A | undefined
+  const isThere = Effect.map(look, (seen) => isDeepStrictEqual(last = seen, expected))
+  return Effect.catchIf(
+    Effect.asVoid(waitUntil(what, isThere)),
+    (error): error is NeverCame => error instanceof NeverCame,
+    ({ message }) =>
+      Effect.sync(() => deepStrictEqual(last, expected, `${message}: the last value was ${inspect(last)}`))
+  ) as Effect.Effect<void, E, R>
 }

@@ -1,7 +1,7 @@
 /** Counters whose `run` depends on an outside service, so that a test can let all copies on a node fail or finish. */
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import * as today from "@sworm/sworm"
+import { Process, Sworm } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions } from "./engineCluster.ts"
 
 export const NAMES: ReadonlyArray<string> = Array.from({ length: 9 }, (_, at) => `feed${at}`)
@@ -17,22 +17,21 @@ export class Conditions {
   slowStep: "init" | "stop" | undefined
 }
 
-export type FeedOptions = Omit<today.Sworm.SwormOptions<ReadonlyArray<never>>, "processes">
+export type FeedOptions = Omit<Sworm.SwormOptions<ReadonlyArray<never>>, "processes">
 
 const declaration = { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] } as const
-export const Feed = today.Process.make("Feed", declaration)
-export type FeedsClient = today.Sworm.SwormClient<typeof Feed>
+export const Feed = Process.make("Feed", declaration)
+export type FeedsClient = Sworm.SwormClient<typeof Feed>
 
 export interface Feeds {
   readonly "~feeds": never
 }
 
-/** The program of one node, for any release of the library. */
-export const feedsOn = (id: string, conditions: Conditions, options: FeedOptions = {}, library = today) => {
-  const type = library === today ? Feed : library.Process.make("Feed", declaration)
-  class Service extends library.Sworm.Service<Feeds>()("Feeds", { durable: false, ...options, processes: [type] }) {}
+/** The program of one node. */
+export const feedsOn = (id: string, conditions: Conditions, options: FeedOptions = {}) => {
+  class Service extends Sworm.Service<Feeds>()("Feeds", { durable: false, ...options, processes: [Feed] }) {}
   const take = (step: Conditions["slowStep"]) => conditions.slowStep === step ? Effect.sleep(4000) : Effect.void
-  const implementation = Service.toLayer(type, {
+  const implementation = Service.toLayer(Feed, {
     init: () => Effect.as(take("init"), 0),
     stop: () => take("stop"),
     handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) },
@@ -42,7 +41,7 @@ export const feedsOn = (id: string, conditions: Conditions, options: FeedOptions
         return conditions.finishingOn.includes(id) ? Effect.andThen(self.stop, Effect.never) : Effect.sleep(1000)
       }))
   })
-  return { type, service: Service, layer: Layer.provide(Service.layer, implementation) }
+  return { service: Service, layer: Layer.provide(Service.layer, implementation) }
 }
 
 /** Starts a cluster with all `NAMES`, each of which has counted to 1. */

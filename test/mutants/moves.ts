@@ -406,13 +406,6 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/lifecycle/passiveResume.test.ts", "wakes for a call"]
   },
   {
-    id: "offer-field-inserted",
-    what: "a new field in the middle of an offer stops moves to nodes of the last release",
-    rule: "R6",
-    edits: edit("src/messaging/requests/messages/images.ts", "hasCleanup: ", "inserted: omissible(flag), hasCleanup: "),
-    test: ["test/released/fieldOrder.long.test.ts", "the same number and order of fields"]
-  },
-  {
     id: "released-target-has-served",
     what: "the stored state of a move is ignored once its target has released a prepared claim",
     rule: "R6",

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto"
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { fileURLToPath, pathToFileURL } from "node:url"
+import { fileURLToPath } from "node:url"
 import { brotliDecompressSync } from "node:zlib"
 import { root } from "../../scripts/run.ts"
 
@@ -17,7 +17,7 @@ export interface Packed {
 }
 
 /** The only package in the repository. The nodes of this version must reject its nodes. */
-export const REJECTED_PACKAGE: string = fileURLToPath(new URL("0.7.0.json.br", import.meta.url))
+const REJECTED_PACKAGE: string = fileURLToPath(new URL("0.7.0.json.br", import.meta.url))
 
 const write = (folder: string, files: Files): void => {
   for (const [path, text] of Object.entries(files)) {
@@ -58,7 +58,3 @@ export const install = (programs: Files = {}, file: string = REJECTED_PACKAGE): 
   }
   return folder
 }
-
-/** Imports a module of the rejected package into this program, by its path there, such as `adapters/setup/mod.js`. */
-export const importRejected = <Module>(path: string): Promise<Module> =>
-  import(pathToFileURL(join(install(), "node_modules/@sworm/sworm", path)).href) as Promise<Module>

@@ -13,7 +13,6 @@ export type Services = Billing | Inbox.InboxOf<"Account"> | NodeServices
 
 export interface Program {
   readonly layer: Layer.Layer<never, never, NodeServices>
-  readonly backendOf?: typeof backendOf
 }
 
 export const programOf = (version: Version, options: Inbox.InboxOptions = {}, onHandled?: (name: string) => void) => {
@@ -79,7 +78,7 @@ export const openCluster = async (
     node: (id, seeds, machine, stores) => {
       const program = programs.get(id) ?? first
       logs.push(machine.warnings)
-      const node = (program.backendOf ?? backendOf)(backend, id, seeds, stores)
+      const node = backendOf(backend, id, seeds, stores)
       return Layer.provideMerge(program.layer, Layer.provideMerge(node, stores.layer)) as never
     }
   })

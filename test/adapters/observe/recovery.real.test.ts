@@ -4,7 +4,7 @@ import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { survivors, timeout_ms, waitUntil } from "../../cluster/harness.ts"
 import { freeAddress } from "../../cluster/proxy.ts"
-import { becomes } from "../../released/banks.ts"
+import { becomes } from "../../cluster/wait.ts"
 import {
   forget,
   hasLogged,
@@ -12,8 +12,8 @@ import {
   restartUntilQuarantine,
   startCluster,
   startLibrary
-} from "../../released/libraries.ts"
-import type { Title } from "../../released/library.ts"
+} from "../../cluster/library/libraries.ts"
+import type { Title } from "../../cluster/library/library.ts"
 import { newFile } from "../setup/support.ts"
 
 const LOSS = /"Majority" has lost its majority, and runs no process on "c", which can't reach "a", "b"/

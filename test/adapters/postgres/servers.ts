@@ -178,10 +178,18 @@ export const startServer = (options: ServerOptions = {}): Effect.Effect<Server, 
 export const withSearchPath = (url: string, path: string): string =>
   `${url}?options=${encodeURIComponent(`-c search_path=${path}`)}`
 
+/** Returns the SQL that creates a copy of a database. */
+export const dumpOf = (url: string): string =>
+  execFileSync(join(programs()!, "pg_dump"), ["--no-owner", url], { encoding: "utf8", maxBuffer: Infinity })
+
+/** Runs the SQL of a dump, and throws at its first error. */
+export const restore = (url: string, sql: string): void =>
+  void execFileSync(join(programs()!, "psql"), ["-Xq", "-v", "ON_ERROR_STOP=1", url], { input: sql })
+
 /** Restores a dump of a database into a new one on its server, and returns that one's address. */
 export const restoredDump = (url: string): string => {
   const copy = Object.assign(new URL(url), { pathname: "/restored" }).href
   psql(url, "CREATE DATABASE restored")
-  execFileSync(join(programs()!, "psql"), ["-Xq", copy], { input: execFileSync(join(programs()!, "pg_dump"), [url]) })
+  restore(copy, dumpOf(url))
   return copy
 }

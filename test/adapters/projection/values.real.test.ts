@@ -1,5 +1,5 @@
 // Nightly only.
-// Writes every kind of field to every ordinary type of column, with this release and with the latest one.
+// Writes every kind of field to every ordinary type of column.
 import { describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import type { SqlClient } from "effect/sql"
@@ -8,19 +8,21 @@ import { expect } from "vitest"
 import * as Postgres from "@sworm/sworm/postgres"
 import { timeout_ms } from "../../cluster/wait.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
-import { importWithRelease, latest } from "../../released/version.ts"
 import { layerSqliteClient } from "../sql/clients.ts"
 import { needing } from "../../support/needs.ts"
-import * as today from "./fieldSamples.ts"
+import { type Sample, samples, writeSample } from "./fieldSamples.ts"
 import { query } from "./report.ts"
 
-const SOURCES = { "fieldSamples.ts": readFileSync(new URL("fieldSamples.ts", import.meta.url), "utf8") }
-const released = await importWithRelease<typeof today>(latest, "fieldSamples.ts", SOURCES)
-
 /** The stored values, as SQL text. */
-type Stored = Partial<Record<today.Sample, string | null>>
+type Stored = Partial<Record<Sample, string | null>>
 
-/** For each type of column, the samples that it must store as given here. Only these may differ from the latest release. */
+/** What the tables of users already contain, by database and type of column. Their queries rely on these forms. */
+const RELEASED = JSON.parse(readFileSync(new URL("storedValues.json", import.meta.url), "utf8")) as Record<
+  string,
+  Expectations
+>
+
+/** For each type of column, the samples that it must store as given here. */
 type Expectations = Readonly<Record<string, Stored>>
 
 const SOME = '{"_tag":"Some","value":5}'
@@ -87,14 +89,15 @@ const inSqlite: Expectations = {
   REAL: { integer: "5.0", null: null },
   NUMERIC: { ...NUMBERS, boolean: "1" },
   JSON: { ...JSON_SCALARS, struct: '{"n":1}', some: SOME },
-  BLOB: { ...JSON_SCALARS, ...IN_TEXT }
+  BLOB: { ...JSON_SCALARS, ...IN_TEXT },
+  "": JSON_SCALARS
 }
 
 /** Writes all samples to a new table, and returns the stored values and the errors. */
-const writeAll = Effect.fnUntraced(function* ({ samples, writeSample }: typeof today, table: string, type: string) {
+const writeAll = Effect.fnUntraced(function* (table: string, type: string) {
   yield* query(`CREATE TABLE ${table} (name TEXT PRIMARY KEY, version BIGINT, value ${type})`)
   const errors: Array<unknown> = []
-  for (const sample of Object.keys(samples) as Array<today.Sample>) {
+  for (const sample of Object.keys(samples) as Array<Sample>) {
     yield* Effect.catch(writeSample(table, sample), (error) => Effect.sync(() => errors.push(error)))
   }
   const rows = yield* query(`SELECT name, CAST(value AS TEXT) AS value FROM ${table}`)
@@ -114,9 +117,8 @@ describe.each(["SQLite", "PostgreSQL"])("the columns of %s", (kind) => {
     () =>
       Effect.gen(function* () {
         for (const [index, [type, expected]] of Object.entries(kind === "SQLite" ? inSqlite : inPostgres).entries()) {
-          const before = yield* writeAll(released, `before_${index}`, type)
-          const { errors, stored } = yield* writeAll(today, `after_${index}`, type)
-          expect.soft(stored, type).toMatchObject({ ...before.stored, ...expected })
+          const { errors, stored } = yield* writeAll(`table_${index}`, type)
+          expect.soft(stored, type).toMatchObject({ ...RELEASED[kind]![type], ...expected })
           for (const error of errors) {
             expect.soft(error, type).toMatch(/^the field "value" doesn't fit the column "value" of the type /)
           }

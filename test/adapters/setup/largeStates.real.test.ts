@@ -5,8 +5,14 @@ import { Effect } from "effect"
 import { survivors, timeout_ms } from "../../cluster/harness.ts"
 import { startServers, withEtcd } from "../etcd/servers.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
-import { failureOf } from "../../released/banks.ts"
-import { formCluster, type Library, type LibraryOptions, outputOf, startLibrary } from "../../released/libraries.ts"
+import {
+  failureOf,
+  formCluster,
+  type Library,
+  type LibraryOptions,
+  outputOf,
+  startLibrary
+} from "../../cluster/library/libraries.ts"
 import { needing } from "../../support/needs.ts"
 import { newFile } from "./support.ts"
 

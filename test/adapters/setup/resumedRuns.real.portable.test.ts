@@ -3,7 +3,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { survivors, timeout_ms } from "../../cluster/harness.ts"
-import { hasBegunRuns, hasLogged, restartUntilQuarantine, startLibrary } from "../../released/libraries.ts"
+import { hasBegunRuns, hasLogged, restartUntilQuarantine, startLibrary } from "../../cluster/library/libraries.ts"
 import { newFile } from "./support.ts"
 
 const used = { name: "used", type: "Feed" } as const

@@ -13,7 +13,7 @@ import {
   publishWhileDisconnected,
   startCluster,
   startLibrary
-} from "../../released/libraries.ts"
+} from "../../cluster/library/libraries.ts"
 
 const sworm = "Majority"
 const IDS = ["a", "b", "c"] as const

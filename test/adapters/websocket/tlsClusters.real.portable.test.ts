@@ -1,5 +1,5 @@
 // Nightly only.
-// TLS between programs: with the released version, and on all three runtimes.
+// TLS between programs: with a node without TLS, and on all three runtimes.
 import { afterAll, assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
@@ -16,7 +16,6 @@ import {
   timeout_ms
 } from "../../cluster/harness.ts"
 import { needing } from "../../support/needs.ts"
-import { latest, unpack } from "../../released/version.ts"
 import { aDirectory, anAuthority, type Issued } from "./certificates.ts"
 import { open } from "./support.ts"
 
@@ -24,17 +23,16 @@ const name = "prod.sworm"
 
 needing(withOpenssl).describe("while TLS is introduced", () => {
   it.live(
-    "a node of the released version can connect, and is rejected once TLS is required",
+    "a node without TLS can connect, and is rejected once TLS is required",
     () =>
       Effect.gen(function* () {
         const { ca, issue } = yield* anAuthority
         const tls = { ca, name, ...issue() }
-        const program = join(unpack({}, latest).released, "test/cluster/program.ts")
-        const released = yield* start(same, { id: "released" }, { program })
+        const plain = yield* start(same, { id: "plain" })
         const optional = yield* open({ id: "optional", secret: SECRET, tls: { ...tls, optional: true } })
-        assert.strictEqual((yield* optional.transport.connect(released.address())).id, "released")
+        assert.strictEqual((yield* optional.transport.connect(plain.address())).id, "plain")
         const required = yield* open({ id: "required", secret: SECRET, tls })
-        const error = yield* Effect.flip(required.transport.connect(released.address()))
+        const error = yield* Effect.flip(required.transport.connect(plain.address()))
         assert.match(error.detail, /the dialled node has no TLS/)
       }),
     timeout_ms

@@ -14,7 +14,7 @@ import { textOf as pageOf } from "../../../scripts/manual.ts"
 import { snippetsOf, writeSnippets } from "../../../scripts/snippets.ts"
 import { timeout_ms, waitUntil } from "../../cluster/wait.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
-import { becomes } from "../../released/banks.ts"
+import { becomes } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import type { Auth, Program } from "./programs.ts"
 

@@ -1,14 +1,14 @@
 // The evidence against a process that may kill its nodes, and its form in a claim.
 import { assert, it } from "@effect/vitest"
-import { withExtras } from "../../../src/protocol/rules/claimExtras.ts"
+import { Buffer } from "node:buffer"
 import {
   afterTakeover,
   needsMarks,
   type Suspicion,
   suspicionAfterPassedTrial
 } from "../../../src/protocol/rules/quarantine.ts"
-import * as Entries from "../../../src/protocol/wire/entries.ts"
-import { importReleased } from "../../released/version.ts"
+import { msgpack } from "../../../src/protocol/wire/codec.ts"
+import { decodeClaim } from "../../../src/protocol/wire/entries.ts"
 
 /** After a first takeover. `!`: another one; `.`: 15 minutes; `+`: a pass; a letter: a mark, a capital one apart. */
 const after = (events: string): Suspicion => {
@@ -43,19 +43,13 @@ it.each([
   }
 )
 
-it(
-  "an earlier release (9e2a6c6) preserves quarantine data, because it reads it as a timer that is never due",
-  async () => {
-    const earlier = await importReleased<typeof Entries>("9e2a6c6", "src/protocol/wire/entries.js")
-    for (const suspicion of ["", "!x", "!X!X!X"].map(after)) {
-      const claim = withExtras({
-        ...{ epoch: 1, start: 1, continuity: 1, mode: "live", registrations: ["1/a/1"] },
-        ...{ merged: [], groups: [], spec: undefined, metadata: undefined }
-      }, { suspicion })
-      const read = earlier.decodeClaim(Entries.encodeClaim(claim))
-      assert.isAbove(read.extras!.timers[0]!.atMs, Date.UTC(8000))
-      assert.deepInclude(Entries.decodeClaim(earlier.encodeClaim(read)).extras, { suspicion, timers: [] })
+it("[U2] the suspicion in a claim that 0.7.0 has stored is read whole", () => {
+  const stored = "mwEBkaUxL2EvMQCQAcDAkMCWkJGVqgpzdXNwaWNpb27LQuk4jPkggADAoJkHAQKheAQDBaF5w8DAwsA="
+  assert.deepInclude(decodeClaim(msgpack.decode(Buffer.from(stored, "base64"))).extras, {
+    timers: [],
+    suspicion: {
+      ...{ takeovers: 7, atMs: 1, trialMs: 2, attempt: "x", deaths: 4, deathsApart: 3, untilMs: 5 },
+      mark: { attempt: "y", isApart: true }
     }
-  },
-  60_000
-)
+  })
+})

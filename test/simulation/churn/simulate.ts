@@ -10,7 +10,7 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { EngineCluster } from "../../engine/engineCluster.ts"
 import { diceOf } from "../../linearizability/support.ts"
-import { type Answer, BoxModel, boxOf, type Kind, LEASE_MS, lives, type Operation } from "../../released/boxModel.ts"
+import { type Answer, BoxModel, boxOf, type Kind, LEASE_MS, lives, type Operation } from "./boxModel.ts"
 
 const State = Schema.Struct({ life: Schema.Int, values: Schema.Array(Schema.Int) })
 const Box = Process.make("Box", {

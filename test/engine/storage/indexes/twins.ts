@@ -1,7 +1,7 @@
-/** Devices with an index by site and firmware, for any release of the library. */
+/** Devices with an index by site and firmware. */
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import * as today from "@sworm/sworm"
+import { Index, Process, Sends, Sworm } from "@sworm/sworm"
 
 const State = Schema.Struct({ site: Schema.String, firmware: Schema.Int, readings: Schema.Int })
 const payload = { site: Schema.String }
@@ -13,7 +13,7 @@ const keyOf = ({ firmware, site }: typeof State.Type): readonly [string, number]
 }
 
 /** `init` dies for a device of `closedSite`. */
-const programOf = ({ Process, Sends, Sworm }: typeof today, closedSite?: string) => {
+const programOf = (closedSite?: string) => {
   const Twin = Process.make("Twin", {
     args: { ...payload, firmware: Schema.Int },
     state: State,
@@ -29,8 +29,7 @@ const programOf = ({ Process, Sends, Sworm }: typeof today, closedSite?: string)
       Rpc.make("Report", { success: State })
     ]
   })
-  // `durable: true` in the words of 9e2a6c6
-  class Fleet extends Sworm.Service<Fleet>()("Fleet", { processes: [Twin], names: "durable", snapshot: "eachCall" }) {}
+  class Fleet extends Sworm.Service<Fleet>()("Fleet", { processes: [Twin], durable: true }) {}
   const Move = ({ site }: { readonly site: string }, { state }: { readonly state: Ref.Ref<typeof State.Type> }) =>
     Ref.update(state, (twin) => ({ ...twin, site }))
   const TwinLayer = Fleet.toLayer(Sends.from(Twin, [Twin]), {
@@ -65,14 +64,14 @@ const programOf = ({ Process, Sends, Sworm }: typeof today, closedSite?: string)
   }
 }
 
-export const withoutIndex = (library: typeof today = today) => programOf(library)
+export const withoutIndex = () => programOf()
 
-export const indexed = programOf(today, "closed")
-export const bySite = today.Index.of(indexed.Twin, "bySite", keyOf)
+export const indexed = programOf("closed")
+export const bySite = Index.of(indexed.Twin, "bySite", keyOf)
 
 /** The whole index, as `name site` in its order. */
 export const listed = Stream.runCollect(
-  Stream.map(today.Index.find(indexed.Fleet, bySite), ({ key: [site], name }) => `${name} ${site}`)
+  Stream.map(Index.find(indexed.Fleet, bySite), ({ key: [site], name }) => `${name} ${site}`)
 )
 
 export const onceBuilt = Effect.retry(Effect.delay(listed, 50), {
