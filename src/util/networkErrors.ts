@@ -1,8 +1,12 @@
 /** Classifies the errors of sockets and of `fetch` by their codes. Browsers give no codes, so their errors are `Other`. */
 
+const REFUSED_CODES = /ECONNREFUSED|ConnectionRefused/
+/** Deno's `fetch` gives no code, and names the failed step only in its message. */
+const CONNECT_STEP = /\(Connect\)/
+
 /** The patterns of the codes for each kind of failure. The first match counts. */
 const CODES_BY_FAILURE = {
-  Refused: /^(ECONNREFUSED|ConnectionRefused)$/,
+  Refused: REFUSED_CODES,
   NoSuchName: /^ENOTFOUND$/,
   LookupFailed: /^(EAI_.*|ETIMEOUT|ESERVFAIL)$/,
   NoRoute: /^E(HOST|NET)UNREACH$/,
@@ -51,9 +55,8 @@ export const networkFailureOf = (error: unknown): NetworkFailure => {
     const match = Object.entries(CODES_BY_FAILURE).find(([, codes]) => codes.test(code))
     return match === undefined ? "Other" : match[0] as NetworkFailure
   }
-  // Deno's `fetch` gives no code, and names the failed step only in its message.
-  const connectStep = /client error \(Connect\)(: invalid peer certificate)?/.exec(String(message))
-  return connectStep === null ? "Other" : connectStep[1] === undefined ? "NotConnected" : "TlsHandshake"
+  if (!CONNECT_STEP.test(String(message))) return "Other"
+  return String(message).includes("invalid peer certificate") ? "TlsHandshake" : "NotConnected"
 }
 
 /** Whether an error comes from TLS. */
@@ -66,3 +69,12 @@ export const isTlsFailure = (error: unknown): boolean => ["TlsHandshake", "Tls"]
 export const isUnsent = (error: unknown): boolean =>
   ["Refused", "NoSuchName", "LookupFailed", "NotConnected", "TlsHandshake"].includes(networkFailureOf(error)) ||
   rootCauseOf(error).syscall === "connect"
+
+/**
+ * Whether `fetch` has failed to connect. This function recognizes only the common cases of `isUnsent`, and is meant for
+ * web clients, whose bundles thereby omit the table of codes.
+ */
+export const isConnectFailure = (error: unknown): boolean => {
+  const { cause, code }: { readonly cause?: { readonly code?: string }; readonly code: string } = Object(error)
+  return REFUSED_CODES.test(cause?.code ?? code) || CONNECT_STEP.test(`${cause ?? error}`)
+}

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as http from "node:http"
 import * as https from "node:https"
-import { isTlsFailure, isUnsent, networkFailureOf } from "../../../src/util/networkErrors.ts"
+import { isConnectFailure, isTlsFailure, isUnsent, networkFailureOf } from "../../../src/util/networkErrors.ts"
 import { serveTcp } from "../../adapters/websocket/raw.ts"
 
 const errorOfFetch = (url: string): Effect.Effect<unknown> =>
@@ -20,13 +20,16 @@ describe("a real request", () => {
     Effect.gen(function* () {
       const url = `http://${yield* Effect.scoped(serveTcp(() => {}))}`
       assert.strictEqual(networkFailureOf(yield* errorOfRequest(url)), "Refused")
-      assert.isTrue(isUnsent(yield* errorOfFetch(url)))
+      const error = yield* errorOfFetch(url)
+      assert.deepStrictEqual([isUnsent(error), isConnectFailure(error)], [true, true])
     }))
 
   it.live("whose connection breaks may have been received", () =>
     Effect.gen(function* () {
       const url = `http://${yield* serveTcp((socket) => socket.once("data", () => socket.destroy()))}`
-      assert.deepStrictEqual([yield* errorOfRequest(url), yield* errorOfFetch(url)].map(isUnsent), [false, false])
+      for (const error of [yield* errorOfRequest(url), yield* errorOfFetch(url)]) {
+        assert.deepStrictEqual([isUnsent(error), isConnectFailure(error)], [false, false])
+      }
     }))
 
   it.live("to a server that speaks neither HTTP nor TLS says which protocol has failed", () =>
