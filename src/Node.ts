@@ -9,6 +9,7 @@ import { InvalidInput } from "./SwormError.ts"
 import { transportServiceKey } from "./util/effect/serviceKeys.ts"
 import * as Known from "./util/options/knownOptions.ts"
 import { validOptions } from "./util/options/checks.ts"
+import { checkRuntime } from "./util/runtime.ts"
 
 /** The identity of a running node. */
 export interface Node {
@@ -64,24 +65,7 @@ const checkId = (id: string): Effect.Effect<string, InvalidInput> =>
     ? Effect.succeed(id)
     : Effect.fail(new InvalidInput({ what: "node id", detail: `"${id}" must be 1 to 128 visible ASCII characters` }))
 
-const MIN_NODEJS_MAJOR = 20
-
-/**
- * Rejects old versions of Node.js, which lack functions that Sworm uses. Deno and Bun report the version of Node.js
- * that they are compatible with.
- */
-const checkRuntime: Effect.Effect<void, InvalidInput> = Effect.suspend(() => {
-  const { process } = globalThis as { readonly process?: { readonly versions?: { readonly node?: string } } }
-  const version = process?.versions?.node
-  return version === undefined || Number.parseInt(version) >= MIN_NODEJS_MAJOR ? Effect.void : Effect.fail(
-    new InvalidInput({ what: "runtime", detail: `Node ${version} is too old: use ${MIN_NODEJS_MAJOR} or later` })
-  )
-})
-
-/**
- * Creates the identity of this node. Fails if the id or the cluster name is invalid, or if the Node.js version is too
- * old.
- */
+/** Creates the identity of this node. Fails if the id or the cluster name is invalid, or on an unsupported runtime. */
 export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> = Effect.fnUntraced(
   function* (options = {}) {
     yield* checkRuntime

@@ -19,10 +19,7 @@ const expand = (value: string, variables: Variables): string =>
     (_, braced?: string, fallback?: string, bare?: string) => variables[(braced ?? bare)!] ?? fallback ?? ""
   )
 
-/**
- * Reads the variables of a file. The result is empty if the file is missing, or before Node 20.12, which added
- * `parseEnv`.
- */
+/** Reads the variables of a file. The result is empty if the file is missing. */
 const readEnvFile = (file: string): Variables => {
   try {
     return util.parseEnv(readTextSync(file))

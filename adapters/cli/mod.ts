@@ -7,6 +7,7 @@ import { Cause, Console, Effect, Exit, FileSystem, Layer, Path, Stdio, Terminal 
 import { CliConfig, Command, GlobalFlag } from "effect/cli"
 import { ChildProcessSpawner } from "effect/process"
 import process from "node:process"
+import { checkRuntime } from "../../src/util/runtime.ts"
 import { sworm } from "./commands.ts"
 import { CommandError, ExitCode } from "./httpClient.ts"
 import { red } from "./output.ts"
@@ -37,7 +38,9 @@ const Environment = Layer.mergeAll(
 
 /** Runs the command with the given command-line arguments, and returns the exit code. */
 export const main = (args: ReadonlyArray<string>, version = "0.7.0"): Effect.Effect<number> =>
-  Command.runWith(sworm, { version })(args).pipe(
+  checkRuntime.pipe(
+    Effect.mapError(({ message }) => new CommandError({ message, code: ExitCode.refused })),
+    Effect.andThen(Command.runWith(sworm, { version })(args)),
     Effect.provide(Environment),
     Effect.exit,
     Effect.map((exit) => {

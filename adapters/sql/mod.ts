@@ -39,8 +39,8 @@ export interface SqliteOptions {
 }
 
 /**
- * Stores names and state in one SQLite file, using the built-in SQLite module of Node 22.13 or later, Deno 2.2 or
- * later, or Bun. A write succeeds only once it is on disk, and concurrent writes share one flush.
+ * Stores names and state in one SQLite file, using the built-in SQLite module of Deno, Bun, or Node 22.13 or later.
+ * A write succeeds only once it is on disk, and concurrent writes share one flush.
  *
  * @example
  * ```ts fragment no-run layers

@@ -6,6 +6,7 @@ import { link, mkdir, realpath, rm, writeFile } from "node:fs/promises"
 import { dirname, join, resolve } from "node:path"
 import { Worker } from "node:worker_threads"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
+import { checkRuntime } from "../../src/util/runtime.ts"
 import type { Database, SqlRows } from "./database.ts"
 import { type Failure, storeError } from "./errors.ts"
 import { type PackedStatements, packStatements, program } from "./sqliteThread.ts"
@@ -31,7 +32,7 @@ const setup: ReadonlyArray<string> = [
   "PRAGMA journal_size_limit = 67108864"
 ]
 
-const NO_MODULE = "this runtime has no SQLite of its own. Use Node 22.13 or later, Deno 2.2 or later, or Bun; " +
+const NO_MODULE = "this runtime has no SQLite of its own. Use Node 22.13 or later, Deno or Bun; " +
   'or use "Sql.layer" with a SqlClient'
 
 type ThreadRequest =
@@ -73,6 +74,8 @@ export const openExisting = (
   limitMs: number
 ): Effect.Effect<SqliteDatabase, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
+    // A program can open a store without a node, and an old Deno would truncate the integers that it reads.
+    yield* Effect.orDie(checkRuntime)
     // The path is made absolute, since SQLite gives some names a special meaning, such as ":memory:".
     const file = resolve(path)
     const toStoreError = (failure: Failure): SnapshotStoreError =>

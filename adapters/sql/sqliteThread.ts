@@ -54,16 +54,11 @@ import("node:worker_threads").then(({ parentPort }) => {
   let database
   let lockConnection
   let wasFlushed
-  let isOpen = false
-  // Deno 2.2 truncates integers to 32 bits, unless it reads them as BigInt.
-  let truncatesIntegers = false
 
-  // Deno 2.2 has no error codes, and reports the cause only for statements that are not prepared. Its later
-  // patch releases append details to the message.
+  // On Deno, the errors of "exec" have no code.
   const codeOf = (error) => error.errcode ?? error.errno ??
-    (/^database is locked/.test(error.message) ? ${SQLITE_BUSY} : undefined)
-  const mayBeBusy = (error) => (codeOf(error) & 0xff) === ${SQLITE_BUSY} ||
-    /^Failed to (step|prepare) statement/.test(error.message) && !isOpen
+    (error.message === "database is locked" ? ${SQLITE_BUSY} : undefined)
+  const isBusy = (error) => (codeOf(error) & 0xff) === ${SQLITE_BUSY}
 
   // SQLite's own busy handler sleeps longer after each attempt, so a busy program would starve the others.
   const sleepCell = new Int32Array(new SharedArrayBuffer(4))
@@ -73,7 +68,7 @@ import("node:worker_threads").then(({ parentPort }) => {
       try {
         return work()
       } catch (error) {
-        if (!mayBeBusy(error) || Date.now() > until) throw error
+        if (!isBusy(error) || Date.now() > until) throw error
         Atomics.wait(sleepCell, 0, 0, 1 + 3 * Math.random())
       }
     }
@@ -101,20 +96,7 @@ import("node:worker_threads").then(({ parentPort }) => {
   const run = ({ sql, params, times }) => {
     if (!prepared.has(sql)) prepared.set(sql, database.prepare(sql))
     const statement = prepared.get(sql)
-    if (times !== undefined) return repeat(statement, params, times)
-    if (!truncatesIntegers) return statement.all(...params)
-    statement.setReadBigInts(true)
-    const exact = ([column, value]) => [column, typeof value === "bigint" ? Number(value) : value]
-    return statement.all(...params).map((row) => Object.fromEntries(Object.entries(row).map(exact)))
-  }
-
-  const begin = () => {
-    try {
-      run({ sql: "BEGIN IMMEDIATE", params: [] })
-    } catch (error) {
-      if (codeOf(error) !== undefined) throw error
-      database.exec("BEGIN IMMEDIATE")
-    }
+    return times === undefined ? statement.all(...params) : repeat(statement, params, times)
   }
 
   const tryLock = (sql) => {
@@ -122,29 +104,26 @@ import("node:worker_threads").then(({ parentPort }) => {
       retryWhileBusy(() => lockConnection.exec(sql), ${CHECK_MS_MAX})
       return true
     } catch (error) {
-      if (!mayBeBusy(error)) throw error
+      if (!isBusy(error)) throw error
       return false
     }
   }
 
   const operations = {
     open: async ({ file, setup }) => {
-      // The specifier is computed, since Bun 1.2 resolves each literal import, even one that never runs.
-      const module = await import([isBun ? "bun" : "node", "sqlite"].join(":")).catch((error) => {
+      const module = await import(isBun ? "bun:sqlite" : "node:sqlite").catch((error) => {
         throw Object.assign(new Error(error.message), { errcode: "NoModule" })
       })
       Connection = isBun ? module.Database : module.DatabaseSync
       database = new Connection(file)
       for (const sql of setup) retryWhileBusy(() => run({ sql, params: [] }))
-      truncatesIntegers = run({ sql: "SELECT 4294967296 AS n", params: [] })[0].n === 0
-      isOpen = true
     },
     read: (packed) => retryWhileBusy(() => run(unpacked(packed)[0])),
     write: ({ isFlushed, ...packed }) => {
       // FULL flushes each transaction, and NORMAL defers the flush. A prepared PRAGMA would work only once.
       if (isFlushed !== wasFlushed) database.exec("PRAGMA synchronous = " + (isFlushed ? "FULL" : "NORMAL"))
       wasFlushed = isFlushed
-      retryWhileBusy(begin)
+      retryWhileBusy(() => run({ sql: "BEGIN IMMEDIATE", params: [] }))
       try {
         const rows = unpacked(packed).map(run)
         run({ sql: "COMMIT", params: [] })

@@ -6,6 +6,7 @@ import { Cause, Context, Effect, Exit, type Fiber, Formatter, Logger, Scheduler 
 import { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { Timeline } from "../../src/testing/simulation/Timeline.ts"
 import type { Trace } from "../../src/testing/simulation/Trace.ts"
+import { checkRuntime } from "../../src/util/runtime.ts"
 import { hintForTimeout, RealIoWatch } from "./realIo.ts"
 
 const POLL_MS = 10
@@ -67,6 +68,8 @@ export class TestRun {
     seed: number,
     limitMs: number
   ) {
+    // The nodes check the runtime too, but on an old Deno, the simulation would fail before they start.
+    Effect.runSync(checkRuntime)
     this.#timeline = timeline
     this.#trace = trace
     this.#limitMs = limitMs

@@ -97,8 +97,8 @@ export class UnsentBudget {
     this.#clients.add(client)
     if (this.#timer !== undefined) return
     this.#timer = setInterval(() => this.#check(), CHECK_INTERVAL_MS)
-    // A response that nobody reads or cancels must not keep the program running. Early releases of Deno 2 return a number.
-    this.#timer.unref?.()
+    // A response that nobody reads or cancels must not keep the program running.
+    this.#timer.unref()
   }
 
   remove(client: UnsentData): void {

@@ -27,19 +27,13 @@ const markerPath = (marker: string): string => `/dev/shm/sworm-${marker}`
 const removeMarker = (marker: string): void => orUndefined(() => unlinkSync(markerPath(marker)))
 
 /**
- * Whether `host` is an IP address. A host name doesn't identify a port, because a name such as `localhost` may have two
- * addresses, of which a live node holds only one. Older versions of Bun report the configured name instead of the
- * address.
- */
-const isIpAddress = (host: string): boolean => isIP(host) !== 0
-
-/**
  * Parses the description of a port. The pattern is strict because the string comes from the store and becomes part of a
- * file path.
+ * file path. The host must be an IP address, because a name such as `localhost` may have two addresses, of which a live
+ * node holds only one.
  */
 const parsePort = (text: string): DescribedPort | undefined => {
   const [, namespace, marker, host, port] = /^(\S+) ([\da-f-]{36}) (\S+) ([1-9]\d*)$/.exec(text) ?? []
-  return port === undefined || !isIpAddress(host!)
+  return port === undefined || isIP(host!) === 0
     ? undefined
     : { namespace: namespace!, marker: marker!, host: host!, port: Number(port) }
 }
@@ -99,7 +93,7 @@ export const makeDeathProofs = Effect.fnUntraced(function* (
   flush: () => void
 ): Effect.fn.Return<DeathProofs, never, Scope.Scope> {
   const [namespace, marker] = [ownNamespace(), crypto.randomUUID()]
-  let heldAddress = namespace !== undefined && bound !== undefined && isIpAddress(bound.host) ? bound : undefined
+  let heldAddress = namespace !== undefined ? bound : undefined
   let description: string | undefined
   const removeOwnMarker = (): void => {
     heldAddress = undefined

@@ -52,20 +52,13 @@ const makeHeapReader = (): (() => MemoryUse) | undefined => {
   // Deno needs a permission to read environment variables, and doesn't expose its flags.
   const flags = isDeno ? "" : `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`
   const limitBytes = oldSpaceLimit(v8.getHeapStatistics().heap_size_limit, { flags, isDeno })
-  const read = (): MemoryUse => {
+  return () => {
     let [oldBytes, youngBytes] = [0, 0]
     for (const { space_name, space_used_size } of v8.getHeapSpaceStatistics()) {
       if (YOUNG_SPACES.has(space_name)) youngBytes += space_used_size
       else oldBytes += space_used_size
     }
     return { of: "heap", usedBytes: heapInUse(oldBytes, youngBytes, limitBytes), limitBytes }
-  }
-  try {
-    read()
-    return read
-  } catch {
-    // Early releases of Deno 2 lack these statistics.
-    return undefined
   }
 }
 

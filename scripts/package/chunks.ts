@@ -20,7 +20,7 @@ export const writeChunks = async (dist: string, entries: ReadonlyArray<string>):
     dir: join(dist, chunkOf("./")),
     entryFileNames: "[name]",
     chunkFileNames: "shared-[hash].js",
-    // Runtimes need no copy of `ws`, and Bun 1.2.0 fails at a subpath import that resolves to its built-in `ws`.
+    // Runtimes need no copy of `ws`.
     paths: { "#ws": "ws" },
     generatedCode: "es2015",
     hoistTransitiveImports: false,

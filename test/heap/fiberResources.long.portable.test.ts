@@ -1,4 +1,4 @@
-// Once a node has started, a fiber keeps nothing for its past waits. Deno 2.8 and later need `src/util/effect/denoInternals.ts` for that.
+// Once a node has started, a fiber keeps nothing for its past waits. Deno needs `src/util/effect/denoInternals.ts` for that.
 import { assert, beforeAll, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { AsyncLocalStorage, AsyncResource, executionAsyncResource } from "node:async_hooks"

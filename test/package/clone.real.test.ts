@@ -2,15 +2,21 @@
 // for a clone that is imported by its path, as the install page describes. Needs npm's registry.
 import { assert, beforeAll, describe, it } from "vitest"
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
-import { delimiter, join } from "node:path"
-import process from "node:process"
+import { join } from "node:path"
 import { root } from "../../scripts/run.ts"
 import { type RuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
 import { needing, onNode } from "../support/needs.ts"
-import { folderOfNode, withNode } from "../support/oldNodes.ts"
-import { blocksOf, commandOf, readmeCommands, readmeFiles, timeout_ms, useProjects } from "./projects.ts"
+import {
+  blocksOf,
+  commandOf,
+  fromCloneInProject,
+  readmeCommands,
+  readmeFiles,
+  timeout_ms,
+  useProjects
+} from "./projects.ts"
 
-const { assertRunsInTwoTerminals, place, runtimes, sh, writeFiles } = useProjects()
+const { assertRunsInTwoTerminals, place, sh, writeFiles } = useProjects()
 
 const installPage = readFileSync(join(root, "docs/install.md"), "utf8")
 const [byPathLines = "", pathsForBun = ""] = blocksOf("docs/install.md", "Import mod.ts")
@@ -55,9 +61,6 @@ const COMPARE_IMPORTS = `
   import { layer } from "@sworm/sworm/setup"
   import * as ByPath from "./sworm/mod.ts"
   console.log(String(Sworm === ByPath.Sworm), typeof layer)`
-
-const byPath = (code: string): string =>
-  code.replace('"@sworm/sworm"', '"./sworm/mod.ts"').replace(/"@sworm\/sworm\/(\w+)"/g, '"./sworm/adapters/$1/mod.ts"')
 
 /** A folder that has only the runtime and Git, for the variable PATH. */
 const pathWithOnly = (runtime: RuntimeName): string => join(place, `only-${runtime}`)
@@ -148,7 +151,7 @@ needing(onNode).describe("a clone in the project's folder, imported by its path"
     for (const runtime of runtimeNames) {
       sh("", `git clone --quiet --depth 1 "file://${root}" ${projectOf(runtime)}/sworm`)
       const files = [...readmeFiles, ["histories.ts", HISTORIES] as const]
-      writeFiles(projectOf(runtime), files.map(([name, code]) => [name, byPath(code)]))
+      writeFiles(projectOf(runtime), files.map(([name, code]) => [name, fromCloneInProject(code)]))
       writeFiles(projectOf(runtime), [["compare.ts", COMPARE_IMPORTS]])
     }
   }, timeout_ms)
@@ -181,15 +184,10 @@ needing(onNode).describe("a clone in the project's folder, imported by its path"
     assert.match(sh(project, "node sworm/adapters/cli/main.ts --version"), /^sworm v/m)
     writeFiles(project, [[
       "vitest.test.ts",
-      byPath(readmeFiles.get("counter.test.ts")!).replace("node:test", "vitest")
+      fromCloneInProject(readmeFiles.get("counter.test.ts")!).replace("node:test", "vitest")
     ]])
     symlinkSync(join(root, "node_modules/vitest"), join(place, project, "node_modules/vitest"))
     assert.match(sh(project, "NO_COLOR=1 node node_modules/vitest/vitest.mjs run ./vitest.test.ts"), /Tests +1 passed/)
-  }, timeout_ms)
-
-  needing(withNode("20")).it("counts in two terminals on Node 20", async () => {
-    const path = [folderOfNode("20"), runtimes, process.env["PATH"]].join(delimiter)
-    await assertRunsInTwoTerminals(projectOf("node"), readmeCommands.node.run, path)
   }, timeout_ms)
 
   it("gives a seed the same history on all three runtimes", () => {

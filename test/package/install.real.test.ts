@@ -7,7 +7,9 @@ import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { delimiter, join } from "node:path"
 import process from "node:process"
 import { root } from "../../scripts/run.ts"
+import { MINIMUM_VERSIONS } from "../../src/util/runtime.ts"
 import { needing, onNode } from "../support/needs.ts"
+import { oldestRuntimes } from "../support/oldestRuntimes.ts"
 import { folderOfNode, withNode } from "../support/oldNodes.ts"
 import {
   blocksOf,
@@ -28,7 +30,8 @@ import {
 const { assertCounts, assertRunsInTwoTerminals, folder, installPackage, place, sh, writeFiles, writeTutorial } =
   useProjects()
 
-const onNode20 = needing(withNode("20"))
+const [NODE_20] = MINIMUM_VERSIONS.Node
+const onNode20 = needing(withNode(NODE_20))
 
 const PRINTS_HELLO = /^Hello from lobby$/m
 
@@ -107,15 +110,17 @@ for (const clone of ["fresh", "installed"]) {
   })
 }
 
-onNode20.it("the README's commands work with Node 20, and keep the project's settings", async () => {
-  const [app, node] = ["node20/app", folderOfNode("20")]
-  const settings = { name: "mine", type: "commonjs" }
-  sh("", `git clone --quiet "file://${root}" node20/sworm`)
-  writeFiles(app, [...readmeFiles, ["package.json", JSON.stringify(settings)]])
-  assert.match(sh(app, `${readmeCommands.node.install}\n${readmeCommands.node.test}`, node), /\bpass 1\b/)
-  assert.deepInclude(JSON.parse(readFileSync(join(place, app, "package.json"), "utf8")), settings)
-  await assertRunsInTwoTerminals(app, readmeCommands.node.run, `${node}${delimiter}${process.env["PATH"]}`)
-}, timeout_ms)
+for (const version of MINIMUM_VERSIONS.Node) {
+  needing(withNode(version)).it(`the README's commands work with Node ${version}, and keep the settings`, async () => {
+    const [app, node] = [`node${version}/app`, folderOfNode(version)]
+    const settings = { name: "mine", type: "commonjs" }
+    sh("", `git clone --quiet "file://${root}" node${version}/sworm`)
+    writeFiles(app, [...readmeFiles, ["package.json", JSON.stringify(settings)]])
+    assert.match(sh(app, `${readmeCommands.node.install}\n${readmeCommands.node.test}`, node), /\bpass 1\b/)
+    assert.deepInclude(JSON.parse(readFileSync(join(place, app, "package.json"), "utf8")), settings)
+    await assertRunsInTwoTerminals(app, readmeCommands.node.run, `${node}${delimiter}${process.env["PATH"]}`)
+  }, timeout_ms)
+}
 
 needing(onNode).it("a clone that Deno has installed without npm can run TypeDoc", () => {
   sh("", `git clone --quiet "file://${root}" only-deno`)
@@ -131,7 +136,7 @@ needing(onNode).describe("[U6] the installed package", () => {
     const esbuild = `${join(root, "node_modules/.bin/esbuild")} --format=esm --platform=node`
     copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
     sh("package", `${esbuild} counter.ts --outfile=counter.mjs && ${esbuild} --bundle pair.ts --outfile=../pair.mjs`)
-    const node = folderOfNode("20")
+    const node = folderOfNode(NODE_20)
     assert.match(sh("package", "node --version", node), /^v20\./)
     assert.match(sh("package", "node counter.mjs", node), PRINTS_42)
     assert.match(sh("", "node pair.mjs", node), /^2 members$/m)
@@ -141,23 +146,20 @@ needing(onNode).describe("[U6] the installed package", () => {
       `--import 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "18.20.4" })'`
     for (const program of ["package/counter.mjs", "pair.mjs"]) {
       const said = sh("", `node ${older} ${program} 2>&1 || true`, node)
-      assert.match(said, /Invalid runtime: Node 18\.20\.4 is too old: use 20 or later$/m)
+      assert.match(said, /Invalid runtime: Node 18\.20\.4 is not supported\. Sworm needs Node 20\.19 /)
     }
   }, timeout_ms)
 
-  it("runs on the first releases of Deno 2 and Bun 1.2", () => {
-    copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
-    sh(folder("oldest"), "npm init -y && npm install deno@2.0.0 bun@1.2.0")
-    const oldest = join(place, "oldest/node_modules/.bin")
-    for (const command of ["deno run -A", "bun"]) {
-      assert.match(sh("package", `${command} pair.ts`, oldest), /^2 members$/m, command)
-    }
-    // Each entry gets a program of its own, because an error of Bun 1.2.0 depended on the order of imports.
-    for (const entry of entries.filter((one) => !/(react|yjs)$/.test(one))) {
-      writeFileSync(join(place, "package/entry.mjs"), `import "${entry}"`)
-      sh("package", "deno run -A entry.mjs && bun entry.mjs", oldest)
-    }
-  }, timeout_ms)
+  for (const { install, name, need, version } of oldestRuntimes.filter(({ name }) => name !== "node")) {
+    needing(need).it(`runs on ${name} ${version}, which can import each module`, () => {
+      copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
+      const [path, run] = [install(join(place, `oldest-${name}`)), name === "deno" ? "deno run -A" : name]
+      assert.match(sh("package", `${run} pair.ts`, path), /^2 members$/m)
+      const imports = entries.filter((entry) => !/(react|yjs)$/.test(entry)).map((entry) => `import "${entry}"`)
+      writeFiles("package", [["entries.mjs", imports.join("\n")]])
+      sh("package", `${run} entries.mjs`, path)
+    }, timeout_ms)
+  }
 
   it("runs as a server that webpack has bundled", () => {
     const app = folder("package/webpack")
@@ -209,7 +211,7 @@ needing(onNode).describe("[U6] the installed package", () => {
   }, timeout_ms)
 
   onNode20.it("is also built with Node 20, which runs no TypeScript", () => {
-    const node = folderOfNode("20")
+    const node = folderOfNode(NODE_20)
     assert.match(sh(folder("url20"), fromUrl.replace(/^node .*# before .*: /m, ""), node), PRINTS_HELLO)
     assert.match(sh("url20", "npx --no-install sworm --version", node), /^sworm v/m)
   }, timeout_ms)

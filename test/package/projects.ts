@@ -33,6 +33,10 @@ export const readmeFiles: ReadonlyMap<string, string> = new Map(
   [...readme.matchAll(/^\/\/ file: (\S+)\n.*?(?=^```)/gms)].map(([code, name]) => [name!, code])
 )
 
+/** Makes a program import a clone in its own folder by its path. */
+export const fromCloneInProject = (code: string): string =>
+  code.replace('"@sworm/sworm"', '"./sworm/mod.ts"').replace(/"@sworm\/sworm\/(\w+)"/g, '"./sworm/adapters/$1/mod.ts"')
+
 /** The README's commands that begin with these programs. `run` lacks the port. */
 const readmeCommandsOf = (installer: string, runner: string): Record<"install" | "run" | "test", string> => ({
   install: new RegExp(`^${installer} .*`, "m").exec(blocksOf("README.md", "Install")[0]!)![0],

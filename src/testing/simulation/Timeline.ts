@@ -11,13 +11,11 @@ interface ScheduledTimer {
 const isBefore = (a: ScheduledTimer, b: ScheduledTimer): boolean =>
   a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
 
-/** Schedules a macrotask. Early releases of Deno 2 have no global `setImmediate`. */
-const atNextTurn: (run: () => void) => unknown = "setImmediate" in globalThis
-  ? globalThis.setImmediate
-  : (run) => setTimeout(run, 0)
+/** The function is read once, so that a test's fake timers don't replace it. */
+const { setImmediate } = globalThis
 
 /** Yields to the real event loop, so that the promises of user code settle and their microtasks run. */
-const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void atNextTurn(resolve))
+const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
 
 /** This many consecutive microtasks are enough for the promises of Effect and Sworm to settle. */
 const MICROTASKS_TO_SETTLE = 4

@@ -4,25 +4,28 @@
  * The shared work of a web server enters an empty context, since a request may have built its layer.
  */
 import { type Context, Effect, Fiber } from "effect"
+import { builtinModule, checkRuntime, currentProcess, hasBuiltinModules, runtimeErrorOf } from "../runtime.ts"
 import { withoutDenoContext } from "./denoInternals.ts"
 
 /** Runs a function in a captured context of `AsyncLocalStorage`. */
 export type EnterContext = <A>(run: () => A) => A
 
-interface ProcessWithBuiltins {
-  readonly versions?: { readonly node?: string; readonly bun?: string }
-  readonly getBuiltinModule?: (id: string) => { AsyncResource: new (type: string) => { runInAsyncScope: EnterContext } }
+interface AsyncResourceModule {
+  readonly AsyncResource: new (type: string) => { runInAsyncScope: EnterContext }
 }
 
-const currentProcess = () => (globalThis as { readonly process?: ProcessWithBuiltins }).process
-const asyncResourceClass = () => currentProcess()?.getBuiltinModule?.("node:async_hooks")?.AsyncResource
-
 /**
- * Captures the current context of `AsyncLocalStorage`. Has no effect on a runtime without `process.getBuiltinModule`.
+ * Stands for a context that can't be captured. Only entering it fails, because browsers import this module and the
+ * declarations of sworms, and both capture a context.
  */
+const failToEnter: EnterContext = () => {
+  throw runtimeErrorOf(currentProcess())
+}
+
+/** Captures the current context of `AsyncLocalStorage`. */
 export const captureContext = (): EnterContext => {
-  const AsyncResource = asyncResourceClass()
-  if (AsyncResource === undefined) return (run) => run()
+  if (!hasBuiltinModules()) return failToEnter
+  const { AsyncResource } = builtinModule<AsyncResourceModule>("node:async_hooks")
   const capturedResource = new AsyncResource("sworm")
   // Before Node 24, `run` and `enterWith` write into the current resource, so each function needs its own resource.
   return parseInt(currentProcess()?.versions?.node ?? "") < 24
@@ -35,8 +38,8 @@ const NODE_STORE_KEYS: ReadonlyArray<string | undefined> = ["context_frame", "kR
 
 /** Returns the current context without its stores, which Node and Deno allow only through their internals. */
 const captureWithoutStores = (): EnterContext => {
-  const AsyncResource = asyncResourceClass()
-  if (AsyncResource === undefined) return captureContext()
+  if (!hasBuiltinModules()) return failToEnter
+  const { AsyncResource } = builtinModule<AsyncResourceModule>("node:async_hooks")
   const resource = withoutDenoContext(() => new AsyncResource("sworm"))
   for (const key of Object.getOwnPropertySymbols(resource)) {
     if (NODE_STORE_KEYS.includes(key.description)) Reflect.deleteProperty(resource, key)
@@ -74,10 +77,14 @@ const emptyContext = /* @__PURE__ */ new EmptyContext()
 /** Runs a function in a context that belongs to no request, even if a request has started the node. */
 export const outsideRequests: EnterContext = (run) => emptyContext.enter(run)
 
-/** Waits, in real time, until `outsideRequests` also holds if a request has just loaded Sworm. */
+/**
+ * Waits, in real time, until `outsideRequests` also holds if a request has just loaded Sworm. Dies on an unsupported
+ * runtime, since a web server can serve live queries without a node that would have rejected the runtime.
+ */
 export const awaitEmptyContext = (): Effect.Effect<unknown> => {
   const { pendingCapture } = emptyContext
-  return pendingCapture === undefined ? Effect.void : Effect.promise(() => pendingCapture)
+  const awaitCapture = pendingCapture === undefined ? Effect.void : Effect.promise(() => pendingCapture)
+  return Effect.andThen(Effect.orDie(checkRuntime), awaitCapture)
 }
 
 /** Runs an effect in a captured context of `AsyncLocalStorage`, which requires a new fiber. */

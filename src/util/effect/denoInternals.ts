@@ -1,5 +1,5 @@
 /**
- * Repairs a memory leak of Deno 2.8 and later, and leaves Deno's async context. This is the only file that relies on more
+ * Repairs a memory leak of Deno, and leaves Deno's async context. This is the only file that relies on more
  * than Deno's public API.
  *
  * Effect creates an `AsyncResource` each time that a fiber waits, and resumes the fiber in the scope of that resource.
@@ -14,6 +14,7 @@
  * Delete the repair once the oldest supported Deno has no such leak.
  */
 import { Effect } from "effect"
+import { builtinModule } from "../runtime.ts"
 import { Probe } from "./internalsProbe.ts"
 
 type Callback = (this: unknown, ...args: Array<unknown>) => unknown
@@ -43,7 +44,6 @@ interface Runtime {
     readonly internal: symbol
     readonly [internal: symbol]: { readonly core?: DenoCore } | undefined
   }
-  readonly process?: { readonly getBuiltinModule?: (id: string) => AsyncHooks }
 }
 
 /** Calls a function without Deno's async context. On other runtimes, the function keeps the current context. */
@@ -82,9 +82,9 @@ const findResourceKey = (hooks: AsyncHooks, readContext: ReadContext): string | 
  * fibers may still leak. Nothing changes on other runtimes, on a Deno without the leak, and after an earlier repair.
  */
 const repairFiberResources = (): boolean => {
-  const { Deno, process } = globalThis as unknown as Runtime
-  const hooks = Deno && process?.getBuiltinModule?.("node:async_hooks")
-  if (Deno === undefined || hooks === undefined) return true
+  const { Deno } = globalThis as unknown as Runtime
+  if (Deno === undefined) return true
+  const hooks = builtinModule<AsyncHooks>("node:async_hooks")
   const fiberResource = (): Resource | undefined => afterWait(() => hooks.executionAsyncResource())
   // Only a fiber that sees a new resource after each wait can retain its earlier resources.
   const hidesResources = (): boolean =>

@@ -63,7 +63,7 @@ export class TaskQueue {
   }
 }
 
-const { Deno, setImmediate } = globalThis as { readonly Deno?: unknown } & Partial<Pick<EventLoop, "setImmediate">>
+const { Deno, setImmediate } = globalThis as { readonly Deno?: unknown } & Pick<EventLoop, "setImmediate">
 
 /** All nodes of a program share one scheduler, since a pause only helps if all nodes pause together. */
 const shared = /* @__PURE__ */ sharedByCopies("scheduler", (): { scheduler?: Scheduler.Scheduler } => ({}))
@@ -79,9 +79,7 @@ export const isInRealTime = (context: Context.Context<never>): boolean => isDefa
  * the program has its own scheduler or clock, because tests in virtual time must not depend on real time.
  */
 const replacementScheduler = (context: Context.Context<never>): Scheduler.Scheduler | undefined => {
-  // Early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there.
-  if (Deno === undefined || setImmediate === undefined) return undefined
-  if (!isDefault(context, Scheduler.Scheduler) || !isInRealTime(context)) return undefined
+  if (Deno === undefined || !isDefault(context, Scheduler.Scheduler) || !isInRealTime(context)) return undefined
   return shared().scheduler ??= new Scheduler.MixedScheduler(
     "async",
     new TaskQueue({

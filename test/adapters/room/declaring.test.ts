@@ -2,8 +2,7 @@
 import { Effect, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { createHash } from "node:crypto"
-import process from "node:process"
-import { assert, it, vi } from "vitest"
+import { assert, it } from "vitest"
 import { Process } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Room from "@sworm/sworm/room"
@@ -47,11 +46,6 @@ it("exposing fails for a room's internal or reserved tag, and for `room: true` o
   assert.throws(() => Web.served(Chats, exposed as never, { allow: allowAll } as never), "the result of Room.from")
 })
 
-it("connection hashes are the same with and without getBuiltinModule", async () => {
-  const expected = createHash("sha256").update("é").digest("hex")
-  assert.strictEqual(Effect.runSync(sha256("é")), expected)
-  const missing = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined)
-  const withWebCrypto = sha256("é")
-  missing.mockRestore()
-  assert.strictEqual(await Effect.runPromise(withWebCrypto), expected)
+it("a connection's hash is the SHA-256 of its UTF-8", () => {
+  assert.strictEqual(sha256("é"), createHash("sha256").update("é", "utf8").digest("hex"))
 })

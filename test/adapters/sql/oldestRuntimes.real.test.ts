@@ -9,35 +9,22 @@ import { promisify } from "node:util"
 import { assert } from "vitest"
 import { root } from "../../../scripts/run.ts"
 import { needing, onLinux, onNode } from "../../support/needs.ts"
-import { folderOfNode, withNode } from "../../support/oldNodes.ts"
+import { oldestRuntimes, oldNode } from "../../support/oldestRuntimes.ts"
 
 const run = promisify(execFile)
-const onX64 = { isMet: process.arch === "x64", otherwise: "needs an x64 processor" }
 const LOCKED_MS = 500
 
-/** Installs a package of a runtime's makers into a folder, and returns the path of its program. */
-const fromNpm = (name: string, version: string, program: string) => async (cwd: string): Promise<string> => {
-  const flags = ["--prefix", cwd, "--ignore-scripts", "--no-audit", "--prefer-offline"]
-  await run("npm", ["install", ...flags, `${name}@${version}`])
-  return join(cwd, "node_modules", name, program)
-}
+const runtimes = [...oldestRuntimes.filter(({ name }) => name !== "node"), oldNode("22.13.0")]
 
-for (
-  const [name, need, install, ...flags] of [
-    ["Bun 1.2.0", onX64, fromNpm("@oven/bun-linux-x64", "1.2.0", "bin/bun")],
-    ["Deno 2.2.0", onX64, fromNpm("@deno/linux-x64-glibc", "2.2.0", "deno"), "run", "-A"],
-    // This version appends details to the message of a locked database.
-    ["Deno 2.2.15", onX64, fromNpm("@deno/linux-x64-glibc", "2.2.15", "deno"), "run", "-A"],
-    ["Node 22.13.0", withNode("22.13.0"), () => join(folderOfNode("22.13.0"), "node")]
-  ] as const
-) {
+for (const { install, name, need, version } of runtimes) {
+  const flags = name === "deno" ? ["run", "-A"] : []
   needing(onNode, onLinux, need).it(
-    `${name} waits for a lock, and keeps due times over a restart`,
+    `${name} ${version} waits for a lock, and keeps due times over a restart`,
     async ({ onTestFinished }) => {
       const [{ build }, { DatabaseSync }] = [await import("esbuild"), await import("node:sqlite")]
       const cwd = mkdtempSync(join(tmpdir(), "sworm-oldest-"))
       onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
-      const command = await install(cwd)
+      const command = join(install(cwd), name)
       const [file, outfile] = [join(cwd, "store.db"), join(cwd, "program.mjs")]
       await build({
         entryPoints: [join(root, "test/adapters/sql/reopener.ts")],

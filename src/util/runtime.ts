@@ -1,0 +1,82 @@
+/**
+ * The runtimes that Sworm supports. This module reads only globals, because bundlers for browsers reject an import of
+ * `node:process`.
+ */
+import { Effect } from "effect"
+import { InvalidInput } from "../SwormError.ts"
+
+/**
+ * The oldest supported versions, in ascending order. An entry covers the rest of its major version, and the last entry
+ * also covers all later versions. `test/package/oldestRuntimes.real.test.ts` follows the README on each of them.
+ */
+export const MINIMUM_VERSIONS = {
+  Deno: ["2.9"],
+  Bun: ["1.4"],
+  // Node 21 and the first releases of Node 22 lack `process.getBuiltinModule`.
+  Node: ["20.19", "22.3"]
+} as const
+
+type RuntimeName = keyof typeof MINIMUM_VERSIONS
+
+const REMEDIES: Readonly<Record<RuntimeName, string>> = {
+  Deno: 'Run "deno upgrade", or use a newer image',
+  Bun: 'Run "bun upgrade", or use a newer image',
+  Node: "Install a current release from https://nodejs.org, or use a newer image"
+}
+
+/** The parts of the global `process` that identify a runtime and load its modules. */
+export interface RuntimeProcess {
+  readonly versions?: { readonly deno?: string; readonly bun?: string; readonly node?: string }
+  readonly getBuiltinModule?: (id: string) => unknown
+}
+
+/** Returns the global `process`, which browsers lack. */
+export const currentProcess = (): RuntimeProcess | undefined => (globalThis as { process?: RuntimeProcess }).process
+
+/** Describes the supported versions of a runtime, as in "Node 20.19 or a later 20.x, or 22.3 or later". */
+export const supportedVersionsOf = (name: RuntimeName): string => {
+  const ranges = MINIMUM_VERSIONS[name].map((minimum, index, { length }) =>
+    index === length - 1 ? `${minimum} or later` : `${minimum} or a later ${parseInt(minimum)}.x`
+  )
+  return `${name} ${ranges.join(", or ")}`
+}
+
+const isSupported = (name: RuntimeName, version: string): boolean => {
+  const [major = 0, minor = 0] = version.split(".").map(Number)
+  return MINIMUM_VERSIONS[name].some((minimum, index, { length }) => {
+    const [minMajor = 0, minMinor = 0] = minimum.split(".").map(Number)
+    return major === minMajor ? minor >= minMinor : major > minMajor && index === length - 1
+  })
+}
+
+/** Returns the error for a runtime that Sworm doesn't support, or `undefined` if Sworm supports the runtime. */
+export const runtimeErrorOf = (process: RuntimeProcess | undefined): InvalidInput | undefined => {
+  // Deno and Bun also report the version of Node that they imitate.
+  const { bun, deno, node } = process?.versions ?? {}
+  const name = deno !== undefined ? "Deno" : bun !== undefined ? "Bun" : "Node"
+  const version = deno ?? bun ?? node
+  if (version !== undefined && !isSupported(name, version)) {
+    const detail = `${name} ${version} is not supported. Sworm needs ${supportedVersionsOf(name)}. ${REMEDIES[name]}`
+    return new InvalidInput({ what: "runtime", detail })
+  }
+  if (process?.getBuiltinModule !== undefined) return undefined
+  const detail = "this runtime has no process.getBuiltinModule, which Sworm needs to keep the contexts of requests " +
+    `apart. Run the server on ${(["Deno", "Bun", "Node"] as const).map(supportedVersionsOf).join("; or on ")}`
+  return new InvalidInput({ what: "runtime", detail })
+}
+
+/** Fails on a runtime that Sworm doesn't support. Web clients don't run this check. */
+export const checkRuntime: Effect.Effect<void, InvalidInput> = /* @__PURE__ */ Effect.suspend(() => {
+  const error = runtimeErrorOf(currentProcess())
+  return error === undefined ? Effect.void : Effect.fail(error)
+})
+
+/** Whether `builtinModule` works here. It doesn't in browsers. */
+export const hasBuiltinModules = (): boolean => currentProcess()?.getBuiltinModule !== undefined
+
+/** Returns a module of the runtime, such as `node:crypto`, without an import. Throws on a runtime that has none. */
+export const builtinModule = <Module>(id: `node:${string}`): Module => {
+  const process = currentProcess()
+  if (process?.getBuiltinModule === undefined) throw runtimeErrorOf(process)
+  return process.getBuiltinModule(id) as Module
+}

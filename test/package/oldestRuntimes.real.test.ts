@@ -1,0 +1,48 @@
+// Follows the README on the oldest version of each runtime. Node imports the clone by its path here, because npm takes
+// minutes to build the package. install.real.test.ts covers that installation. Needs npm's registry.
+import { assert, beforeAll, it } from "vitest"
+import { delimiter, join } from "node:path"
+import process from "node:process"
+import { root } from "../../scripts/run.ts"
+import { needing, onNode } from "../support/needs.ts"
+import { oldestRuntimes } from "../support/oldestRuntimes.ts"
+import { blocksOf, fromCloneInProject, readmeCommands, readmeFiles, timeout_ms, useProjects } from "./projects.ts"
+
+const { assertRunsInTwoTerminals, place, sh, writeFiles } = useProjects()
+
+const byPathForNode = /^npm install .*/m.exec(blocksOf("docs/install.md", "Import mod.ts")[0]!)![0]
+
+for (const { install, name, need, version } of oldestRuntimes) {
+  needing(onNode, need).describe(`${name} ${version}`, () => {
+    const [home, commands] = [`${name}-${version}`, readmeCommands[name]]
+    const project = `${home}/app`
+    let folder: string
+    const inProject = (line: string): string => sh(project, `exec 2>&1; export NO_COLOR=1\n${line}`, folder)
+
+    beforeAll(() => {
+      const isByPath = name === "node"
+      writeFiles(project, [...readmeFiles].map(([file, code]) => [file, isByPath ? fromCloneInProject(code) : code]))
+      folder = install(join(place, `${home}-runtime`))
+      assert.include(inProject(`${name} --version`), `${version}.`)
+      sh(isByPath ? project : home, `git clone --quiet --depth 1 "file://${root}" sworm`)
+      inProject(isByPath ? byPathForNode : commands.install)
+    }, timeout_ms)
+
+    it("passes the README's test", () => {
+      assert.match(inProject(commands.test), /\b1 pass|\bpass 1\b/)
+    }, timeout_ms)
+
+    it("counts in two terminals, through kill -9 and Ctrl+C", async () => {
+      await assertRunsInTwoTerminals(project, commands.run, `${folder}${delimiter}${process.env["PATH"]}`)
+    }, timeout_ms)
+
+    it("keeps the contexts of requests out of live lists and other shared code", () => {
+      const program = join(root, "test/adapters/web/contexts/program.ts")
+      const output = sh(project, commands.run.replace("main.ts", `"${program}"`), folder)
+      const sightings = JSON.parse(output) as Record<string, Array<string>>
+      assert.deepStrictEqual(sightings["query's read"], ["nothing"])
+      assert.deepStrictEqual(sightings["allow of a query"], ["its user"])
+      assert.sameMembers([...new Set(Object.values(sightings).flat())], ["nothing", "its user", "the starter"])
+    }, timeout_ms)
+  })
+}
