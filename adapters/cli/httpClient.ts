@@ -104,7 +104,7 @@ const readJson = <A>(response: Response): Effect.Effect<A, CommandError> =>
       catch: () => new CommandError({ code: ExitCode.refused, message: "The response is not from a node: check --url" })
     }))
 
-/** Sends a GET request. The node may run another release, so fields of the result may be missing. */
+/** Sends a GET request. */
 export const get = <A>(path: string, parameters: Readonly<Record<string, string | number | undefined>> = {}) => {
   const definedParameters = Object.entries(parameters).flatMap(([key, value]): Array<[string, string]> =>
     value === undefined ? [] : [[key, String(value)]]

@@ -18,7 +18,7 @@ const pluralize = (amount: number, noun: string): string => `${amount} ${noun}${
 const titleOf = ({ condition, text }: Finding): string => condition === undefined ? text : `${text} [${condition}]`
 
 export const statusOf = (
-  { differences, members, replaced = [], self }: MembersResponse,
+  { differences, members, replaced, self }: MembersResponse,
   sworms: SwormsResponse,
   { ok, why }: ReadyResponse,
   findings: ReadonlyArray<Finding>

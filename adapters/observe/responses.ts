@@ -1,7 +1,4 @@
-/**
- * The JSON bodies that the endpoints return to the command-line tool and the dashboard. A node of an earlier release
- * may omit the optional fields.
- */
+/** The JSON bodies that the endpoints return to the command-line tool and the dashboard. */
 import type { Difference, Member } from "../../src/Membership.ts"
 import type { PhaseTimes } from "../../src/services/inspection/callTimes.ts"
 import type { ExecutionDetails, ExecutionEntry } from "../workflow/Executions.ts"
@@ -14,7 +11,7 @@ export interface MembersResponse {
   readonly self: string
   readonly members: ReadonlyArray<Member>
   /** Ids of dead members that have been replaced by other nodes. */
-  readonly replaced?: ReadonlyArray<string>
+  readonly replaced: ReadonlyArray<string>
   /** The number of names on each node. */
   readonly names: Readonly<Record<string, number>>
   readonly differences: ReadonlyArray<Difference>
@@ -139,7 +136,7 @@ export interface OverviewNode {
   readonly status: string
   readonly cordoned: boolean
   readonly names: number
-  /** Whether the node has sent no measurements, because it doesn't respond or runs an earlier release. */
+  /** Whether the node has sent no measurements, because it doesn't respond. */
   readonly isSilent: boolean
   readonly series: Series
 }
@@ -169,7 +166,7 @@ export interface MessageTimes {
 
 export interface MessagesResponse {
   readonly minutes: number
-  /** The nodes whose calls are not included, because those nodes don't respond or run an earlier release. */
+  /** The nodes whose calls are not included, because those nodes don't respond. */
   readonly silent: ReadonlyArray<string>
   /** The messages, sorted by their total time in descending order. */
   readonly messages: ReadonlyArray<

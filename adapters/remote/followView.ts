@@ -53,7 +53,7 @@ const TRANSIENT_REASONS: ReadonlyArray<string | undefined> = [
  */
 const STARTUP_REASONS: ReadonlyArray<string | undefined> = ["NotRegistered", "UnknownMessage"]
 
-/** Whether the result of a live query has exceeded `maxBytes`. Servers of all releases end the error's detail like this. */
+/** Whether the result of a live query has exceeded `maxBytes`. The error has no code of its own. */
 const mayShrink = ({ detail }: CallError): boolean => detail.endsWith("(maxBytes)")
 
 /** Follows a view, and reopens its stream after transient errors. Fails with the first permanent error. */

@@ -12,7 +12,6 @@ import { Cause, Effect, Latch, Queue } from "effect"
 import type { ClientChannel, HandshakeListener } from "./channels.ts"
 import type { Unreachable } from "./errors.ts"
 import {
-  ACCEPT,
   type FromServer,
   HEARTBEAT,
   HEARTBEAT_MS,
@@ -48,7 +47,6 @@ const MAX_PENDING_REQUESTS = 10_000
  * have received anything.
  */
 const SILENT_TICKS = 4
-const SILENT_TICKS_MAX = 64
 const OPENING_TICKS = 2
 /** After this time, the client checks whether the server ignores its handshake. */
 const SLOW_OPENING_MS = 1000
@@ -106,7 +104,6 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings, handshakes:
   let socket: WebSocketLike | undefined
   let handshakeAtMs: number | undefined
   let silentTicks = 0
-  let silentTicksLimit = SILENT_TICKS
 
   const updateNeedsConnection = (): void =>
     void (socket === undefined && pendingRequests.size > 0
@@ -127,10 +124,8 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings, handshakes:
 
   const receive = (data: string): void => {
     const response = JSON.parse(data) as FromServer
-    if (response._tag === "Pong") silentTicks = 0
-    // Other kinds of frames are ignored, because a later version of the server may send them.
+    // A pong only ends a silence. A later version of the server may send further kinds of frames.
     if (response._tag !== "Exit" && response._tag !== "Chunk") return
-    silentTicks = 0
     const entry = pendingRequests.get(response.requestId)
     if (entry === undefined) return
     if (response._tag === "Exit") pendingRequests.delete(response.requestId)
@@ -142,8 +137,8 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings, handshakes:
     Effect.callback((resume) => {
       const end = (socketEnd: SocketEnd): void => resume(Effect.succeed(socketEnd))
       /**
-       * The parts of a split message so far. It is `undefined` until a heartbeat shows that the server has read
-       * `ACCEPT`.
+       * The parts of a split message so far. It is `undefined` until the first heartbeat, so that another program's
+       * text isn't mistaken for a part.
        */
       let parts: string | undefined
       newSocket.onopen = () => {
@@ -152,23 +147,20 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings, handshakes:
         noServerDetail = defaultDetail
         silentTicks = 0
         updateNeedsConnection()
-        newSocket.send(ACCEPT)
         for (const { request } of pendingRequests.values()) write(request)
         handshakes.onOpen()
       }
       newSocket.onmessage = ({ data }: { readonly data: string }) => {
         try {
-          if (data === HEARTBEAT) {
-            parts ??= ""
-            silentTicksLimit = SILENT_TICKS
-          } else if (parts === undefined || data[0] === "{") return receive(data)
+          silentTicks = 0
+          if (data === HEARTBEAT) parts ??= ""
+          else if (parts === undefined || data[0] === "{") receive(data)
           else if (data[0] === PART.first) parts = data.slice(1)
           else if (data[0] === PART.middle) parts += data.slice(1)
           else {
             receive(parts + data.slice(1))
             parts = ""
           }
-          silentTicks = 0
         } catch {
           end({ detail: "the response is not one of Web.layer" })
         }
@@ -185,18 +177,13 @@ export const makeWebSocketChannel = (settings: ClientSocketSettings, handshakes:
   /** Completes when the server has been silent for too long, or has not accepted the connection in time. */
   const awaitSilence: Effect.Effect<SocketEnd> = Effect.gen(function* () {
     silentTicks = 0
-    for (let tick = 1; silentTicks < (socket === undefined ? OPENING_TICKS : silentTicksLimit); tick++) {
-      // A server without heartbeats responds to this ping. The ping also shows every server that the client is alive,
-      // even while the link to the client is congested.
+    for (let tick = 1; silentTicks < (socket === undefined ? OPENING_TICKS : SILENT_TICKS); tick++) {
+      // The ping shows the server that the client is alive, even while the link to the client is congested.
       if (tick % 2 === 0) socket?.send('{"_tag":"Ping"}')
       yield* Effect.sleep(HEARTBEAT_MS)
       silentTicks++
     }
-    if (socket === undefined) return { detail: noServerDetail }
-    // The silence timeout is doubled for the next connection, because a server that doesn't split messages may have
-    // been sending a large message.
-    silentTicksLimit = Math.min(SILENT_TICKS_MAX, silentTicksLimit * 2)
-    return { detail: "the connection broke (it is silent)" }
+    return { detail: socket === undefined ? noServerDetail : "the connection broke (it is silent)" }
   })
 
   /**

@@ -100,11 +100,7 @@ export class HubFeed {
       for (let failures = 0;; failures++) {
         const feed = String(yield* Random.nextInt)
         for (const member of this.#members.all) member.onNewFeed()
-        const items = this.#room["~Feed"]({
-          feed,
-          ...this.#logPosition !== undefined && { after: this.#logPosition },
-          signals: true
-        })
+        const items = this.#room["~Feed"]({ feed, ...this.#logPosition !== undefined && { after: this.#logPosition } })
         let hasGap = false
         const exit = yield* Effect.exit(Stream.runForEachArray(items, (chunk) => {
           failures = 0

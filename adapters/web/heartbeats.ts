@@ -1,11 +1,8 @@
-/**
- * Sends heartbeats and split messages to clients that request them, so that those clients can distinguish a quiet or
- * slow connection from a dead one.
- */
+/** Sends heartbeats and split messages, so that a client can distinguish a quiet or slow connection from a dead one. */
 import { type Context, Effect, Semaphore } from "effect"
 import type { Socket } from "effect/socket"
 import { type FromServer, HEARTBEAT, PART } from "../remote/frames.ts"
-import type { ClientConnection, ResponseSink } from "./connections.ts"
+import type { ResponseSink } from "./connections.ts"
 import type { DirectWriter } from "./sockets.ts"
 import { estimatedBytes, type UnsentData } from "./unsentData.ts"
 
@@ -18,15 +15,6 @@ const MAX_UNSENT_RESPONSES = 16
  */
 const PART_LENGTH = 8192
 
-interface ClientFeatures {
-  readonly _tag?: unknown
-  readonly heartbeats?: unknown
-  readonly parts?: unknown
-}
-
-/** Whether a client's message requests heartbeats. */
-export const requestsHeartbeats = (message: unknown): boolean => (Object(message) as ClientFeatures).heartbeats === true
-
 /** Splits a long string into parts. A surrogate pair is never split, because UTF-8 can't encode half of a pair. */
 function* partsOf(text: string): Generator<string> {
   for (let start = 0; start < text.length;) {
@@ -37,16 +25,15 @@ function* partsOf(text: string): Generator<string> {
   }
 }
 
-/** Writes to one WebSocket, with heartbeats and split messages if the client has requested them. */
+/** Writes to one WebSocket, with heartbeats and split messages. */
 export class PacedWriter implements ResponseSink {
   readonly #writer: Socket.Writer & Partial<DirectWriter>
   readonly #sendPermits = Semaphore.makeUnsafe(MAX_UNSENT_RESPONSES)
   #splitLock: Semaphore.Semaphore | undefined
-  #clientFeatures: ClientFeatures | undefined
 
   constructor(writer: Socket.Writer) {
     this.#writer = writer
-    // The clients of all releases send a `Ping` every 10 seconds.
+    // Clients send a `Ping` every 10 seconds.
     this.#writer.expectSignsOfLife?.()
   }
 
@@ -66,7 +53,7 @@ export class PacedWriter implements ResponseSink {
       const mayWait = unsent !== undefined && unsent.ownBytes > PART_LENGTH
       const send = this.#sendPermits.withPermit(Effect.suspend(() => {
         const text = typeof response === "string" ? response : JSON.stringify(response)
-        if (this.#clientFeatures?.parts !== true || text.length <= PART_LENGTH) return this.#write(text)
+        if (text.length <= PART_LENGTH) return this.#write(text)
         const writeParts = this.#writeParts(text)
         return unsent === undefined || mayWait ? writeParts : unsent.holding(text.length, writeParts)
       }))
@@ -82,13 +69,6 @@ export class PacedWriter implements ResponseSink {
 
   heartbeat(): Effect.Effect<void> {
     return this.#write(HEARTBEAT)
-  }
-
-  /** Enables heartbeats and split messages if this message of the client is an `Accept` that requests them. */
-  negotiateFeatures(message: unknown, connection: ClientConnection): void {
-    if (this.#clientFeatures !== undefined || (Object(message) as ClientFeatures)._tag !== "Accept") return
-    this.#clientFeatures = message as ClientFeatures
-    if (requestsHeartbeats(message)) connection.startHeartbeats(0)
   }
 
   #write(text: string): Effect.Effect<void> {

@@ -5,8 +5,6 @@
  * - `updates` has each later update that fits into one part.
  * - `largeUpdates` refers to runs of `parts`, for all other updates.
  *
- * The program in the manual of Sworm 0.4.0 uses the first two collections in the same way, and leaves the others alone.
- *
  * A turn can't write a large update at once, so the update begins as a _draft_, which is no part of the document. The keys
  * of updates and the ids of runs are _versions_: values of the counter that is the process's state.
  */

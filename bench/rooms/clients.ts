@@ -5,7 +5,7 @@
 import { Effect, Latch } from "effect"
 import { once } from "node:events"
 import { WebSocket } from "ws"
-import { ACCEPT, HEARTBEAT_MS } from "../../adapters/remote/frames.ts"
+import { HEARTBEAT_MS } from "../../adapters/remote/frames.ts"
 
 /** Occurs once in each delivered message. */
 export const MARK = "MARK"
@@ -45,7 +45,6 @@ export const connectToRoom = async (
   })
   const pings = setInterval(() => socket.send('{"_tag":"Ping"}'), 2 * HEARTBEAT_MS)
   socket.on("close", () => clearInterval(pings))
-  socket.send(ACCEPT)
   let lastId = 0
   return (tag, payload) =>
     new Promise((resolve, reject) => {

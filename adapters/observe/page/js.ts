@@ -218,8 +218,8 @@ onClick:()=>o(i),children:"Next"})]})]})},pl=({count:e,size:t})=>{let{path:n,que
 {...o,from:a>0?a:void 0});return l===0&&e<=t?null:s("p",{class:"pages",children:[s("span",{children:l===0?null:s("a",{href:i(
 l-t),children:"Previous page"})}),s("span",{class:"hint",children:fi(l,t,e)}),s("span",{children:l+t>=e?null:s("a",{href:i(
 l+t),children:"Next page"})})]})};var Ru=e=>{try{return fl(JSON.parse(e))}catch{return e}},ms=({id:e,isCut:t,text:n})=>{let{path:o,query:l}=Se();return n===
-void 0?s("p",{class:"hint",children:"Hidden: an earlier release has stored it, and it may contain secrets"}):s(H,{children:[
-s(dl,{text:t?\`\${n}…\`:Ru(n)}),t?s("a",{href:X(o,{...l,whole:e}),children:"Show all"}):null]})},Tu=[[/^Activity\\.retry\\/(.*)\\/\\d+$/s,
+void 0?s("p",{class:"hint",children:"Hidden: it was stored without the paths of its secrets"}):s(H,{children:[s(dl,{text:t?
+\`\${n}…\`:Ru(n)}),t?s("a",{href:X(o,{...l,whole:e}),children:"Show all"}):null]})},Tu=[[/^Activity\\.retry\\/(.*)\\/\\d+$/s,
 "retry"],[/^DurableQueue\\/(.*)\\/\\w+$/s,"job"],[/^raceAll\\/(?:Activity\\/)?(.*)$/s,"race"]],hs=({isCompensation:e,kind:t,name:n})=>{
 if(t==="child")return{name:n.slice(0,n.lastIndexOf("/")),kind:t};let o=Tu.find(([l])=>l.test(n));return o===void 0?{name:n,
 kind:e?"compensation":t}:{name:o[0].exec(n)[1],kind:o[1]}},Mu=({step:e})=>{let{kind:t,name:n}=hs(e),o=e.name.slice(n.length+
@@ -796,16 +796,15 @@ node===e);if(l===void 0)return s("p",{class:"empty",children:["The cluster has n
 status:u}=l,h=a.status!=="alive",f=o.data?.find(({node:g})=>g===e),y=f===void 0||"error"in f?void 0:f.webConnections;return s(
 H,{children:[s("section",{"aria-labelledby":"node",children:[s("header",{children:[s("h2",{id:"node",children:e}),s(un,{
 level:i,children:u}),s("span",{children:be(a.names,"process","processes")}),y===void 0?null:s("span",{children:be(y,"web\\
- connection")}),s(lo,{minutes:t})]}),a.isSilent&&!h?s("p",{class:"hint",children:"It does not respond, or runs an earlie\\
-r release that does not record these values"}):null,s(Ll,{overview:n,series:a.series})]}),s("section",{"aria-labelledby":"\\
-slow-messages",children:[s("h2",{id:"slow-messages",children:"Messages on this node"}),s(bs,{minutes:t,node:e})]}),s("se\\
-ction",{"aria-labelledby":"slow-processes",children:[s("h2",{id:"slow-processes",children:"Busiest processes"}),s(He,{live:o,
-children:g=>{let p=g.find(({node:w})=>w===e);return p===void 0||"error"in p?s("p",{class:"empty",children:p?.error??"The\\
- node sends no data"}):s(ip,{...p})}})]}),s("section",{"aria-labelledby":"maintenance",children:[s("h2",{id:"maintenance",
-children:"Maintenance"}),s("div",{class:"actions",children:[s(Gt,{label:a.cordoned?"Uncordon":"Cordon",question:a.cordoned?
-\`Give \${e} processes again?\`:\`Give \${e} no new processes? Those that it has stay.\`,act:async()=>{await Qt(a.cordoned?"un\\
-cordon":"cordon",{body:{node:e}})},disabled:h}),s(Gt,{label:"Drain",question:\`Move all processes away from \${e}? It gets\\
- no new ones, and can be stopped afterwards.\`,act:()=>rp(e),disabled:h})]})]})]})};var ap=[{id:"node",label:"Node",isText:!0,value:({node:e})=>e.node,render:({node:e})=>s(it,{...e})},{id:"status",label:"\\
+ connection")}),s(lo,{minutes:t})]}),a.isSilent&&!h?s("p",{class:"hint",children:"It does not respond"}):null,s(Ll,{overview:n,
+series:a.series})]}),s("section",{"aria-labelledby":"slow-messages",children:[s("h2",{id:"slow-messages",children:"Messa\\
+ges on this node"}),s(bs,{minutes:t,node:e})]}),s("section",{"aria-labelledby":"slow-processes",children:[s("h2",{id:"sl\\
+ow-processes",children:"Busiest processes"}),s(He,{live:o,children:g=>{let p=g.find(({node:w})=>w===e);return p===void 0||
+"error"in p?s("p",{class:"empty",children:p?.error??"The node sends no data"}):s(ip,{...p})}})]}),s("section",{"aria-lab\\
+elledby":"maintenance",children:[s("h2",{id:"maintenance",children:"Maintenance"}),s("div",{class:"actions",children:[s(
+Gt,{label:a.cordoned?"Uncordon":"Cordon",question:a.cordoned?\`Give \${e} processes again?\`:\`Give \${e} no new processes? T\\
+hose that it has stay.\`,act:async()=>{await Qt(a.cordoned?"uncordon":"cordon",{body:{node:e}})},disabled:h}),s(Gt,{label:"\\
+Drain",question:\`Move all processes away from \${e}? It gets no new ones, and can be stopped afterwards.\`,act:()=>rp(e),disabled:h})]})]})]})};var ap=[{id:"node",label:"Node",isText:!0,value:({node:e})=>e.node,render:({node:e})=>s(it,{...e})},{id:"status",label:"\\
 Status",isText:!0,value:({status:e})=>e,render:({level:e,status:t})=>s(un,{level:e,children:t})},{id:"calls",label:"Call\\
 s/s",value:({recent:e})=>e.calls,render:({node:e,recent:t})=>s(H,{children:[s(sc,{values:e.series.calls})," ",Pe(t.calls)]})},
 {id:"errors",label:"Failed/s",isMinor:!0,value:({recent:e})=>e.errors,render:({recent:e})=>Pe(e.errors)},{id:"p50",label:"\\

@@ -22,9 +22,9 @@ export interface ProcessDetails {
   readonly timers: ReadonlyArray<TimerSummary>
   /** The number of messages in the mailbox. Missing if the process's node doesn't respond. */
   readonly waiting: number | undefined
-  /** The first messages in the mailbox. Missing if the process's node runs an earlier release. */
+  /** The first messages in the mailbox. Missing if the process's node doesn't respond. */
   readonly mailbox: ReadonlyArray<WaitingMessage> | undefined
-  /** The names of the type's views, which `/view` shows. Missing if the process's node runs an earlier release. */
+  /** The names of the type's views, which `/view` shows. Missing if the process's node doesn't respond. */
   readonly views: ReadonlyArray<string> | undefined
   /** The pending sends and the senders of the process. Missing if it has neither, or if its node doesn't respond. */
   readonly sends: SendsSummary | undefined

@@ -5,16 +5,16 @@ import { swormOf, withTarget } from "../../../adapters/cli/options.ts"
 import { awaitReady } from "../../../adapters/cli/readiness.ts"
 import { scriptedNode } from "./scriptedNode.ts"
 
-const [cart, user] = [{ name: "a", type: "Cart" }, { name: "b", type: "User" }]
+const cart = { name: "a", type: "Cart" }
 
 it("`stored` requests pages until it has enough matches", async () => {
-  const { requests, run } = await scriptedNode({ names: [cart, user], next: "b" }, { names: [cart], next: "c" })
+  const { requests, run } = await scriptedNode({ names: [cart], next: "b" }, { names: [cart], next: "c" })
   expect((await run("stored Shop --type Cart --limit 2")).json).toEqual({ names: [cart, cart], next: "c" })
   expect(requests).toMatchObject([{ limit: "2" }, { limit: "1", after: "b" }])
 })
 
-it("`stored --count` adds up all pages, including those of a node that doesn't count", async () => {
-  const { run } = await scriptedNode({ names: [cart, user], next: "b" }, { names: [], count: 7 })
+it("`stored --count` adds up all pages", async () => {
+  const { run } = await scriptedNode({ names: [], count: 1, next: "b" }, { names: [], count: 7 })
   expect((await run("stored Shop --type Cart --count --limit 1")).json).toEqual({ count: 8 })
 })
 

@@ -13,9 +13,9 @@ import type {
 
 export interface MadeUp {
   readonly nodes: number
-  /** Nodes by their number: one that is slow, one of an earlier release, one that died. */
+  /** Nodes by their number: one that is slow, one that doesn't respond, one that died. */
   readonly slow?: number
-  readonly earlier?: number
+  readonly silent?: number
   readonly dead?: number
 }
 
@@ -76,7 +76,7 @@ const overviewOf = (cluster: MadeUp): OverviewResponse => {
       : { level: "critical", text: findings[0]!.text, findings },
     cluster: seriesOf(cluster.nodes, 0, 1),
     nodes: numbersOf(cluster).map((number) => {
-      const isSilent = number === cluster.dead || number === cluster.earlier
+      const isSilent = number === cluster.dead || number === cluster.silent
       const series = isSilent ? unknown : seriesOf(1, number, number === cluster.slow ? 40 : 1)
       const status = number === cluster.dead ? "dead" : "alive"
       return { node: idOf(number), status, cordoned: false, names: 1200, isSilent, series }
@@ -91,7 +91,7 @@ const SLOW_PARTS = { waiting: 190, handler: 19, replicas: 0.8, store: 0.2, busy:
 
 const messagesOf = (cluster: MadeUp): MessagesResponse => ({
   minutes: 15,
-  silent: cluster.earlier === undefined ? [] : [idOf(cluster.earlier)],
+  silent: cluster.silent === undefined ? [] : [idOf(cluster.silent)],
   messages: ["Post", "Join", "Leave", "<b>Read</b>"].map((message, at) => ({
     ...USUAL,
     sworm: "Rooms",

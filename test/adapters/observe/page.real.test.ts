@@ -231,7 +231,7 @@ needing(withChromium).describe("the dashboard of a mock cluster", () => {
 
   it.live("shows first which of 100 nodes are dead or slow, and what is slow there", () =>
     Effect.gen(function* () {
-      const page = yield* open({ nodes: 100, slow: 30, dead: 77, earlier: 12 })
+      const page = yield* open({ nodes: 100, slow: 30, dead: 77, silent: 12 })
       yield* shows(page, ".health", "Node node-77 is dead. Also look at node-30 (slow)")
       const first =
         `[...document.querySelectorAll("main tbody tr")].slice(0, 5).map((row) => row.cells[0].innerText).join()`

@@ -117,19 +117,4 @@ describe("durable names are filtered and counted", () => {
         }
       }), 120_000)
   }
-
-  it.live("by the command, where a node of an earlier release ignores the filter", () =>
-    Effect.gen(function* () {
-      const { address } = yield* startWithHalls(false)
-      const server = createServer(async (request, response) => {
-        const url = new URL(request.url!, `http://${address}`)
-        for (const unknown of ["type", "metadata", "count"]) url.searchParams.delete(unknown)
-        response.end(await (await fetch(url)).text())
-      })
-      yield* Effect.acquireRelease(
-        Effect.callback<void>((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void))),
-        () => Effect.sync(() => server.close())
-      )
-      yield* asksAll(`127.0.0.1:${(server.address() as AddressInfo).port}`)
-    }), 120_000)
 })

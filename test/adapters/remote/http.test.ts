@@ -27,16 +27,14 @@ const refused = () => Promise.reject(new Error("fetch failed", { cause: { code: 
 /** Sends a request with a `connectTimeout` of one second. The times are rounded to 10 ms. */
 const send = Effect.fnUntraced(function* (
   respond: (attempt: number) => Promise<Response>,
-  fields: Partial<RemoteRequest> = {},
-  respondToProbe: () => Promise<Response> = () => responseOf(204)
+  fields: Partial<RemoteRequest> = {}
 ) {
   withoutJitter()
   const clock = yield* Clock.Clock
   const startMs = clock.currentTimeMillisUnsafe()
   const elapsedMs = () => Math.round((clock.currentTimeMillisUnsafe() - startMs) / 10) * 10
   const attemptsMs: Array<number> = []
-  const fetch = (_: string, { method }: RequestInit) =>
-    method === "OPTIONS" ? respondToProbe() : respond(attemptsMs.push(elapsedMs()))
+  const fetch = () => respond(attemptsMs.push(elapsedMs()))
   const transport = makeHttpTransport("http://server.test", 1000, stub({ fetch }))
   const outcome = yield* Effect.catch(transport(requestOf(1, { frame: "", ...fields })), Effect.succeed)
   return { outcome, attemptsMs, endMs: elapsedMs() }
@@ -109,18 +107,15 @@ for (const pieceBytes of [1, 1000]) {
 }
 
 for (
-  const { endMs, frame = "", probe, respond, server } of [
+  const { endMs, frame = "", respond, server } of [
     { server: "has sent a heartbeat", respond: () => responseOf(200, [`${HEARTBEAT}\n`, SILENCE]), endMs: 15_000 },
-    { server: "sends no heartbeats", respond: () => responseOf(200, [CHUNK, SILENCE]), endMs: 300_000 },
-    { server: "responds only to probes", respond: () => SILENCE, endMs: 60_000 },
-    { server: "refuses probes", respond: () => SILENCE, probe: refused, endMs: 60_000 },
-    { server: "ignores probes", respond: () => SILENCE, probe: () => SILENCE, endMs: 16_000 },
-    { server: "gets 2,000 characters", respond: () => SILENCE, frame: "x".repeat(2000), endMs: 62_000 }
+    { server: "doesn't respond", respond: () => SILENCE, endMs: 15_000 },
+    { server: "gets 2,000 characters", respond: () => SILENCE, frame: "x".repeat(2000), endMs: 17_000 }
   ]
 ) {
   itVirtual(`A server that ${server} may be silent for ${endMs} ms`, () =>
     Effect.gen(function* () {
-      expect(yield* send(respond, { frame }, probe)).toMatchObject({ outcome: { mayHaveRun: true }, endMs })
+      expect(yield* send(respond, { frame })).toMatchObject({ outcome: { mayHaveRun: true }, endMs })
     }))
 }
 

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { ACCEPT, HEARTBEAT, RESTARTING } from "../../../adapters/remote/frames.ts"
+import { HEARTBEAT, RESTARTING } from "../../../adapters/remote/frames.ts"
 import type { RemoteRequest } from "../../../adapters/remote/requests.ts"
 import { makeWebSocketChannel } from "../../../adapters/remote/webSocket.ts"
 import { stub, times } from "../../support/stubs.ts"
@@ -51,7 +51,7 @@ it.effect("Waiting requests follow the Accept in order, and each gets its own re
     const calls = [yield* send(1), yield* send(2)]
     yield* fire("open")
     yield* receive('{"_tag":"Unknown","requestId":1}', exitOf(9), exitOf(2, "second"))
-    expect([sent, calls.map(outcomeOf)]).toEqual([[ACCEPT, "request 1", "request 2"], ["pending", "second"]])
+    expect([sent, calls.map(outcomeOf)]).toEqual([["request 1", "request 2"], ["pending", "second"]])
   }))
 
 it.effect("Split messages are joined, although other messages arrive between their parts", () =>
@@ -129,15 +129,14 @@ it.effect("A handshake may take ten seconds, and the pause after each failure do
     expect([openedMs, closedMs]).toEqual([[0, 10_100, 20_300], [10_000, 20_100]])
   }))
 
-it.effect("A socket may be silent for 20 seconds, and the next one twice as long unless it has heartbeats", () =>
+it.effect("A socket may be silent for 20 seconds", () =>
   Effect.gen(function* () {
     const { closedMs, fire, openedMs, receive, send, sent } = yield* start()
     yield* send(1, { isRepeatable: true })
     yield* Effect.all([fire("open"), TestClock.adjust(20_050)])
     expect(sent.filter((frame) => frame.includes("Ping"))).toHaveLength(2)
-    yield* Effect.all([fire("open"), TestClock.adjust(40_050)])
     yield* Effect.all([fire("open"), receive(HEARTBEAT), TestClock.adjust(20_000)])
-    expect(closedMs.map((atMs, index) => atMs - openedMs[index]!)).toEqual([20_000, 40_000, 20_000])
+    expect(closedMs.map((atMs, index) => atMs - openedMs[index]!)).toEqual([20_000, 20_000])
   }))
 
 it.effect.each([HEARTBEAT, '{"_tag":"Pong"}', chunkOf(1), "+part"])(

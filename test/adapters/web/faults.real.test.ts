@@ -6,6 +6,7 @@ import { createServer as createHttpServer } from "node:http"
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net"
 import * as Remote from "@sworm/sworm/remote"
 import { WebSocket, WebSocketServer } from "ws"
+import { HEARTBEAT, PART } from "../../../adapters/remote/frames.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { usedBytes } from "../../support/heap.ts"
 import { node, Room, RoomApi, serve } from "./rooms.ts"
@@ -125,7 +126,7 @@ it.live("A client that reads nothing holds up nobody, and the server buffers lit
     assert.isBelow(usedBytes() - before, 100e6)
     // A disconnection would have freed the memory, too.
     let responses = 0
-    lazy.on("message", () => responses++).resume()
+    lazy.on("message", (data) => responses += Number(String(data).startsWith(PART.last))).resume()
     yield* waitUntil(
       "the download has ended",
       Effect.sync(() => responses === 200 || lazy.readyState !== WebSocket.OPEN)
@@ -163,6 +164,7 @@ describe("Clients and servers of other versions", () => {
           socket.send(JSON.stringify({ _tag: "Request", id: "1", tag: "Say", payload, headers: [], deadline: 7 }))
         })
         socket.on("message", (data) => {
+          if (String(data) === HEARTBEAT) return
           socket.close()
           resume(Effect.succeed(String(data)))
         })

@@ -24,7 +24,7 @@ const script = (url: string): string =>
     const refused = await fetch("${url}/private/Clear", post)
     const socket = new WebSocket("${url.replace("http", "ws")}")
     socket.onopen = () => socket.send(body)
-    await new Promise((done) => socket.onmessage = done)
+    await new Promise((done) => socket.onmessage = ({ data }) => data.includes("Exit") && done())
     const read = (path) => new Promise((done) => {
       const [source, heard] = [new EventSource("${url}" + path), []]
       source.onmessage = ({ data }) => heard.push(JSON.parse(data))

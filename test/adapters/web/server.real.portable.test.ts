@@ -41,7 +41,7 @@ it.live("The server closes the WebSocket of a silent client, and keeps that of a
     yield* Effect.timeout(waitUntil("the silent client is cut", () => silent.destroyed), "14 seconds")
     assert.match(received, /^HTTP\/1.1 101/)
     let hasResponded = false
-    idle.on("message", () => hasResponded = true).send('{"_tag":"Ping"}')
+    idle.on("message", (data) => hasResponded ||= String(data).includes("Pong")).send('{"_tag":"Ping"}')
     yield* waitUntil("the idle client gets a response", () => hasResponded)
     idle.close()
   }))

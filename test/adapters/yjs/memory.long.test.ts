@@ -70,16 +70,12 @@ it("A node whose heap is nearly full accepts keystrokes, and a large edit once i
   await site.synchronized(ada, ben)
 })
 
-it("During a peak, an old page uploads only the last part of its edit again, and other pages keep typing", async () => {
+it("During a peak, other pages keep typing, and the rejected edit is saved afterwards", async () => {
   const site = await startWithHeap(100_000_000)
-  const [ada, ben] = [await site.openWithOldId("ada"), await site.open("ben")]
+  const [ada, ben] = [await site.open("ada"), await site.open("ben")]
   site.heap.usedBytes = 84_500_000
   ada.text.insert(0, textOf(600_000))
-  await site.until("the error shows", () => ada.status().error !== undefined)
-  const uploadSaves = site.count("Save")
-  await site.pass(10_000)
-  assert.isAbove(site.count("Save") - uploadSaves, 2)
-  assert.isBelow(site.count("Save") - uploadSaves, uploadSaves)
+  await site.until("the error shows", isOutOfMemory(ada))
   ben.text.insert(0, "b")
   await site.synchronized(ben)
   ada.text.insert(0, "a")
@@ -88,18 +84,6 @@ it("During a peak, an old page uploads only the last part of its edit again, and
   assert.lengthOf(await site.storedText(), 600_002)
   assert.notMatch(site.warnings.join(), /crashed/i)
 })
-
-it.each([["has room", 0], ["is full", 1_700_000]])(
-  "An old page gets the final error for an edit that never fits into the heap of a node that %s",
-  async (_, usedBytes) => {
-    const site = await startWithHeap(2_000_000)
-    const ada = await site.openWithOldId("ada")
-    site.heap.usedBytes = usedBytes
-    ada.doc.getArray("rows").push(rowsOf(500))
-    await site.until("the error shows", () => ada.status().error !== undefined)
-    assert.isTrue(isOutOfMemory(ada)())
-  }
-)
 
 it("An edit that never fits into the heap is uploaded less and less often, and not after the binding has ended", async () => {
   const site = await startWithHeap(2_000_000)

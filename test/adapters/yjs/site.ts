@@ -205,15 +205,6 @@ export class Site {
     return editor
   }
 
-  /** Opens a page whose binding has an id as in 0.5.0 and 0.6.0, by which the server can't tell how it handles errors. */
-  async openWithOldId(token: string): Promise<Pick<Editor, "doc" | "status" | "text">> {
-    const [doc, client] = [this.newDoc(), Remote.client(this.program.DocApi, this.newTab(token).options)]
-    const join = ((name: string) => client.join(name, { binding: `1-${doc.clientID}` })) as typeof client.join
-    const { getSnapshot } = Yjs.bind({ join } as typeof client, NAME, doc)
-    await this.until("the document has loaded", () => getSnapshot().connection === "live")
-    return { doc, text: doc.getText(), status: getSnapshot }
-  }
-
   /** Opens a page of the listing of 0.4.0. */
   async openLegacy() {
     const [doc, tab] = [this.newDoc(), this.newTab("")]

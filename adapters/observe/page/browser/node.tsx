@@ -71,9 +71,7 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
           {webConnections === undefined ? null : <span>{countOf(webConnections, "web connection")}</span>}
           <Period minutes={minutes} />
         </header>
-        {node.isSilent && !isUnavailable
-          ? <p class="hint">It does not respond, or runs an earlier release that does not record these values</p>
-          : null}
+        {node.isSilent && !isUnavailable ? <p class="hint">It does not respond</p> : null}
         <Charts overview={overview} series={node.series} />
       </section>
       <section aria-labelledby="slow-messages">

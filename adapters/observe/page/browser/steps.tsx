@@ -19,7 +19,7 @@ const indentJson = (text: string): string => {
 export const Value = ({ id, isCut, text }: ShownValue) => {
   const { path, query } = useRoute()
   if (text === undefined) {
-    return <p class="hint">Hidden: an earlier release has stored it, and it may contain secrets</p>
+    return <p class="hint">Hidden: it was stored without the paths of its secrets</p>
   }
   return (
     <>

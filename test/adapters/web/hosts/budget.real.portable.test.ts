@@ -2,7 +2,6 @@
 // Each kind of server disconnects the clients whose unsent data exceeds `maxUnsentBytes`.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { ACCEPT } from "../../../../adapters/remote/frames.ts"
 import { waitUntil } from "../../../cluster/wait.ts"
 import { head, upgradeOf } from "../wire.ts"
 import { userHosts } from "./servers.ts"
@@ -44,7 +43,6 @@ describe.each(["layerServer" as const, ...userHosts])("In %s", (kind) => {
       const reader = (yield* clientOver("websocket"))("a")
       yield* Effect.replicateEffect(Effect.promise(() => reader.Read()), 30, { concurrency: 5, discard: true })
       const { send } = yield* stallAfter(port, upgradeOf("/shows"))
-      send(ACCEPT)
       for (let id = 0; id < 80; id++) send(requestOf("Read", null, id))
       assert.strictEqual(yield* waitUntil("a client is disconnected", () => stalledCount() || false, "20 seconds"), 1)
     }))

@@ -12,29 +12,25 @@ import { protocols, until } from "./wire.ts"
 const LARGE = "😀".repeat(30_000) + "x" + "😀".repeat(30_000)
 
 describe.for(protocols)("over %s", (protocol) => {
-  for (const isOld of [false, true]) {
-    const server = isOld ? "a server without heartbeats" : "a server"
-    itVirtual(`a quiet stream and a slow call to ${server} are not cut`, () =>
-      Effect.gen(function* () {
-        const { remote, wire } = yield* office(protocol)
-        wire.isOld = isOld
-        const ticks = yield* reading(Stream.take(remote("a").Ticks({ ms: 25_000 }), 2))
-        assert.strictEqual(yield* remote("b").Note({ text: "slow", ms: 40_000 }), "slow")
-        yield* until(() => ticks.end !== undefined)
-        assert.deepStrictEqual(ticks, { values: ["tick", "tick"], end: "done" })
-        assert.strictEqual(wire.received.some((text) => text.includes("Heartbeat")), !isOld)
-      }))
+  itVirtual("a quiet stream and a slow call are not cut", () =>
+    Effect.gen(function* () {
+      const { remote, wire } = yield* office(protocol)
+      const ticks = yield* reading(Stream.take(remote("a").Ticks({ ms: 25_000 }), 2))
+      assert.strictEqual(yield* remote("b").Note({ text: "slow", ms: 40_000 }), "slow")
+      yield* until(() => ticks.end !== undefined)
+      assert.deepStrictEqual(ticks, { values: ["tick", "tick"], end: "done" })
+      assert.isTrue(wire.received.some((text) => text.includes("Heartbeat")))
+    }))
 
-    itVirtual(`a large value from ${server} arrives over a slow link`, () =>
-      Effect.gen(function* () {
-        const { note, remote, wire } = yield* office(protocol)
-        yield* note(LARGE)
-        Object.assign(wire, { isOld, bytesPerSecond: 4000 })
-        const [value] = yield* Stream.runCollect(Stream.take(remote.follow(Last, "a"), 1))
-        assert.isTrue(value === LARGE)
-        if (!isOld) assert.strictEqual(wire.connections, 1)
-      }))
-  }
+  itVirtual("a large value arrives over a slow link", () =>
+    Effect.gen(function* () {
+      const { note, remote, wire } = yield* office(protocol)
+      yield* note(LARGE)
+      wire.bytesPerSecond = 4000
+      const [value] = yield* Stream.runCollect(Stream.take(remote.follow(Last, "a"), 1))
+      assert.isTrue(value === LARGE)
+      assert.strictEqual(wire.connections, 1)
+    }))
 
   itVirtual("a silent connection fails its call, and its view continues", () =>
     Effect.gen(function* () {

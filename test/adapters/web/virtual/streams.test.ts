@@ -1,6 +1,7 @@
 // What a server keeps for an open stream, and what it sends to a client that speaks the protocol itself.
 import { assert } from "@effect/vitest"
 import { Effect, ErrorReporter, Fiber, Metric } from "effect"
+import { HEARTBEAT } from "../../../../adapters/remote/frames.ts"
 import { vi } from "vitest"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { asking, startFeeds } from "../routes.ts"
@@ -10,17 +11,17 @@ import { until, type Wire } from "./wire.ts"
 const request = (tag: string, payload: unknown): object => ({ _tag: "Request", id: "1", tag, payload, headers: [] })
 const TICKS = request("Ticks", { name: "a", payload: { ms: 10 } })
 
-/** Opens a WebSocket that acknowledges nothing by itself. */
+/** Opens a WebSocket that acknowledges nothing by itself, and ignores heartbeats. */
 const rawClient = (wire: Wire, first: object) => {
   const socket = wire.open("ws://server.test/rooms")
   const send = (message: object): void => socket.send(JSON.stringify(message))
   const received: Array<string> = []
-  socket.onmessage = ({ data }: { readonly data: string }) => void received.push(data)
+  socket.onmessage = ({ data }: { readonly data: string }) => void (data === HEARTBEAT || received.push(data))
   send(first)
   return { received, send }
 }
 
-const typed = { ...request("Count", { name: "a", payload: {} }), heartbeats: true }
+const typed = request("Count", { name: "a", payload: {} })
 
 for (const [line, body] of [["GET /feeds/a/Count", undefined], ["POST /feeds", typed]] as const) {
   itVirtual(`A follower via ${line} needs two fibers, which end with its request`, () =>

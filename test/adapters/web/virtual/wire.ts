@@ -46,8 +46,6 @@ export class Wire {
   /** `undefined`: connections are refused. */
   server: Server | undefined
   bytesPerSecond = Infinity
-  /** Whether the server ignores what later clients ask for, as those of earlier releases do. */
-  isOld = false
   /** Answers a request over HTTP as a proxy, which may pass it on. */
   proxy: (pass: () => Promise<Response>) => Promise<Response> = (pass) => pass()
   /** The headers that are added to each handshake and HTTP request, as a browser adds its cookies. */
@@ -124,8 +122,7 @@ export class Wire {
       }
     }
     const client: WebSocketLike = {
-      send: (text) =>
-        void (line.isSilent || this.isOld && text.includes('"Accept"') || Queue.offerUnsafe(incoming, text)),
+      send: (text) => void (line.isSilent || Queue.offerUnsafe(incoming, text)),
       close: () => line.close(1000, ""),
       onopen: null,
       onmessage: null,
@@ -181,8 +178,7 @@ export class Wire {
       const value = await Promise.race([broken, sent])
       return line.isSilent ? broken : value
     }
-    const text = await new Response(init.body).text()
-    const body = this.isOld ? text.replace(',"heartbeats":true', "") : text
+    const body = await new Response(init.body).text()
     const request = new Request(url, {
       method: init.method!,
       headers,
