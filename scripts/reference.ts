@@ -86,7 +86,7 @@ const spread = (
 
 /** The sections of the client's page, and their members, in the order of the page. */
 const clientGroups: Readonly<Record<string, ReadonlyArray<string>>> = {
-  "Calling processes": ["ensure", "client", "cast", "follow", "call"],
+  "Calling processes": ["ensure", "client", "cast", "follow"],
   "Starting and deleting processes": [
     "register",
     "whereisOrRegister",
@@ -96,10 +96,9 @@ const clientGroups: Readonly<Record<string, ReadonlyArray<string>>> = {
     "alias",
     "renew",
     "unregister",
-    "unregisterAll",
-    "terminate"
+    "unregisterAll"
   ],
-  "Lookups that include sleeping processes": ["exists", "list", "stored", "countStored"],
+  "Lookups that include sleeping processes": ["exists", "list"],
   "Lookups that omit sleeping processes": ["whereis", "entry", "registered", "select", "count", "keys"],
   "Watching for changes": ["monitor", "watch", "changes"],
   "Process groups": ["join", "leave", "members", "groups", "publish", "multicall"],

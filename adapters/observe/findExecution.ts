@@ -19,7 +19,7 @@ export const findExecution = Effect.fnUntraced(function* (
   idOrKey: string
 ): Effect.fn.Return<ExecutionEntry | undefined, Unavailable> {
   for (const id of [idOrKey, idOf(workflow, idOrKey)]) {
-    const entry = Option.getOrUndefined(yield* Stream.runHead(sworm.stored({ prefix: id })))
+    const entry = Option.getOrUndefined(yield* Stream.runHead(sworm.list({ prefix: id })))
     if (entry?.name === id) return executionEntryOf(id, entry.metadata)
   }
   return undefined

@@ -1,5 +1,5 @@
 /**
- * Lists stored names for a client, one page at a time. A page and its `next` cursor contain only names that the client
+ * Lists names for a client, one page at a time. A page and its `next` cursor contain only names that the client
  * may see.
  */
 import { type Duration, Effect, Schema, Stream } from "effect"
@@ -9,12 +9,12 @@ import { warn } from "../../src/util/log.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
 import type { AnyExposed, ListQuery, NamePage } from "../remote/exposed.ts"
 
-/** Selects the stored names of a process type that clients can list. */
+/** Selects the names of a process type that clients can list. */
 export type ListFilter<Metadata> = Pick<DurableQuery<Metadata | undefined>, "group" | "where">
 
 /** The method of a sworm's client that `listNames` uses, with erased types. */
 export interface ListingSworm {
-  readonly stored: (query: DurableQuery) => Stream.Stream<DurableEntry, Unavailable>
+  readonly list: (query: DurableQuery) => Stream.Stream<DurableEntry, Unavailable>
 }
 
 const DEFAULT_PAGE_SIZE = 50
@@ -55,9 +55,9 @@ export const listNames = (
         warn(`A client could not list the names of "${type.name}": ${reason}`),
         Effect.fail(new CallError({ name: prefix ?? "", reason: "Timeout", detail: "" }))
       )
-    const storedEntries = Stream.catch(sworm.stored({ after, group, prefix }), ({ message }) =>
+    const allEntries = Stream.catch(sworm.list({ after, group, prefix }), ({ message }) =>
       Stream.fromEffect(failListing(message)))
-    yield* Effect.timeoutOrElse(Stream.runForEachWhile(storedEntries, addEntry), {
+    yield* Effect.timeoutOrElse(Stream.runForEachWhile(allEntries, addEntry), {
       duration: millisOfOption("timeout", timeout),
       orElse: () =>
         Effect.sync(() => void (isComplete = false))

@@ -105,7 +105,7 @@ export const makeExecutions = (clients: Clients): Executions => ({
       const detail = `"${status}" is none of ${statuses.join(", ")}`
       return Stream.die(new SwormError.InvalidInput({ what: "status", detail }))
     }
-    return Stream.unwrap(Effect.map(clients(tagOf(workflow)), (sworm) => sworm.stored({ after }))).pipe(
+    return Stream.unwrap(Effect.map(clients(tagOf(workflow)), (sworm) => sworm.list({ after }))).pipe(
       Stream.map(({ metadata, name }) => executionEntryOf(name, metadata)),
       Stream.filter((entry) => status === undefined || entry.status === status)
     )

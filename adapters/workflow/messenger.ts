@@ -120,7 +120,7 @@ export class Messenger {
   /** Checks whether an execution has been started and not removed, without waking a started execution. */
   exists(execution: Parent): Effect.Effect<boolean> {
     return Effect.flatMap(
-      this.#send("search", execution, (sworm) => Stream.runHead(sworm.stored({ prefix: execution.id }))),
+      this.#send("search", execution, (sworm) => Stream.runHead(sworm.list({ prefix: execution.id }))),
       (firstEntry) => {
         if (Option.isNone(firstEntry) || firstEntry.value.name !== execution.id) return Effect.succeed(false)
         // Metadata that says `NotStarted` is not conclusive, so the execution is polled in that case. A signal may have

@@ -23,7 +23,7 @@
  * )
  *
  * const Backend = Memory.layer.pipe(
- *   Layer.provide(SnapshotStore.layerFencedMemory)
+ *   Layer.provide(SnapshotStore.layerMemory)
  * )
  * const App = GreetLive.pipe(
  *   Layer.provideMerge(Workflows.layer()),

@@ -158,7 +158,7 @@ const makeTake = (
 
 /** Returns why the job with this name will never be done, or `undefined` if it can still be done. */
 const findLossReason = (queues: QueuesClient, name: string): Effect.Effect<string | undefined, RetryableFailure> =>
-  Effect.map(Stream.runHead(queues.stored({ prefix: name })), (found) => {
+  Effect.map(Stream.runHead(queues.list({ prefix: name })), (found) => {
     const status = Option.isSome(found) && found.value.name === name ? found.value.metadata?.status : "Done"
     if (status !== "Failed" && status !== "Done") return undefined
     return `its job ${name} was ${status === "Failed" ? "given up" : "removed"}. A resume offers it again`
@@ -217,7 +217,7 @@ const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
       const retention = status === "Done" ? timeToLive : status === "Failed" ? failedTimeToLive : undefined
       return retention !== undefined && sinceMs <= nowMs - Duration.toMillis(retention)
     }
-    yield* queues.stored({ where: ({ metadata }) => metadata !== undefined && isPastRetention(metadata) }).pipe(
+    yield* queues.list({ where: ({ metadata }) => metadata !== undefined && isPastRetention(metadata) }).pipe(
       Stream.mapEffect(
         ({ metadata, name }) =>
           orElseIfNotRegistered(queues.client(Item, name).Forget({ round: metadata!.round }), undefined),

@@ -15,5 +15,5 @@ export const invoicesOf = (tenant: string) => Stream.runCollect(States.entries(A
 /** Ends the conversations of a customer, and with them their messages. Repeat it if it fails. */
 export const erase = Effect.fnUntraced(function* (tenant: string, customer: string) {
   const chats = yield* Chats
-  yield* Stream.runForEach(chats.stored({ prefix: `${tenant}/${customer}/` }), ({ name }) => chats.unregister(name))
+  yield* Stream.runForEach(chats.list({ prefix: `${tenant}/${customer}/` }), ({ name }) => chats.unregister(name))
 })

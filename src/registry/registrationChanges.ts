@@ -208,7 +208,7 @@ export class RegistrationChanges {
 
   /**
    * Waits for a limited time until a change of metadata, groups or aliases is in both the snapshot store and the name
-   * store, which `stored` lists. Returns `false` if the process has closed or lost its quorum without storing the
+   * store, which `list` reads. Returns `false` if the process has closed or lost its quorum without storing the
    * change.
    */
   #awaitStored(sworm: string, name: string, change: PendingChange): Effect.Effect<boolean> {

@@ -123,7 +123,7 @@ const check = (folder: string, file: string) =>
     const backend = Memory.layer.pipe(Layer.provide(Sql.layerSqlite({ file })))
     yield* Effect.gen(function* () {
       const rooms = yield* Rooms
-      const stored = new Set((yield* Stream.runCollect(rooms.stored())).map(({ name }) => name))
+      const stored = new Set((yield* Stream.runCollect(rooms.list())).map(({ name }) => name))
       for (const [name, { exists, lines }] of expected) {
         if (exists !== "perhaps") assert.strictEqual(stored.has(name), exists, name)
         if (!stored.has(name)) continue

@@ -15,7 +15,7 @@ const route = await import("./route.ts")
 const { Latest, RoomApi, Rooms } = route.rooms
 
 const durableNode = Layer.provideMerge(page.Memory.layerTest, [
-  page.SnapshotStore.layerFencedMemory,
+  page.SnapshotStore.layerMemory,
   page.NameStore.layerMemory
 ])
 

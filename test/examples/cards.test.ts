@@ -46,7 +46,7 @@ itVirtual(
       const node = yield* Layer.build(Tables.layer.pipe(
         Layer.provide(TableLayer),
         Layer.provide(Memory.layerTest),
-        Layer.provide([SnapshotStore.layerFencedMemory, NameStore.layerMemory])
+        Layer.provide([SnapshotStore.layerMemory, NameStore.layerMemory])
       ))
       yield* Context.get(node, Tables).register("t", Table, {})
       const routes = Web.layer(Tables, TableApi, { path: "/rooms", allow: () => Effect.succeed(true) })

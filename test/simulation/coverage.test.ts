@@ -67,7 +67,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
     rejectTurn: "It is internal, and rolls a turn back like an invalid write to a collection."
   }],
   ["Process.Self", "self", { token: NO_MODEL }],
-  ["Process.Timers", "timers", { dueAt: "It reads the list of timers, which is simulated." }],
+  ["Process.Timers", "timers"],
   ["Sends.Sender", "self"],
   ["Log.LogOf", "log"],
   ["Collection.Collection", "statement|entries", { "type name": "They are constants." }],
@@ -83,7 +83,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["States", "States", { "stream entries check": WITHOUT_CLUSTER }],
   ["View", "View"],
   ["Placement", "Placement", {
-    "weighted ring boundedLoads random preferLocal where labels label deny spread pin make": PURE
+    "weighted ring boundedLoads random preferLocal where labels deny spread pin make": PURE
   }]
 ]
 
@@ -124,7 +124,7 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
   ["find", /Index\.find\(/g, { "prefix after before": FILTER }],
   ["states", /States\.\w+\(/g, { prefix: WITHOUT_CLUSTER }],
   ["select", /\.select\(/g, { type: FILTER }],
-  ["stored", /\.(stored|countStored)\(/g, { "after prefix type where": FILTER }],
+  ["stored", /(client|vault)\.list\(/g, { "after prefix type where": FILTER }],
   ["link", /\.link\(/g],
   ["reset", /\.reset\(/g],
   ["plan", /\.plan\(/g],

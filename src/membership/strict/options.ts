@@ -40,8 +40,8 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
    * Lets idle processes with durable names sleep, as they do on gossip, which removes them from memory and from the
    * backend's store.
    *
-   * Nodes that host them need a `NameStore`. `registered` omits sleeping processes, but `list` and `stored` include
-   * them. Takes effect only while all members enable it. Default `false`.
+   * Nodes that host them need a `NameStore`. `registered` omits sleeping processes, but `list` includes them.
+   * Takes effect only while all members enable it. Default `false`.
    */
   readonly sleepingNames?: boolean | undefined
 }

@@ -1,4 +1,4 @@
-/** Cases about `stored`, which lists durable names. */
+/** Cases about `list` on durable names. */
 import { Effect, Stream } from "effect"
 import type { StoredQuery } from "../../Registry.ts"
 import { equal, eventuallyEqual } from "./assertions.ts"
@@ -14,12 +14,12 @@ const storedNames = (
   client: JournalsClient,
   query?: Pick<StoredQuery, "group" | "prefix">
 ): Effect.Effect<ReadonlyArray<string>, unknown> =>
-  Stream.runCollect(Stream.map(client.stored(query), ({ name }) => name))
+  Stream.runCollect(Stream.map(client.list(query), ({ name }) => name))
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
-    "stored lists running and idle durable names in order, by prefix and by group, on every node",
+    "list returns running and idle durable names in order, by prefix and by group, on every node",
     function* ([a, b], fixture) {
       for (const name of ["b/running", "a/running", "b/ended"]) yield* fixture.register(a, name)
       yield* fixture.on(a).register("b/idle", Journal, { title: "" }, { idleTimeout: "50 millis", metadata: "about" })
@@ -31,7 +31,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* eventuallyEqual(storedNames(client), ["a/running", "b/idle", "b/running"], "all")
         yield* eventuallyEqual(storedNames(client, { prefix: "b/" }), ["b/idle", "b/running"], "by prefix")
         yield* eventuallyEqual(storedNames(client, { group: "some" }), ["a/running", "b/idle"], "by group")
-        const [idle] = yield* Stream.runCollect(client.stored({ prefix: "b/", group: "some" }))
+        const [idle] = yield* Stream.runCollect(client.list({ prefix: "b/", group: "some" }))
         yield* equal<unknown>(
           [idle?.name, idle?.type, idle?.metadata, idle?.groups, idle?.names],
           ["b/idle", "Journal", "about", ["some"], ["b/idle", "alias"]],
@@ -42,7 +42,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   ),
 
-  define(2, "stored lists the durable names at once after the crash of all nodes", function* ([a, b], fixture) {
+  define(2, "list returns the durable names at once after the crash of all nodes", function* ([a, b], fixture) {
     for (const name of ["one@a", "two@b", "ended@b"]) yield* fixture.register(a, name)
     yield* fixture.on(b).unregister("ended@b")
     for (const node of yield* fixture.restart("kill")) {

@@ -17,7 +17,16 @@ it.each<[object, Array<string>]>([
     "slow. What to do: wait"
   ]]
 ])("The status fails exactly if it lists a problem: %j", (fields, problems) => {
-  const responses = { self: "a", members: [], differences: [], ok: true, why: "joining", findings: [], ...fields }
+  const responses = {
+    self: "a",
+    members: [],
+    replaced: [],
+    differences: [],
+    ok: true,
+    why: "joining",
+    findings: [],
+    ...fields
+  }
   expect(statusOf(responses as never, [], responses, responses.findings)).toMatchObject({
     json: { problems },
     isFailure: problems.length > 0

@@ -11,7 +11,7 @@ describe("on a strict backend", () => {
       const names = Array.from({ length: 900 }, (_, at) => `lot ${String(at * 7 % 900).padStart(3, "0")}`)
       yield* lots.registerAll(Lot, names.map((name) => ({ name, args: {} })))
       const all = inOrder(names)
-      assert.deepStrictEqual(yield* namesOf(lots.stored()), all)
+      assert.deepStrictEqual(yield* namesOf(lots.list()), all)
       yield* lots.unregisterAll(all.slice(0, 850))
       assert.deepStrictEqual((yield* stored.page("Lots")).map(({ name }) => name), all.slice(850))
     }))

@@ -1,4 +1,4 @@
-// `stored` lists the same names on a strict backend as on gossip, from the registry and from a store beside it.
+// `list` and the pages of stored names have the same names on a strict backend as on gossip, from the registry and from a store beside it.
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
 import { Memory, Registry } from "@sworm/sworm"
@@ -36,9 +36,10 @@ for (const [title, backend] of Object.entries(backends)) {
         yield* Effect.sleep("3 seconds")
 
         const all = inOrder([...names, "hall"])
-        assert.deepStrictEqual(yield* namesOf(lots.stored()), all)
-        assert.deepStrictEqual(yield* namesOf(lots.stored({ prefix: "lot/" })), all.slice(2, 6))
-        assert.deepStrictEqual(yield* Stream.runCollect(lots.stored({ group: "open", prefix: "v" })), [
+        assert.deepStrictEqual(yield* namesOf(lots.list()), inOrder([...all, "socket"]))
+        assert.deepStrictEqual(yield* namesOf(stored.all("Lots")), all)
+        assert.deepStrictEqual(yield* namesOf(lots.list({ prefix: "lot/" })), all.slice(2, 6))
+        assert.deepStrictEqual(yield* Stream.runCollect(lots.list({ group: "open", prefix: "v" })), [
           {
             name: "vase",
             type: "Lot",
@@ -56,14 +57,14 @@ for (const [title, backend] of Object.entries(backends)) {
 
         const where = ({ metadata }: Registry.DurableEntry<{ readonly price: bigint } | undefined>) =>
           metadata?.price === 1n || metadata?.price === 3n
-        assert.deepStrictEqual(yield* namesOf(lots.stored({ where })), ["Lot", "lot/2"])
-        assert.deepStrictEqual(yield* namesOf(lots.stored({ type: "Hall" })), ["hall"])
+        assert.deepStrictEqual(yield* namesOf(lots.list({ where })), ["Lot", "lot/2"])
+        assert.deepStrictEqual(yield* namesOf(lots.list({ type: "Hall" })), ["hall"])
         assert.deepStrictEqual(
           yield* Effect.forEach(
             [undefined, { group: "open" }, { group: "open", where }, { type: "None" }],
-            lots.countStored
+            (query) => Stream.runCount(lots.list(query))
           ),
-          [7, 2, 1, 0]
+          [8, 2, 1, 0]
         )
       }))
   })
@@ -79,10 +80,10 @@ describe("on a strict backend", () => {
         for (const name of ["vase", "lamp"]) yield* host.lots.register(name, Lot, {})
         yield* host.lots.join("open", "vase")
         yield* Effect.andThen(host.kill, Effect.sleep("10 seconds"))
-        const listed = yield* Stream.runCollect(caller.lots.stored())
+        const listed = yield* Stream.runCollect(caller.lots.list())
         assert.deepStrictEqual(listed.map(({ isAsleep, name }) => [name, isAsleep]), [["lamp", true], ["vase", true]])
-        assert.deepStrictEqual(yield* namesOf(caller.lots.stored({ group: "open" })), ["vase"])
-        assert.include((yield* Effect.flip(host.lots.countStored())).message, "has no lease")
+        assert.deepStrictEqual(yield* namesOf(caller.lots.list({ group: "open" })), ["vase"])
+        assert.include((yield* Effect.flip(Stream.runCount(host.lots.list()))).message, "has no lease")
         assert.include((yield* Effect.flip(caller.stored.page("Ltos"))).message, "no node that keeps")
       })
   )

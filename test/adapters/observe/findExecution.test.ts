@@ -10,7 +10,7 @@ it.effect("An execution is found by its id or its key, but not by a prefix of it
     const id = yield* Order.executionId({ key: "order 7" })
     const stored = ({ prefix }: { prefix: string }) => Stream.fromIterable(id.startsWith(prefix) ? [{ name: id }] : [])
     const found = yield* Effect.forEach([id, "order 7", id.slice(0, 8)], (text) =>
-      findExecution(stub({ stored }), "Order", text))
+      findExecution(stub({ list: stored }), "Order", text))
     expect(found.map((entry) =>
       entry?.id
     )).toEqual([id, id, undefined])

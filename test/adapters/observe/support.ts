@@ -76,7 +76,7 @@ export const start = Effect.fnUntraced(
         Layer.provideMerge(
           isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout, callTimeout, formDelay })
         ),
-        Layer.provide([NameStore.layerMemory, storesStates === true ? SnapshotStore.layerFencedMemory : Layer.empty]),
+        Layer.provide([NameStore.layerMemory, storesStates === true ? SnapshotStore.layerMemory : Layer.empty]),
         Layer.provide(
           WebSocketTransport.layer({ id, secret, listen: "127.0.0.1:0", discovery: Discovery.seeds(join) })
         ),

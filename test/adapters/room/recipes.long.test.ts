@@ -30,7 +30,7 @@ const serveRecipe = Effect.fnUntraced(
   function* (type: string, sworm: string, services: Layer.Layer<never> = Layer.empty) {
     const [api, service] = [recipes[`${type}Api`], recipes[sworm]]
     const shared = yield* Layer.build(
-      Layer.mergeAll(VirtualNetwork.layer(), SnapshotStore.layerFencedMemory, NameStore.layerMemory)
+      Layer.mergeAll(VirtualNetwork.layer(), SnapshotStore.layerMemory, NameStore.layerMemory)
     )
     const database = { isDown: false, writtenBytes: 0 }
     const transactions = transactionsOf(Context.get(shared, SnapshotStore.SnapshotStore))!

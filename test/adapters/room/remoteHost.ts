@@ -14,7 +14,7 @@ export const serveFromRemoteHost = Effect.fnUntraced(function* (files: Files = {
   const { Chat, ChatApi, Chats, layer } = makeChat()
   const shared = yield* Layer.build(Layer.mergeAll(
     VirtualNetwork.layer(),
-    SnapshotStore.layerFencedMemory,
+    SnapshotStore.layerMemory,
     NameStore.layerMemory,
     Layer.succeed(References.MinimumLogLevel)("None")
   ))

@@ -14,7 +14,7 @@ export const startNode = Effect.fnUntraced(function* <A, E, R>(sworm: Layer.Laye
   const node = yield* Layer.build(
     sworm.pipe(
       Layer.provide(Memory.layerTest),
-      Layer.provideMerge([SnapshotStore.layerFencedMemory, NameStore.layerMemory]),
+      Layer.provideMerge([SnapshotStore.layerMemory, NameStore.layerMemory]),
       Layer.provide(Logger.layer([logger]))
     )
   )

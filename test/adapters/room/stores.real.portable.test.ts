@@ -24,7 +24,7 @@ it.each(["websocket", "http"] as const)(
     const services = await HttpRouter.serve(routes, { disableLogger: true, disableListenLog: true }).pipe(
       Layer.provideMerge([Web.layerServer({ listen: "127.0.0.1:0" }), layer]),
       Layer.provide(Memory.layer),
-      Layer.provide([SnapshotStore.layerFencedMemory, NameStore.layerMemory]),
+      Layer.provide([SnapshotStore.layerMemory, NameStore.layerMemory]),
       Layer.buildWithScope(scope),
       Effect.runPromise
     )

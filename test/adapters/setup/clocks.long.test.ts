@@ -1,7 +1,7 @@
 // Nightly only.
 /** Users' tests, on the TestClock and in the simulation. */
 import { expect, it } from "@effect/vitest"
-import { Clock, Effect, Fiber, Layer, Metric, Schema } from "effect"
+import { Clock, Effect, Fiber, Layer, Metric, Schema, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { DurableClock, Workflow } from "effect/workflow"
 import { vi } from "vitest"
@@ -34,7 +34,7 @@ const withMonth = <E, R>(test: (month: Effect.Effect<void>) => Effect.Effect<voi
 for (
   const [on, node] of [["the setup", InMemory], [
     "layerTest",
-    Layer.provide(Memory.layerTest, SnapshotStore.layerFencedMemory)
+    Layer.provide(Memory.layerTest, SnapshotStore.layerMemory)
   ]] as const
 ) {
   const App = Layer.provide(Live, node)
@@ -90,7 +90,7 @@ for (
         yield* bank.ensure(Account, "ada", {}).Give({ to: "bob" })
         while ((yield* bank.client(Account, "bob").Balance()) === 0) yield* TestClock.adjust(1)
         for (const name of ["ada", "bob"]) yield* bank.unregister(name)
-        expect(yield* bank.countStored()).toBe(0)
+        expect(yield* Stream.runCount(bank.list())).toBe(0)
       }).pipe(Effect.provide(App)),
     20_000
   )

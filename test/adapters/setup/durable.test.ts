@@ -2,6 +2,7 @@ import { Clock, Effect, Layer, Schema } from "effect"
 import { expect } from "vitest"
 import * as Setup from "../../../adapters/setup/mod.ts"
 import { Memory, Process, SnapshotStore, Sworm } from "../../../mod.ts"
+import { layerPlainStore } from "../../support/plainStore.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { Account, Bank, bankNoting, Live } from "./bank.ts"
 
@@ -39,10 +40,10 @@ for (
     ["no store", Memory.layer, /has no store.*Setup\.layer/],
     [
       "a store without conditional writes",
-      Layer.provide(Memory.layer, SnapshotStore.layerMemory),
+      Layer.provide(Memory.layer, layerPlainStore),
       /no conditional writes/
     ],
-    ["a store beside the backend", Layer.merge(Memory.layer, SnapshotStore.layerFencedMemory), /store to the backend/]
+    ["a store beside the backend", Layer.merge(Memory.layer, SnapshotStore.layerMemory), /store to the backend/]
   ] as const
 ) {
   itVirtual(

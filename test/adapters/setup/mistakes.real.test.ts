@@ -90,7 +90,7 @@ const mistakes: Record<string, readonly [RegExp, Program]> = {
   "a store beside the backend": [/not used/, { sworm: byHand, node: beside }],
   "the tests' store left in": [/no store keeps/, {
     node: (file) =>
-      Memory.layer.pipe(Layer.provide(SnapshotStore.layerFencedMemory), Layer.provide(Sql.layerSqlite({ file })))
+      Memory.layer.pipe(Layer.provide(SnapshotStore.layerMemory), Layer.provide(Sql.layerSqlite({ file })))
   }],
   "`url` instead of `database`": [/url/, { node: (url) => Setup.layer({ url } as never) }],
   "a path instead of the options": [/database|options/, { node: (file) => Setup.layer(file as never) }],

@@ -17,7 +17,7 @@ it.effect.each([
   Effect.gen(function* () {
     const stored = () => Stream.concat(Stream.fromArray(entries), stalls ? Stream.never : Stream.empty) as never
     const listing = yield* Effect.forkChild(
-      listNames({ stored }, { list: list ?? Schema.Int, type: { name: "Doc" } } as never, { limit }, (name) =>
+      listNames({ list: stored }, { list: list ?? Schema.Int, type: { name: "Doc" } } as never, { limit }, (name) =>
         Effect.succeed(name !== "hidden"), {
         list: {
           where: ({ name }) =>

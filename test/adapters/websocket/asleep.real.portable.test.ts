@@ -47,7 +47,7 @@ describe("a sleeping process", () => {
         assert.strictEqual(yield* caller.client(Counter, "count").Add(), ++added)
         const error = yield* Effect.flip(caller.client(Counter, "cuont").Add())
         assert.strictEqual((error as SwormError.CallError).reason, "NotRegistered")
-        assert.deepStrictEqual((yield* Stream.runCollect(caller.stored())).map(({ name }) => name), ["count"])
+        assert.deepStrictEqual((yield* Stream.runCollect(caller.list())).map(({ name }) => name), ["count"])
       }
     }).pipe(Effect.scoped))
 })

@@ -7,7 +7,7 @@ const stored = ({ after = "" }) =>
     [{ name: "a" }, { name: "b", metadata: { status: "Running" } }, { name: "c" }].filter(({ name }) => name > after)
   )
 const client = () => ({ Describe: Effect.succeed })
-const executions = makeExecutions(() => Effect.succeed({ stored, client } as never))
+const executions = makeExecutions(() => Effect.succeed({ list: stored, client } as never))
 
 it.effect("A list filters by position and status, and an execution without metadata has not started", () =>
   Effect.gen(function* () {

@@ -2,9 +2,10 @@
 import { assert, describe } from "@effect/vitest"
 import { Cause, Effect, Exit, Latch, Layer, Option, Schema, type Scope, Stream, Tracer } from "effect"
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"
-import { Memory, Registry, SnapshotStore } from "@sworm/sworm"
+import { Memory, Registry } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
 import { itVirtual } from "../../support/virtualTime.ts"
+import { layerPlainStore } from "../../support/plainStore.ts"
 import { type Engine, layerSworm } from "./engines.ts"
 import { KEY, layerInstantHash, Notes, until, untilResult, workflowOf } from "./support.ts"
 
@@ -239,7 +240,7 @@ describe("the workflow layers", () => {
   itVirtual(
     "reject a backend without a store with conditional writes",
     Effect.fnUntraced(function* () {
-      for (const backend of [Memory.layer, Layer.provide(Memory.layer, SnapshotStore.layerMemory)]) {
+      for (const backend of [Memory.layer, Layer.provide(Memory.layer, layerPlainStore)]) {
         const app = FlowLive.pipe(Layer.provide(Workflows.layer()), Layer.provide([backend, layerInstantHash]))
         assert.include(yield* refusalOf(app), "Use Setup.layer({ database })")
       }

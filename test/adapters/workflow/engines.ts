@@ -12,7 +12,7 @@ export type Engine = WorkflowEngine.WorkflowEngine | PersistedQueue.PersistedQue
 
 export const layerSworm = (options?: Workflows.WorkflowOptions) =>
   Layer.merge(Workflows.layer(options), Workflows.layerQueues).pipe(
-    Layer.provideMerge(Layer.provideMerge(Memory.layerTest, SnapshotStore.layerFencedMemory)),
+    Layer.provideMerge(Layer.provideMerge(Memory.layerTest, SnapshotStore.layerMemory)),
     Layer.provideMerge(layerInstantHash)
   )
 

@@ -73,7 +73,7 @@ it.effect.each<[string, Array<object>, string, boolean]>([
 ])("An execution exists once it has started: it has %s", ([, names, status, exists]) =>
   Effect.gen(function* () {
     const messenger = messengerOf({
-      stored: () => Stream.fromIterable(names),
+      list: () => Stream.fromIterable(names),
       client: () => ({ Poll: () => Effect.succeed({ status }) })
     })
     expect(yield* messenger.exists({ workflow: "Flow", id: "1" })).toBe(exists)

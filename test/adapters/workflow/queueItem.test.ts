@@ -27,7 +27,7 @@ const test = (title: string, body: (parts: Effect.Success<typeof openItem>) => E
       logged(Effect.flatMap(openItem, (parts) => Effect.gen(() => body(parts)))).effect,
       Queues.layer.pipe(
         Layer.provide(layerItems(new Retrier(), stub({}))),
-        Layer.provide(Layer.provideMerge(Memory.layerTest, SnapshotStore.layerFencedMemory))
+        Layer.provide(Layer.provideMerge(Memory.layerTest, SnapshotStore.layerMemory))
       )
     ))
 

@@ -36,7 +36,7 @@ const open = Effect.fnUntraced(function* (entries: Array<Listed>, responses: Res
       client,
       cast: () => Effect.void,
       watch: () => Stream.concat(Stream.succeed({ _tag: "Present", entries }), Stream.never),
-      stored: ({ where }: { where: (entry: Listed) => boolean }) => Stream.fromIterable(entries.filter(where))
+      list: ({ where }: { where: (entry: Listed) => boolean }) => Stream.fromIterable(entries.filter(where))
     })
   )
   const take = store.take(stub({

@@ -59,7 +59,7 @@ describe.each(FAULTS)("a write that %s before its node shuts down", (_, fault) =
     writes.fault = undefined
     await cluster.leave("a")
     await cluster.form("b")
-    same((await cluster.get("b", (rooms) => Stream.runCollect(rooms.stored()))).map(({ name }) => name), ["kept"])
+    same((await cluster.get("b", (rooms) => Stream.runCollect(rooms.list()))).map(({ name }) => name), ["kept"])
   })
 
   it("still erases the state of a deleted process", async () => {

@@ -102,7 +102,7 @@ export const sample = defineSample({
     yield* scene.haveBegun(...accounts.flatMap(({ hasTimer, name }) => hasTimer ? [`account ${name}: postponed`] : []))
     yield* waitUntil("the periodic timer repeats", () => scene.begun.filter((step) => step === "tick").length > 1)
     for (const group of ["group 0", "group 1"]) {
-      const entries = Stream.map(sworm.stored({ group }), ({ metadata, names }) => [names[1], { metadata, names }])
+      const entries = Stream.map(sworm.list({ group }), ({ metadata, names }) => [names[1], { metadata, names }])
       yield* becomes(
         "the names of a group are listed",
         Effect.map(Stream.runCollect(entries), Object.fromEntries),

@@ -46,7 +46,8 @@ export const sample = defineSample({
     ).pipe(Layer.provide(node === "old" ? Layer.effectDiscard(wrapStore) : Layer.empty)),
   *write() {
     const diaries = yield* Diaries
-    const storedCount = Stream.runCount(diaries.stored())
+    // Only old builds run this step, and they list names with `stored`.
+    const storedCount = Stream.runCount((diaries as unknown as { stored: typeof diaries.list }).stored())
     for (const name of DELETED) yield* Effect.andThen(diaries.register(name, Diary, {}), note(name, "a secret"))
     yield* becomes("the records are stored", storedCount, DELETED.length)
     areWritesBlocked = true

@@ -1,6 +1,6 @@
 /** The simulated nodes of a program, with the timings of `Setup`, and the faults that strike them. */
 import { Effect, Layer, Logger, Stream } from "effect"
-import { Handoff, Membership, Memory, Node, Supervisor, Transport } from "@sworm/sworm"
+import { Handoff, Membership, Memory, Node, type Registry, Supervisor, Transport } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { STOP_PLANS, type StopCause } from "../../../src/process/lifecycle/status.ts"
@@ -40,7 +40,7 @@ for (const [cause, plan] of Object.entries(STOP_PLANS)) {
   Object.defineProperty(plan, "messages", { get })
 }
 
-type Services = Handoff.Handoff | Membership.Membership
+type Services = Handoff.Handoff | Membership.Membership | Registry.Registry
 
 export class Cluster implements Environment {
   readonly world: Simulation.World<Services, unknown>

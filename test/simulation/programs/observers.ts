@@ -1,6 +1,6 @@
 /** The operations that observe the registry. Monitors, watches and some followers keep running until their node stops. */
 import { Effect, Equal, Option, Stream } from "effect"
-import { Index, Placement } from "@sworm/sworm"
+import { Index, Placement, Registry } from "@sworm/sworm"
 import type { ActorsClient, Declarations } from "./declarations.ts"
 import type { ActorState, History, Step } from "./history.ts"
 import { ADOPTED } from "./program.ts"
@@ -63,14 +63,15 @@ export type QueryCheck = (
   client: ActorsClient,
   declarations: Declarations,
   history: History
-) => Effect.Effect<ReadonlyArray<string>, unknown>
+) => Effect.Effect<ReadonlyArray<string>, unknown, Registry.Registry>
 
 const differences = (what: string, actual: unknown, expected: unknown): ReadonlyArray<string> =>
   Equal.equals(actual, expected) ? [] : [`${what} returns ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`]
 
 /** `list` and `exists` must see exactly the names that are awake or stored. */
 export const findWrongLists: QueryCheck = Effect.fnUntraced(function* (client, _, { program }) {
-  const stored = program.durable ? yield* Stream.runCollect(client.stored()) : []
+  const registry = yield* Registry.Registry
+  const stored = program.durable ? yield* Stream.runCollect(registry.stored!.all("Actors")) : []
   const expected = [...new Set([...yield* client.registered, ...stored].map(({ name }) => name))].sort()
   const listed = yield* Stream.runCollect(client.list())
   const withAliases = listed.flatMap(({ names }) => names)

@@ -7,6 +7,7 @@
  * The checker doesn't look into the store for leftover entries.
  */
 import { Cause, Effect, Exit, Stream } from "effect"
+import type { Registry } from "@sworm/sworm"
 import { Cluster } from "./cluster.ts"
 import { CROWD_TIMER_MS, hasCrowd, setCrowdTimers } from "./crowd.ts"
 import { type ActorsClient, JOBS } from "./declarations.ts"
@@ -44,7 +45,7 @@ const nodesOf = (cluster: Cluster): ReadonlyArray<string> => [...cluster.release
 /** Makes a request on a node, and throws unless it succeeds. */
 const ask = async <A>(
   cluster: Cluster,
-  request: (client: ActorsClient) => Effect.Effect<A, unknown>,
+  request: (client: ActorsClient) => Effect.Effect<A, unknown, Registry.Registry>,
   node = nodesOf(cluster)[0]!
 ): Promise<A> => {
   const running = cluster.world.run(node, Effect.flatMap(cluster.interpreters.get(node)!.client, request))
@@ -322,7 +323,7 @@ const entriesOf = (cluster: Cluster): Promise<History["finalEntries"]> =>
     cluster,
     (client): Effect.Effect<History["finalEntries"], unknown> =>
       cluster.history.program.durable
-        ? Stream.runCollect(client.stored())
+        ? Stream.runCollect(client.list())
         : Effect.map(client.select(), (entries) => entries.map((entry) => ({ ...entry, name: entry.ref.name })))
   )
 
@@ -355,7 +356,6 @@ const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =
     const left = await ask(cluster, (client) =>
       Effect.all({
         names: client.count(),
-        stored: durable ? client.countStored() : Effect.succeed(0),
         listed: Stream.runCount(client.list()),
         existing: Effect.map(Effect.filter(names, (name) => client.exists(name)), (all) => all.length),
         processes: Effect.map(client.which(), (all) => all.length),

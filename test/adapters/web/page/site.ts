@@ -48,7 +48,7 @@ export const serveSite = Effect.fnUntraced(function* (protocol: Protocol) {
   const logger = Logger.layer([Logger.make(({ message }) => void logs.push(String(message)))])
   const node = yield* Layer.build(chat.layer.pipe(
     Layer.provide(Memory.layerTest),
-    Layer.provide([SnapshotStore.layerFencedMemory, NameStore.layerMemory]),
+    Layer.provide([SnapshotStore.layerMemory, NameStore.layerMemory]),
     Layer.provideMerge(logger)
   ))
   const chats = Context.get(node, Chats)

@@ -47,7 +47,7 @@ const warningsOf = (
     Effect.provide(Carts.layer.pipe(
       Layer.provide(carts),
       Layer.provide(Memory.layer),
-      Layer.provide(SnapshotStore.layerFencedMemory)
+      Layer.provide(SnapshotStore.layerMemory)
     )),
     Effect.runPromise
   )

@@ -1,4 +1,4 @@
-// `stored` lists each change whose call has returned, in a test as in production.
+// `list` shows each change whose call has returned, in a test as in production.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
@@ -12,7 +12,7 @@ describe.each([["with a state", Schema.Null], ["without a state", undefined]])("
   const layer = Layer.provide(Docs.layer, Docs.toLayer(Doc, { init: () => Effect.succeed(null), handlers: {} }))
 
   const changeAndList = Effect.fnUntraced(function* (docs: Docs["Service"], name: string) {
-    const list = (group?: string) => Stream.runCollect(docs.stored({ prefix: name, group }))
+    const list = (group?: string) => Stream.runCollect(docs.list({ prefix: name, group }))
     yield* docs.register(name, Doc, {}, { metadata: "old" })
     yield* docs.join("readers", name)
     expect(yield* list("readers")).toHaveLength(1)

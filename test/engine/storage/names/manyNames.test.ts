@@ -52,7 +52,7 @@ it("more sleeping processes than fit into a page are each listed once", async ()
   copyTo(namesOf(200))
   const cluster = clusterOn(stores, { seed: 2 })
   await cluster.form("a")
-  const listed = await cluster.get("a", (rooms) => Stream.runCollect(Stream.take(rooms.stored(), 300)))
+  const listed = await cluster.get("a", (rooms) => Stream.runCollect(Stream.take(rooms.list(), 300)))
   same(listed.map(({ name }) => name), [...namesOf(200), LAST])
 })
 
@@ -61,7 +61,7 @@ it("a listing continues after a full page of deleted processes whose states are 
   copyTo(namesOf(200), { data: encodeDurableName({ ...decodeDurableName(record.data), claim: undefined }) })
   const cluster = clusterOn(stores, { seed: 2 })
   await cluster.form("a")
-  same((await cluster.get("a", (rooms) => Stream.runCollect(rooms.stored()))).map(({ name }) => name), [LAST])
+  same((await cluster.get("a", (rooms) => Stream.runCollect(rooms.list()))).map(({ name }) => name), [LAST])
 })
 
 it("a strict backend without sleepingNames wakes a process that follows a full page of other names", async () => {

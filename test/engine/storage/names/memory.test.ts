@@ -132,7 +132,7 @@ describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
     Effect.gen(function* () {
       const plains = yield* Plains
       yield* plains.register("one", Plain, {})
-      assert.deepStrictEqual((yield* Stream.runCollect(plains.stored())).map(({ name }) => name), ["one"])
+      assert.deepStrictEqual((yield* Stream.runCollect(plains.list())).map(({ name }) => name), ["one"])
     }).pipe(Effect.provide(Layer.fresh(Plains.layer.pipe(Layer.provide(PlainLayer), Layer.provide(Memory.layer))))))
 
   it("keeps its node from starting without a name store", async () => {

@@ -89,7 +89,7 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
       await cluster.ended(call)
     }
     assert.deepStrictEqual(cluster.running(), [])
-    assert.isEmpty(await cluster.get("b", (rooms) => Stream.runCollect(rooms.stored())))
+    assert.isEmpty(await cluster.get("b", (rooms) => Stream.runCollect(rooms.list())))
   })
 
   it("can be unregistered from another node while it sleeps, and leaves the name store", async () => {
@@ -98,7 +98,7 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
     for (const name of names) await add(name)
     await asleep()
     for (const name of names) await cluster.get("a", (rooms) => rooms.unregister(name))
-    assert.isEmpty(await cluster.get("b", (rooms) => Stream.runCollect(rooms.stored())))
+    assert.isEmpty(await cluster.get("b", (rooms) => Stream.runCollect(rooms.list())))
   })
 
   it("is woken by its alias, which no other process can get meanwhile", async () => {
@@ -228,7 +228,7 @@ describe("switching the backend", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(Option.getOrThrow(await cluster.get("c", (rooms) => rooms.entry("changed"))).metadata, "new")
     await cluster.always("the ended name doesn't start", () => !cluster.running().includes("ended on c"), 5000)
     assert.deepStrictEqual(await lines("c", "anew"), Exit.succeed(["gossip"]))
-    const listed = await cluster.get("c", (rooms) => Stream.runCollect(rooms.stored()))
+    const listed = await cluster.get("c", (rooms) => Stream.runCollect(rooms.list()))
     assert.deepStrictEqual(listed.map(({ groups, metadata, name, type }) => [name, type, metadata, groups]), [
       ["anew", "Sleeper", "new", []],
       ["changed", "Room", "new", ["all"]]

@@ -47,7 +47,7 @@ describe("a cluster with durable names that loses every node", { timeout: TIMEOU
     const after = clusterOn(stores, { seed: 2 })
     await startLater(after, 3_600_000, "a", "b", "d")
     assert.deepStrictEqual(after.names("d"), [])
-    const stored = await after.get("d", (rooms) => Stream.runCollect(rooms.stored()))
+    const stored = await after.get("d", (rooms) => Stream.runCollect(rooms.list()))
     assert.deepStrictEqual(
       stored.map(({ groups, isAsleep, metadata, names }) => ({ groups, isAsleep, metadata, names })),
       [
@@ -86,7 +86,7 @@ describe("a cluster with durable names that loses every node", { timeout: TIMEOU
     crashAll(before)
     const after = clusterOn(stores, { seed: 2 })
     await startLater(after, 3_600_000, "a", "b")
-    const stored = await after.get("b", (rooms) => Stream.runCollect(rooms.stored({ group: "public" })))
+    const stored = await after.get("b", (rooms) => Stream.runCollect(rooms.list({ group: "public" })))
     assert.deepStrictEqual(stored.map(({ name }) => name), [HALL])
   })
 
@@ -164,7 +164,7 @@ describe("a cluster with durable names that loses every node", { timeout: TIMEOU
       await after.pass(10_000)
     }
     assert.deepStrictEqual(after.running(), ["renewed@a on a"])
-    const stored = await after.get("b", (rooms) => Stream.runCollect(rooms.stored()))
+    const stored = await after.get("b", (rooms) => Stream.runCollect(rooms.list()))
     assert.deepStrictEqual(stored.map(({ name }) => name), ["renewed@a"])
   })
 

@@ -3,6 +3,7 @@ import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sends, SnapshotStore, Sworm } from "@sworm/sworm"
+import { layerPlainStore } from "../../../support/plainStore.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { textOf } from "../../process/turns/accounts.ts"
 
@@ -75,7 +76,7 @@ describe("the layer of a sworm whose processes use sends", () => {
 
   itVirtual("is rejected without a store that has conditional writes", () =>
     Effect.gen(function* () {
-      for (const store of [SnapshotStore.layerMemory, Layer.empty]) {
+      for (const store of [layerPlainStore, Layer.empty]) {
         assert.include(
           yield* refusalOf(layersOf({}, {}), store),
           "no snapshot store with conditional writes. Use Setup"

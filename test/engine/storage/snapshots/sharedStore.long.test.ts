@@ -5,6 +5,7 @@ import { KeyValueStore } from "effect/persistence"
 import { TestClock } from "effect/testing"
 import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
+import { layerPlainStore } from "../../../support/plainStore.ts"
 import { lastWarnings } from "../../../../src/util/log.ts"
 import { counter, counting } from "../../../support/counter.ts"
 
@@ -106,7 +107,7 @@ describe.each([
 it.effect("if two clusters with the same name share a store, a call in the first one times out, and a warning names the likely cause", () =>
   Effect.gen(function* () {
     yield* TestClock.setTime(Date.UTC(2026, 0, 1))
-    const store = yield* build(SnapshotStore.layerMemory)
+    const store = yield* build(layerPlainStore)
     const one = yield* start("shop", store, "one")
     assert.strictEqual(yield* one.add, "1")
     const other = yield* start("shop", store, "other")
