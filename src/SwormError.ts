@@ -6,10 +6,11 @@
  */
 import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
+import { reasonOfCode } from "./protocol/rules/callReasons.ts"
 import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./protocol/rules/mayHaveRun.ts"
 import { fieldLineOf } from "./protocol/wire/sanitizeText.ts"
 import { type ErrorClass, TaggedError } from "./util/effect/taggedError.ts"
-import { isInstanceOf, registerClass } from "./util/registeredClasses.ts"
+import { registerClass } from "./util/registeredClasses.ts"
 
 /** A reference to a process. It records the node and the epoch that the process had at the time of the lookup. */
 export interface ProcessRef {
@@ -153,13 +154,24 @@ export class TooManyProcesses extends TooManyProcessesBase {
 const UnavailableBase: ErrorClass<
   Unavailable,
   "Unavailable",
-  { readonly operation: Schema.String; readonly detail: Schema.String }
-> = /* @__PURE__ */ TaggedError<Unavailable>()("Unavailable", { operation: Schema.String, detail: Schema.String })
+  {
+    readonly operation: Schema.String
+    readonly detail: Schema.String
+    readonly holder: Schema.optionalKey<typeof ProcessRef>
+  }
+> = /* @__PURE__ */ TaggedError<Unavailable>()("Unavailable", {
+  operation: Schema.String,
+  detail: Schema.String,
+  holder: /* @__PURE__ */ Schema.optionalKey(ProcessRef)
+})
 
 /**
  * The cluster could not complete an operation before the timeout. For example, no node hosts the sworm, this node has
  * not joined the cluster yet, or other nodes are unreachable. The operation may or may not have taken effect, and is
  * safe to retry.
+ *
+ * If a registration has found a process under its name, but can't tell whether it has started that process itself,
+ * `holder` refers to the process.
  */
 export class Unavailable extends UnavailableBase {
   override get message(): string {
@@ -167,14 +179,18 @@ export class Unavailable extends UnavailableBase {
   }
 }
 
-/** The reason why a call got no response from its handler. */
-export type CallFailure =
+/** The cause of a `CallError`. */
+export type CallCode =
   /** No process is registered under this name. */
   | "NotRegistered"
-  /** The process's mailbox is full. Make fewer concurrent calls, or raise `mailboxCapacity`. */
+  /** The process's mailbox is full, or another limit is reached. Make fewer concurrent calls. */
   | "MailboxFull"
+  /** The node or its database is overloaded, or the process has too many idempotency keys or pending sends. */
+  | "Overloaded"
   /** No response arrived before the timeout. If the handler was running, it was interrupted. */
   | "Timeout"
+  /** The store that holds the registration or the state of a durable process did not respond. */
+  | "StoreUnavailable"
   /** The node died or the process restarted during the call. The handler may have run. */
   | "OutcomeUnknown"
   /** The handler raised a defect. The process restarts according to its restart policy. */
@@ -185,62 +201,93 @@ export type CallFailure =
   | "Reentrant"
   /** The payload, the response or the error does not match its schema. */
   | "Encoding"
+  /** The idempotency key was already used with a different payload, which `Process.SamePayload` forbids. */
+  | "KeyReused"
   /** The process type has no such message. */
   | "UnknownMessage"
+  /** The calling node is a visitor without permission to call the process. */
+  | "Forbidden"
 
-const callFailures = [
+const callCodes = [
   "NotRegistered",
   "MailboxFull",
+  "Overloaded",
   "Timeout",
+  "StoreUnavailable",
   "OutcomeUnknown",
   "Crashed",
   "Stopped",
   "Reentrant",
   "Encoding",
-  "UnknownMessage"
+  "KeyReused",
+  "UnknownMessage",
+  "Forbidden"
 ] as const
 
-/** The schema of the reasons of a `CallError`. */
-export const CallFailure: Schema.Literals<typeof callFailures> = /* @__PURE__ */ Schema.Literals(callFailures)
+/** The `reason` of a `CallError`, which is coarser than its `code`. */
+export type CallFailure = Exclude<CallCode, "Overloaded" | "StoreUnavailable" | "KeyReused" | "Forbidden">
 
-/** The codes of a `CallError` that this release knows. Later releases may add codes. */
-export type CallCode = CallFailure | "Overloaded" | "StoreUnavailable" | "Forbidden" | "KeyReused"
+/**
+ * The fields of a `CallError`. Every instance has all of them, and encodes all of them. They are optional because the
+ * constructor supplies defaults, which also apply to a stored error that has only a `reason`.
+ */
+type CallErrorFields = {
+  readonly name: Schema.String
+  readonly code: Schema.optionalKey<Schema.Literals<typeof callCodes>>
+  readonly detail: Schema.String
+  readonly mayHaveRun: Schema.optionalKey<Schema.Boolean>
+  readonly isRepeatable: Schema.optionalKey<Schema.Boolean>
+  readonly reason: Schema.optionalKey<Schema.Literals<ReadonlyArray<CallFailure>>>
+}
 
-const CallErrorBase: ErrorClass<
-  CallError,
+const callErrorStruct = (): Schema.Struct<CallErrorFields> =>
+  Schema.Struct({
+    name: Schema.String,
+    code: Schema.optionalKey(Schema.Literals(callCodes)),
+    detail: Schema.String,
+    mayHaveRun: Schema.optionalKey(Schema.Boolean),
+    isRepeatable: Schema.optionalKey(Schema.Boolean),
+    reason: Schema.optionalKey(Schema.Literals<ReadonlyArray<CallFailure>>([...new Set(callCodes.map(reasonOfCode))]))
+  }).check(Schema.makeFilter(({ code, reason }) => {
+    if (code === undefined) return reason !== undefined || "a CallError needs a code"
+    return reason === undefined || reason === reasonOfCode(code) ||
+      `the reason "${reason}" contradicts the code "${code}". Pass only the code`
+  }))
+
+const CallErrorBase: ErrorClass<CallError, "CallError", CallErrorFields> = /* @__PURE__ */ TaggedError<CallError>()(
   "CallError",
-  { readonly name: Schema.String; readonly reason: typeof CallFailure; readonly detail: Schema.String }
-> = /* @__PURE__ */ TaggedError<CallError>()("CallError", {
-  name: Schema.String,
-  reason: CallFailure,
-  detail: Schema.String
-})
+  /* @__PURE__ */ callErrorStruct()
+)
 
-/** The default message for each reason, which is used if an error has no `detail`. */
-const meanings: Readonly<Record<CallFailure, string>> = {
+/** The text for each code, which is used if an error has no `detail`. */
+const meanings: Readonly<Record<CallCode, string>> = {
   NotRegistered: "no process has this name. Register it first, or call it by ensure",
   MailboxFull: "too many messages wait",
+  Overloaded: "too many messages wait",
   Timeout: "no answer in time",
+  StoreUnavailable: "a store did not respond",
   OutcomeUnknown: "its process was lost",
   Crashed: "its handler died",
   Stopped: "the process ended before it handled the call",
   Reentrant: "the process waits for this call itself. Cast instead, or declare the process type reentrant",
   Encoding: "payload, reply or error does not fit its schema",
-  UnknownMessage: "the process type has no such message"
+  KeyReused: "its key was used before with another payload",
+  UnknownMessage: "the process type has no such message",
+  Forbidden: "this node is a visitor that may not call the process"
 }
 
-const adviceByReason: Readonly<Partial<Record<CallFailure, string>>> = {
-  MailboxFull: "Send less at a time, or raise mailboxCapacity",
-  OutcomeUnknown: "It may have been executed: check before you repeat it"
+const adviceByCode: Readonly<Partial<Record<CallCode, string>>> = {
+  MailboxFull: "Send less at a time, or raise the limit, such as mailboxCapacity",
+  Overloaded: "Wait before you repeat it, and longer each time",
+  OutcomeUnknown: "It may have been executed: check before you repeat it",
+  Forbidden: "The members' option visitors says what a visitor may do"
 }
+
+const REPEATABLE_ADVICE = "Its message has a primary key: repeat it, and it is executed once"
 
 /**
  * A call failed without a response from its handler. Errors that a message declares reach the caller unchanged, and are
- * never wrapped in a `CallError`.
- *
- * Sworm passes `code` and `mayHaveRun` to callers on other nodes and in browsers. These two properties are not fields
- * of the schema, so they don't affect how an error is encoded or compared. If you decode an error yourself, both have
- * their default values.
+ * never wrapped in a `CallError`. The class is also a schema, and an error keeps all of its fields when you store it.
  *
  * @example
  * ```ts fragment
@@ -253,162 +300,75 @@ export class CallError extends CallErrorBase {
     registerClass(this, "CallError")
   }
 
-  /** The default `code` of a subclass's errors, which is more specific than their `reason`. @internal */
-  static readonly defaultCode: CallCode | undefined
-  /** The exact cause. A newer node may send a code that this release doesn't know. In that case, use `reason`. */
-  declare readonly code: CallCode | (string & Record<never, never>)
+  /** The cause of the failure. */
+  declare readonly code: CallCode
   /**
    * Whether the handler may have run. `false` guarantees that no handler has started this call or will start it. The
    * only exception is a read-only message (`Process.Reads`), whose handler may have started and been interrupted. The
    * default is `true`.
    */
   declare readonly mayHaveRun: boolean
+  /**
+   * Whether a retry is safe although the outcome is unknown. The message then has an idempotency key (`primaryKey`), so
+   * the call takes effect only once. The default is `false`.
+   */
+  declare readonly isRepeatable: boolean
+  /**
+   * A coarser form of `code`, which you should prefer. The two are equal, except that `Overloaded` has the reason
+   * `MailboxFull`, `StoreUnavailable` has `Timeout`, `KeyReused` has `Encoding`, and `Forbidden` has `UnknownMessage`.
+   */
+  declare readonly reason: CallFailure
 
   constructor(
-    props: {
-      readonly _tag?: "CallError" | undefined
-      readonly name: string
-      readonly reason: CallFailure
-      readonly detail: string
-      readonly code?: string | undefined
-      readonly mayHaveRun?: boolean | undefined
-    },
+    props:
+      & {
+        readonly _tag?: "CallError"
+        readonly name: string
+        readonly detail: string
+        readonly mayHaveRun?: boolean
+        readonly isRepeatable?: boolean
+      }
+      & ({ readonly code: CallCode } | { readonly reason: CallFailure }),
     options?: Schema.MakeOptions
   ) {
-    super(props as never, options)
-    const code = props.code ?? new.target.defaultCode ?? props.reason
-    // `mayHaveRun` is true unless the props say otherwise. It is also true if the props are another `CallError`,
-    // because that error's value may describe a different call.
-    const mayHaveRun = props instanceof CallError || props.mayHaveRun !== false
-    for (const [key, value] of Object.entries({ code, mayHaveRun })) {
-      // A property is defined only if it doesn't exist yet, because a user's subclass may have a member of the same
-      // name.
-      if (!(key in this)) Object.defineProperty(this, key, { value, configurable: true, writable: true })
-    }
+    super(props, options)
+    const code = this.code ?? this.reason
+    // A copy of another `CallError` makes no promise about a retry, because the copy may describe a different call.
+    const isCopy = props instanceof CallError
+    Object.assign(this, {
+      code,
+      mayHaveRun: isCopy || this.mayHaveRun !== false,
+      isRepeatable: !isCopy && this.isRepeatable === true,
+      reason: reasonOfCode(code)
+    })
   }
 
-  /** Compares the fields and the message. By default, Effect would also compare `code` and `mayHaveRun`. */
+  /** Compares the fields. By default, Effect would also compare which fields were passed to the constructor. */
   [Equal.symbol](that: unknown): boolean {
-    return that instanceof CallError && this.message === that.message && Equal.equals({ ...this }, { ...that })
+    return that instanceof CallError && Equal.equals({ ...this }, { ...that })
   }
 
-  /** Equal errors have the same message. */
+  /** Equal errors have the same code. */
   [Hash.symbol](): number {
-    return Hash.string(this.message)
+    return Hash.string(this.code)
   }
 
   /**
-   * Returns a copy of this error with `mayHaveRun: true`. The copy is an instance of one of Sworm's own error classes,
-   * because a subclass that the user's program defines may have an incompatible constructor.
+   * Returns a copy of this error with `mayHaveRun: true`. The copy is a plain `CallError`, because a subclass that the
+   * user's program defines may have an incompatible constructor.
    *
    * @internal
    */
   [withMayHaveRun](): CallError {
-    const subclasses = [Overloaded, StoreUnavailable, Forbidden, KeyReused, Repeatable]
-    const { code, detail, name, reason } = this
-    return new (subclasses.find((subclass) => this instanceof subclass) ?? CallError)({ name, reason, detail, code })
+    const { code, detail, isRepeatable, name } = this
+    return new CallError({ name, code, detail, isRepeatable })
   }
 
   override get message(): string {
-    const { detail, name, reason } = this
-    const hint = adviceByReason[reason]
-    const what = `${detail || meanings[reason]}${hint === undefined ? "" : `. ${hint}`}`
-    return `Call to "${name}" failed (${reason}): ${what}${fieldLineOf(detail)}`
-  }
-}
-
-/**
- * The call was rejected without running because the process's node is overloaded. The `reason` is `"MailboxFull"`, so
- * code that handles a full mailbox also handles this error.
- */
-export class Overloaded extends CallError {
-  static {
-    registerClass(this, "Overloaded")
-  }
-
-  /** @internal */
-  static override readonly defaultCode: CallCode = "Overloaded"
-
-  override get message(): string {
-    return `Call to "${this.name}" failed (Overloaded): ${this.detail}. Wait before you repeat it, and longer each time`
-  }
-}
-
-/**
- * A call to a durable process timed out because the store that holds the registration or the state did not respond. The
- * `reason` is `"Timeout"`, so code that handles timeouts also handles this error. If the message has an idempotency key
- * (`primaryKey`), the error is also an instance of `Repeatable`.
- */
-export class StoreUnavailable extends CallError {
-  static {
-    registerClass(this, "StoreUnavailable")
-  }
-
-  /** @internal */
-  static override readonly defaultCode: CallCode = "StoreUnavailable"
-
-  override get message(): string {
-    return `Call to "${this.name}" failed (${this.reason}): a store is unavailable: ${this.detail}`
-  }
-}
-
-/** The calling node is a visitor without permission to call the process. The `reason` is `"UnknownMessage"`. */
-export class Forbidden extends CallError {
-  static {
-    registerClass(this, "Forbidden")
-  }
-
-  /** @internal */
-  static override readonly defaultCode: CallCode = "Forbidden"
-
-  override get message(): string {
-    return `Call to "${this.name}" failed (Forbidden): ${this.detail}. The members' option visitors says what a visitor may do`
-  }
-}
-
-/**
- * The outcome of the call is unknown, but a retry is safe. The message has an idempotency key (`primaryKey`), so the
- * call takes effect only once. `reason` describes the original failure.
- */
-export class Repeatable extends CallError {
-  static {
-    registerClass(this, "Repeatable")
-  }
-
-  /** Makes `instanceof Repeatable` also match a `StoreUnavailable` error whose message has an idempotency key. */
-  static override [Symbol.hasInstance](value: unknown): boolean {
-    return isInstanceOf(this, value) ||
-      (this === Repeatable && value instanceof StoreUnavailable && "isRepeatable" in value)
-  }
-
-  override get message(): string {
-    const { detail, name, reason } = this
-    const advice = "Its message has a primary key: repeat it, and it is executed once"
-    return `Call to "${name}" failed (${reason}): ${detail || meanings[reason]}. ${advice}${fieldLineOf(detail)}`
-  }
-}
-
-/**
- * The idempotency key was already used with a different payload, which `Process.SamePayload` forbids. The handler did
- * not run, and the saved response to the first call is unchanged. The `reason` is `"Encoding"`, as for other invalid
- * payloads.
- *
- * @example
- * ```ts fragment
- * const statusOf = (error: SwormError.CallError) =>
- *   error.code === "KeyReused" ? 422 : 503
- * ```
- */
-export class KeyReused extends CallError {
-  static {
-    registerClass(this, "KeyReused")
-  }
-
-  /** @internal */
-  static override readonly defaultCode: CallCode = "KeyReused"
-
-  override get message(): string {
-    return `Call to "${this.name}" failed (KeyReused): ${this.detail}`
+    const { code, detail, isRepeatable, name } = this
+    const advice = isRepeatable ? REPEATABLE_ADVICE : adviceByCode[code]
+    const what = `${detail || meanings[code]}${advice === undefined ? "" : `. ${advice}`}`
+    return `Call to "${name}" failed (${code}): ${what}${fieldLineOf(detail)}`
   }
 }
 
@@ -450,12 +410,19 @@ export const catchCode: {
   recover: (error: unknown) => Effect.Effect<unknown, unknown>
 ) => Effect.catchIf(self, (error) => error instanceof CallError && [code].flat().includes(error.code), recover))
 
-/** The reasons of transient failures. `Crashed` is included because a paused process rejects calls with that reason. */
-const TRANSIENT_REASONS: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped", "Timeout", "Crashed"]
+/** The codes of transient failures. `Crashed` is included because a paused process rejects calls with that code. */
+const TRANSIENT_CODES: ReadonlyArray<CallCode> = [
+  "MailboxFull",
+  "Overloaded",
+  "Stopped",
+  "Timeout",
+  "StoreUnavailable",
+  "Crashed"
+]
 
 /**
  * Whether a retry is safe and may succeed: either the call has not run and the cause is transient, such as an overloaded node or an
- * unreachable server, or the error is `Repeatable` because the message has an idempotency key. A call through a client
+ * unreachable server, or the error has `isRepeatable` because the message has an idempotency key. A call through a client
  * or node that you have closed is never retryable.
  *
  * @example
@@ -465,8 +432,8 @@ const TRANSIENT_REASONS: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped",
  * ```
  */
 export const isRetryable = (error: unknown): boolean => {
-  if (!hasNotRun(error)) return error instanceof Repeatable
-  return !("isClosed" in Object(error)) && (!(error instanceof CallError) || TRANSIENT_REASONS.includes(error.reason))
+  if (!hasNotRun(error)) return error instanceof CallError && error.isRepeatable
+  return !("isClosed" in Object(error)) && (!(error instanceof CallError) || TRANSIENT_CODES.includes(error.code))
 }
 
 /** The options of `retrySafely`. */

@@ -7,11 +7,8 @@ import type { CallCounts, CallObserver } from "../../src/messaging/calls/callObs
 import type { Message } from "../../src/model/hosted/hostedSworm.ts"
 import {
   CallError,
-  Forbidden,
   InvalidInput,
-  KeyReused,
   NameTaken,
-  Overloaded,
   StartFailed,
   TooManyProcesses,
   Unavailable,
@@ -46,10 +43,7 @@ const outcomeOf = (exit: Exit.Failure<unknown, unknown>): string => {
   const reason = exit.cause.reasons[0]
   if (reason?._tag !== "Fail") return reason?._tag === "Interrupt" ? "Interrupted" : "Died"
   const { error } = reason
-  if (error instanceof Overloaded) return "Overloaded"
-  if (error instanceof Forbidden) return "Forbidden"
-  if (error instanceof KeyReused) return "KeyReused"
-  if (error instanceof CallError) return error.reason
+  if (error instanceof CallError) return error.code
   // An error that the message's schema declares is a regular response, not a failure.
   return isStartError(error) ? error._tag : "Declared"
 }

@@ -33,25 +33,27 @@ class ViewUnreachable extends Unreachable {
   }
 }
 
-const reasonOf = (error: unknown): string | undefined =>
-  error instanceof Unreachable ? error._tag : error instanceof CallError ? error.reason : undefined
+const codeOf = (error: unknown): string | undefined =>
+  error instanceof Unreachable ? error._tag : error instanceof CallError ? error.code : undefined
 
 /**
- * The `reason` values of the errors after which a view is reopened. `Stopped` is among them, because a server also
+ * The codes of the errors after which a view is reopened. `Stopped` is among them, because a server also
  * sends it when its node shuts down.
  */
-const TRANSIENT_REASONS: ReadonlyArray<string | undefined> = [
+const TRANSIENT_CODES: ReadonlyArray<string | undefined> = [
   "Unreachable",
   "Timeout",
+  "StoreUnavailable",
   "OutcomeUnknown",
   "MailboxFull",
+  "Overloaded",
   "Stopped"
 ]
 /**
- * The `reason` values of the errors that a server may send while it starts, or while it still runs an earlier
+ * The codes of the errors that a server may send while it starts, or while it still runs an earlier
  * deployment.
  */
-const STARTUP_REASONS: ReadonlyArray<string | undefined> = ["NotRegistered", "UnknownMessage"]
+const STARTUP_CODES: ReadonlyArray<string | undefined> = ["NotRegistered", "UnknownMessage", "Forbidden"]
 
 /** Whether the result of a live query has exceeded `maxBytes`. The error has no code of its own. */
 const mayShrink = ({ detail }: CallError): boolean => detail.endsWith("(maxBytes)")
@@ -92,15 +94,15 @@ export const followView = (
       })
       if (subscription.isLive) return lastStreamError = error
       // A process that has stopped and is no longer registered was deleted, so the view fails with the earlier error.
-      const isDeleted = reasonOf(error) === "NotRegistered" && reasonOf(lastStreamError) === "Stopped"
+      const isDeleted = codeOf(error) === "NotRegistered" && codeOf(lastStreamError) === "Stopped"
       return isDeleted ? yield* Effect.fail(lastStreamError) : error
     })
 
     const isTransient = (error: unknown): boolean => {
-      const reason = reasonOf(error)
-      if (TRANSIENT_REASONS.includes(reason) && (hadValue || isStore)) return true
+      const reason = codeOf(error)
+      if (TRANSIENT_CODES.includes(reason) && (hadValue || isStore)) return true
       const mayBeTransient = hadValue
-        ? STARTUP_REASONS.includes(reason)
+        ? STARTUP_CODES.includes(reason)
         : error instanceof Unreachable && error.mayHaveRun
       return mayBeTransient && nowMs() <= (deadlineMs ??= nowMs() + connectMs)
     }

@@ -18,8 +18,7 @@ import type * as Protocol from "./protocol.ts"
 /** Rewrites the error for a reply that exceeds a frame between nodes, since the user knows that reply as the snapshot. */
 const namingSnapshot = (error: unknown): unknown => {
   if (!(error instanceof SwormError.CallError && error.detail.startsWith("the reply is larger"))) return error
-  const { detail, mayHaveRun, name, reason } = error
-  return new SwormError.CallError({ name, reason, mayHaveRun, detail: detail.replace("the reply", "the snapshot") })
+  return new SwormError.CallError({ ...error, detail: error.detail.replace("the reply", "the snapshot") })
 }
 
 class Hub {
@@ -95,7 +94,7 @@ class Hub {
     const { after, ...withoutPosition } = request
     return Effect.catchIf(
       this.#room["~Join"](request),
-      (error) => after !== undefined && error instanceof SwormError.CallError && error.reason === "Encoding",
+      (error) => after !== undefined && error instanceof SwormError.CallError && error.code === "Encoding",
       () => this.#room["~Join"](withoutPosition)
     ).pipe(Effect.mapError(namingSnapshot))
   }

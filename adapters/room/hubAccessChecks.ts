@@ -15,7 +15,7 @@ const CONCURRENT_RECHECKS = 64
  * admitted the client.
  */
 const isUnrelatedToClient = (error: unknown): boolean =>
-  error instanceof SwormError.CallError && (error.reason !== "Crashed" || !error.mayHaveRun)
+  error instanceof SwormError.CallError && (error.code !== "Crashed" || !error.mayHaveRun)
 
 /**
  * Runs `allow` and the middleware of `join` again for all clients, and ends the streams of the clients that are

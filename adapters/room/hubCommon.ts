@@ -26,4 +26,4 @@ export const runWhenOpened = (
 
 /** Returns a transient error that ends a client's stream, and makes the client resume its connection. */
 export const resumeError = (name: string, detail: string): Effect.Effect<never, SwormError.CallError> =>
-  Effect.fail(new SwormError.CallError({ name, reason: "Stopped", detail }))
+  Effect.fail(new SwormError.CallError({ name, code: "Stopped", detail }))

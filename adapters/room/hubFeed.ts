@@ -23,11 +23,11 @@ const UNREACHABLE_FRAME = '{"reachable":false}'
 const REACHABLE_FRAME = '{"reachable":true}'
 
 const isNotRegistered = (error: unknown): boolean =>
-  error instanceof SwormError.CallError && error.reason === "NotRegistered"
+  error instanceof SwormError.CallError && error.code === "NotRegistered"
 
-/** Whether a call has reached a process that is paused or has another type. */
+/** Whether a call has reached a process that is paused, has another type, or is closed to this visitor. */
 const isRejectedByProcess = (error: unknown): boolean =>
-  error instanceof SwormError.CallError && (error.reason === "Crashed" || error.reason === "UnknownMessage")
+  error instanceof SwormError.CallError && ["Crashed", "UnknownMessage", "Forbidden"].includes(error.code)
 
 export class HubFeed {
   /** Clients can join once this is complete. */

@@ -10,8 +10,8 @@ import process from "node:process"
 
 const ADVICE = "Use Effect.sleep instead of setTimeout, and replace services that do I/O with layers in memory."
 
-/** Matches an error of Sworm with the reason `Timeout`, a start that has timed out, and the error of `Effect.timeout`. */
-const TIMEOUT = /\(Timeout\)|took longer than \d+ ms|\bTimeoutError\b/
+/** Matches an error of Sworm with the code `Timeout` or `StoreUnavailable`, a start that has timed out, and the error of `Effect.timeout`. */
+const TIMEOUT = /\((Timeout|StoreUnavailable)\)|took longer than \d+ ms|\bTimeoutError\b/
 
 /**
  * Returns a hint if the report of a failed test mentions a timeout. I/O that outlasts the test resumes no fiber, so

@@ -3,7 +3,7 @@ import { type Duration, Effect } from "effect"
 import type { Headers } from "effect/http"
 import type * as Process from "../../src/Process.ts"
 import type { RegisterOptions } from "../../src/SwormClient.ts"
-import { CallError, type CallFailure, type RegisterError } from "../../src/SwormError.ts"
+import { type CallCode, CallError, type RegisterError } from "../../src/SwormError.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
 import type { NotAllowed } from "../remote/errors.ts"
 import type { AllowRules } from "./authorization.ts"
@@ -38,10 +38,10 @@ export interface CreatingSworm {
 }
 
 /**
- * Maps each failure of a registration to the reason that the client gets. After `Unavailable`, the process may or may
+ * Maps each failure of a registration to the code that the client gets. After `Unavailable`, the process may or may
  * not exist.
  */
-const reasonByErrorTag: Readonly<Record<Exclude<RegisterError["_tag"], "NameTaken">, CallFailure>> = {
+const codeByErrorTag: Readonly<Record<Exclude<RegisterError["_tag"], "NameTaken">, CallCode>> = {
   InvalidInput: "Encoding",
   StartFailed: "Crashed",
   TooManyProcesses: "MailboxFull",
@@ -62,8 +62,8 @@ export const createProcess = (
     readonly timeout?: Duration.Input | undefined
   }
 ): Effect.Effect<boolean, CallError | NotAllowed> => {
-  const failWith = (reason: CallFailure) =>
-    Effect.fail(new CallError({ name: request.name, reason, detail: "", mayHaveRun: reason !== "MailboxFull" }))
+  const failWith = (code: CallCode) =>
+    Effect.fail(new CallError({ name: request.name, code, detail: "", mayHaveRun: code !== "MailboxFull" }))
   return Effect.suspend(() => create(request)).pipe(
     Effect.flatMap(({ args, ...options }) =>
       Effect.matchEffect(sworm.register(key, type, args, options), {
@@ -71,7 +71,7 @@ export const createProcess = (
         onFailure: (error) =>
           error._tag === "NameTaken" ? Effect.succeed(false) : Effect.andThen(
             warnAbout(request.name, `A client could not create a "${type.name}": ${error.message}`),
-            failWith(reasonByErrorTag[error._tag])
+            failWith(codeByErrorTag[error._tag])
           )
       })
     ),

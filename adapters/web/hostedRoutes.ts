@@ -9,7 +9,7 @@ import { ActiveRequests } from "../internal/httpServer/activeRequests.ts"
 import { makeAppRunner, type RequestHost, type RunApp } from "../internal/httpServer/appRunner.ts"
 import { encodedCallError } from "../remote/frames.ts"
 import { type HttpRequest, type HttpResponse, mapStreamedBody, notServingResponse, USED_BODY } from "./httpHelpers.ts"
-import { statusByReason } from "./httpStatuses.ts"
+import { statusByCode } from "./httpStatuses.ts"
 import { logBugOf, loggingDefects } from "./logDefects.ts"
 import { applyFilters, CurrentFilters, type RequestFilter } from "./requestGuard.ts"
 import { CurrentShutdown, ServerShutdown } from "./serverShutdown.ts"
@@ -23,7 +23,7 @@ const LAST_WRITES_MS = 100
 
 const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
   encodedCallError("", "OutcomeUnknown", "this server has closed before the answer came"),
-  { status: statusByReason.OutcomeUnknown }
+  { status: statusByCode.OutcomeUnknown }
 )
 
 /**

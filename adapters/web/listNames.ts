@@ -53,7 +53,7 @@ export const listNames = (
     const failListing = (reason: string) =>
       Effect.andThen(
         warn(`A client could not list the names of "${type.name}": ${reason}`),
-        Effect.fail(new CallError({ name: prefix ?? "", reason: "Timeout", detail: "" }))
+        Effect.fail(new CallError({ name: prefix ?? "", code: "Timeout", detail: "" }))
       )
     const allEntries = Stream.catch(sworm.list({ after, group, prefix }), ({ message }) =>
       Stream.fromEffect(failListing(message)))

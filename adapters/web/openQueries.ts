@@ -78,7 +78,7 @@ export class OpenQueries {
     const join = Effect.suspend(() => {
       const open = this.#byName.get(name) ?? this.#open(name)
       if (open === undefined) {
-        return Effect.fail(new CallError({ name, reason: "MailboxFull", detail: this.details.tooMany }))
+        return Effect.fail(new CallError({ name, code: "MailboxFull", detail: this.details.tooMany }))
       }
       // The reader exists before the first run, so that it notices if that run fails immediately.
       const pull = open.latest.frames(everyMs, true)
@@ -186,7 +186,7 @@ export class OpenQueries {
       return this.#endStreams(
         open,
         "TooLarge",
-        new CallError({ name: open.name, reason: "Encoding", detail: this.details.tooLarge })
+        new CallError({ name: open.name, code: "Encoding", detail: this.details.tooLarge })
       )
     }
     this.#countRun("Succeeded")
@@ -201,7 +201,7 @@ export class OpenQueries {
       `The query "${this.#rules.query}" has failed for "${open.name}", and is repeated`,
       cause
     )
-    this.#endStreams(open, "Failed", new CallError({ name: open.name, reason: "Timeout", detail: "" }))
+    this.#endStreams(open, "Failed", new CallError({ name: open.name, code: "Timeout", detail: "" }))
   }
 
   /** Fails the present followers. Later followers wait for a current value. */

@@ -95,7 +95,10 @@ const castIfOverloaded = <A, E>(
   call: Effect.Effect<A, E>,
   cast: Effect.Effect<unknown, unknown>
 ): Effect.Effect<A, E> =>
-  Effect.tapError(call, (error) => error instanceof SwormError.Overloaded ? Effect.ignore(cast) : Effect.void)
+  Effect.tapError(
+    call,
+    (error) => error instanceof SwormError.CallError && error.code === "Overloaded" ? Effect.ignore(cast) : Effect.void
+  )
 
 const makeTake = (
   queues: QueuesClient,

@@ -51,7 +51,7 @@ export const rejectValue = (what: string, detail: string): Effect.Effect<never> 
 export const orElseIfNotRegistered = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.Effect<A | B, E> =>
   Effect.catchIf(
     call,
-    (error) => error instanceof SwormError.CallError && error.reason === "NotRegistered",
+    (error) => error instanceof SwormError.CallError && error.code === "NotRegistered",
     () => Effect.succeed(absent)
   )
 
@@ -60,7 +60,7 @@ export const orElseIfNotRegistered = <A, E, B>(call: Effect.Effect<A, E>, absent
  * because its message blames the store even if the real cause is that no node runs the workflow.
  */
 const causeOf = (error: RetryableFailure): string =>
-  error instanceof SwormError.StoreUnavailable ? error.detail : error.message
+  error instanceof SwormError.CallError && error.code === "StoreUnavailable" ? error.detail : error.message
 
 /** Retries the calls of one node with exponential backoff. */
 export class Retrier {

@@ -52,10 +52,10 @@ const addIdleClient = (client: number, clock: number): void => {
 // ---- edits
 
 const RETRY_COUNT = 8
-const LOST_CALL_REASONS: ReadonlyArray<SwormError.CallFailure> = ["OutcomeUnknown", "Stopped", "Timeout"]
+const LOST_CALL_CODES: ReadonlyArray<SwormError.CallCode> = ["OutcomeUnknown", "Stopped", "Timeout", "StoreUnavailable"]
 
 const isLostCall = (error: unknown): error is SwormError.CallError =>
-  error instanceof SwormError.CallError && error.mayHaveRun && LOST_CALL_REASONS.includes(error.reason)
+  error instanceof SwormError.CallError && error.mayHaveRun && LOST_CALL_CODES.includes(error.code)
 
 /** Retries a call that does no harm if it runs twice. If an attempt may have run, the final `CallError` says so. */
 const withRetries = <A, E>(call: Effect.Effect<A, E>): Effect.Effect<A, E> =>
@@ -129,7 +129,7 @@ export const edit = <EClient, RClient, E = never, R = never>(
     Effect.mapError(
       withRetries(attempt),
       (error) =>
-        key !== undefined && isLostCall(error) ? new SwormError.Repeatable({ ...error, code: error.code }) : error
+        key !== undefined && isLostCall(error) ? new SwormError.CallError({ ...error, isRepeatable: true }) : error
     )
   return Effect.gen(function* () {
     const parts = yield* call(Stream.runCollect(calls["~Open"]({ key })))

@@ -62,7 +62,8 @@ obey<Commands>({
       Sheets.use((all) => all.ensure(Sheet, name, {}).Compute()).pipe(
         Effect.match({
           onSuccess: () => "Answered",
-          onFailure: (error) => error instanceof SwormError.Overloaded ? "Overloaded" : "Failed"
+          onFailure: (error) =>
+            error instanceof SwormError.CallError && error.code === "Overloaded" ? "Overloaded" : "Failed"
         })
       )
     ),

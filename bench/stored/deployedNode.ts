@@ -34,7 +34,7 @@ const sworm = Context.get(context, Stored)
 /** Repeats a call that an overloaded node has refused. The pauses count as its time. */
 const insist = (call: Effect.Effect<number, unknown>, pauseMs = 20): Promise<number> =>
   run(call).catch(async (error) => {
-    if (!(error instanceof SwormError.Overloaded)) throw error
+    if (!(error instanceof SwormError.CallError && error.code === "Overloaded")) throw error
     await pause(pauseMs)
     return insist(call, 2 * pauseMs)
   })

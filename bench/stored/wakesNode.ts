@@ -48,7 +48,7 @@ const sworm = Context.get(context, Stored)
 const increment = (name: string): Effect.Effect<number, unknown> =>
   Effect.catchIf(
     sworm.ensure(Counter, name, {}).Increment(),
-    (error) => error instanceof SwormError.Overloaded,
+    (error) => error instanceof SwormError.CallError && error.code === "Overloaded",
     () => Effect.delay(increment(name), RETRY_MS)
   )
 

@@ -11,10 +11,10 @@ export const startWorker = Effect.fn("startWorker")(function* (name: string) {
   return ref
 })
 
-/** Crashes a worker, and returns the reason with which the call fails: `Crashed`. */
+/** Crashes a worker, and returns the code with which the call fails: `Crashed`. */
 export const crash = Effect.fn("crash")(function* (name: string) {
-  const { reason } = yield* Effect.flip((yield* MySupervisor).client(Worker, name).Crash())
-  return reason
+  const { code } = yield* Effect.flip((yield* MySupervisor).client(Worker, name).Crash())
+  return code
 })
 
 /** Number of times that a worker has said hi since its last start. */

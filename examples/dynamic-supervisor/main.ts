@@ -32,9 +32,9 @@ await TestCluster.run(withNodeNames(App), { backend: chosenBackend(), nodes: ["a
 
   yield* Console.log("worker-1 crashes:")
   const before = yield* refOfFirst
-  const reason = yield* cluster.on("a", crash("worker-1"))
+  const code = yield* cluster.on("a", crash("worker-1"))
   yield* cluster.eventually(refOfFirst, ({ epoch }) => epoch > before.epoch)
-  yield* Console.log(`its caller was told ${reason}; restarted under the same name`)
+  yield* Console.log(`its caller was told ${code}; restarted under the same name`)
   yield* show
 
   yield* Console.log("Node b is killed:")

@@ -65,4 +65,4 @@ export class Calls {
 
 /** The call may have been executed. */
 export const isUnknown = (error: unknown): boolean =>
-  error instanceof SwormError.CallError && (error.reason === "OutcomeUnknown" || error.reason === "Timeout")
+  error instanceof SwormError.CallError && ["OutcomeUnknown", "Timeout", "StoreUnavailable"].includes(error.code)

@@ -17,7 +17,8 @@ const statuses: Readonly<Record<string, number>> = {
   Unavailable: 503,
   // perhaps executed: a client that repeats the request may add twice
   OutcomeUnknown: 502,
-  Timeout: 504
+  Timeout: 504,
+  StoreUnavailable: 504
 }
 
 /** Returns the result of a call as JSON. For invalid requests, `effect/http` responds with 400. */
@@ -28,7 +29,7 @@ const answer = <A, R>(call: Effect.Effect<A, Failure, R>) =>
     SwormError.catchCode(["Overloaded", "MailboxFull"], ({ code }) =>
       Effect.succeed(HttpServerResponse.jsonUnsafe({ error: code }, { status: 503, headers: { "retry-after": "1" } }))),
     Effect.catch((error) => {
-      const why = error._tag === "CallError" ? error.reason : error._tag
+      const why = error._tag === "CallError" ? error.code : error._tag
       return HttpServerResponse.json({ error: why }, { status: statuses[why] ?? 500 })
     })
   )

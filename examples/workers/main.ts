@@ -48,9 +48,9 @@ await TestCluster.run(withNodeNames(App), { backend, nodes: ["a", "b", "c"], set
 
   yield* Console.log("worker-3 sets a reminder and crashes. It keeps its timer and its membership in foo:")
   yield* worker3.Remind({ text: "the reminder", after: 500 })
-  const { reason } = yield* Effect.flip(worker3.Crash())
+  const { code } = yield* Effect.flip(worker3.Crash())
   yield* cluster.advance("1 second")
-  yield* Console.log(`the call failed with ${reason}; members of foo: ${(yield* cluster.on("a", getFoos)).length}`)
+  yield* Console.log(`the call failed with ${code}; members of foo: ${(yield* cluster.on("a", getFoos)).length}`)
 
   yield* Console.log("Node c leaves. Its workers continue on other nodes, with the same delay:")
   yield* cluster.stop("c")

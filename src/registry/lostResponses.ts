@@ -7,7 +7,6 @@
  */
 import { Effect, Exit } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"
-import { withHolder } from "../messaging/calls/holderOf.ts"
 import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
@@ -137,7 +136,7 @@ export class LostResponses {
       const silentNodes = [...silentRegistrars].map((section) => `"${nodeOf(section)}"`).join(", ")
       const detail =
         `${silentNodes} may have registered it, but does not answer; meanwhile it runs on "${node}" at epoch ${epoch}`
-      return yield* Effect.fail(withHolder(new Unavailable({ operation: `register "${name}"`, detail }), nameTaken.ref))
+      return yield* Effect.fail(new Unavailable({ operation: `register "${name}"`, detail, holder: nameTaken.ref }))
     })
   }
 

@@ -61,7 +61,8 @@ describe.for(protocols)("a route that serves another copy's node over %s", (prot
         const kitchen = (yield* connect(protocol, { authorization: "ada" }))("kitchen")
         expect(yield* kitchen.Who()).toMatchObject({ user: "ada" })
         expect(yield* Effect.replicateEffect(kitchen.Post({ id: "1", text: "a" }), 2)).toEqual([1, 1])
-        assert.instanceOf(yield* Effect.flip(kitchen.Post({ id: "1", text: "b" })), route.SwormError.KeyReused)
+        const reused = yield* Effect.flip(kitchen.Post({ id: "1", text: "b" }))
+        assert.isTrue(reused instanceof route.SwormError.CallError && reused.code === "KeyReused")
       })
   )
 
@@ -184,8 +185,8 @@ it("an error matches its class in another copy, but no other class and no subcla
 })
 
 it("a CallError of another copy is a direct instance, but an error of a subclass is not", () => {
-  const { CallError, Overloaded } = page.SwormError
-  const errors = [CallError, Overloaded].map((type) => new type({ name: "a", reason: "Timeout", detail: "" }))
+  class Own extends page.SwormError.CallError {}
+  const errors = [page.SwormError.CallError, Own].map((type) => new type({ name: "a", code: "Timeout", detail: "" }))
   expect(errors.map((error) => route.isDirectInstanceOf(route.SwormError.CallError, error))).toEqual([true, false])
 })
 

@@ -8,7 +8,7 @@ import { Calls } from "../../examples/flights/calls.ts"
 it.effect("a call succeeds although its process rejects calls for 20 seconds", () =>
   Effect.gen(function* () {
     const calls = new Calls(0)
-    const overloaded = new SwormError.Overloaded({ name: "DFW", reason: "MailboxFull", detail: "", mayHaveRun: false })
+    const overloaded = new SwormError.CallError({ name: "DFW", code: "Overloaded", detail: "", mayHaveRun: false })
     const request = Effect.filterOrFail(Clock.currentTimeMillis, (nowMs) => nowMs >= 20_000, () => overloaded)
     const call = yield* Effect.forkChild(calls.make(() => request))
     yield* TestClock.adjust("1 minute")

@@ -52,7 +52,7 @@ describe("the calls of the flights example", () => {
         Effect.flatMap(Clock.currentTimeMillis, (nowMs) =>
           madeMs.push(nowMs) < 4
             ? Effect.fail(
-              new SwormError.Overloaded({ name: "ORD", reason: "MailboxFull", detail: "", mayHaveRun: false })
+              new SwormError.CallError({ name: "ORD", code: "Overloaded", detail: "", mayHaveRun: false })
             )
             : Effect.void)
       const made = yield* Effect.forkChild(calls.make(request))

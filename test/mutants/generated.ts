@@ -119,7 +119,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     ...ofPrograms,
     edits: edit(
       "src/process/state/processImage.ts",
-      'this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, reason: "Encoding", detail: STALE_REF_DETAIL }))',
+      'this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, code: "Encoding", detail: STALE_REF_DETAIL }))',
       ""
     )
   },

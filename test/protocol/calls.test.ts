@@ -1,7 +1,7 @@
 // H21: a call is executed at most once, however often it arrives, and its response moves with the process.
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { CALL_ERROR, OVERLOADED, readReply } from "../../src/protocol/wire/callFrames.ts"
+import { CALL_ERROR, readReply } from "../../src/protocol/wire/callFrames.ts"
 import { CallTable } from "../../src/protocol/rules/calls.ts"
 import { int, list } from "./support.ts"
 
@@ -204,7 +204,7 @@ describe("CallTable", () => {
         {
           _tag: "Answer",
           kind: CALL_ERROR,
-          value: ["MailboxFull", "it was overloaded", OVERLOADED, true, false]
+          value: ["Overloaded", "it was overloaded", false]
         }
       )
     }

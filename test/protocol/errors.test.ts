@@ -67,7 +67,7 @@ describe("the error field `name`", () => {
     const [error] = errors as [SwormError.CallError]
     const codec = Schema.toCodecJson(SwormError.CallError)
     const plain = Schema.encodeSync(codec)(error)
-    assert.deepStrictEqual(plain, { _tag: "CallError", name: "visits", reason: "Timeout", detail: "no answer" })
+    assert.include(plain as object, { _tag: "CallError", name: "visits", code: "Timeout", detail: "no answer" })
     const read = Schema.decodeUnknownSync(codec)(plain)
     assert.instanceOf(read, SwormError.CallError)
     assert.deepStrictEqual([read.name, String(read)], ["visits", String(error)])

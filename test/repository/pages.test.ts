@@ -109,7 +109,7 @@ describe("docs/troubleshooting.md", () => {
       .map(([, quoted]) => quoted!)
 
   it.each([
-    ["A call fails", [...SwormError.CallFailure.literals, "Overloaded", "StoreUnavailable", "Forbidden", "KeyReused"]],
+    ["A call fails", SwormError.CallError.fields.code.schema.literals],
     ["Nodes don't find each other", SwormError.TransportFailure.literals],
     ["A process doesn't move", SwormError.HandoffFailure.literals],
     ["Etcd", EtcdError.fields.reason.literals]

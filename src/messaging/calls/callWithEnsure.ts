@@ -59,8 +59,8 @@ export const callWithEnsure = (
    * Fails a call that has run out of time. If the call's only attempt did not find the name, the error is `Timeout`.
    * Otherwise the error is `Stopped`, since the process has stopped before each attempt was handled.
    */
-  const failOutOfTime = (attempts: number, { detail, reason }: CallError): Effect.Effect<never, CallError> => {
-    if (attempts === 1 && reason === "NotRegistered") {
+  const failOutOfTime = (attempts: number, { code, detail }: CallError): Effect.Effect<never, CallError> => {
+    if (attempts === 1 && code === "NotRegistered") {
       return Effect.fail(notRun(name, "Timeout", `its process was not found within ${timeoutMs} ms`))
     }
     const stoppedDetail = `its process ended each time within ${timeoutMs} ms (attempts: ${attempts})`

@@ -170,11 +170,11 @@ export class CastReceiver {
     const error = errorOf(exit)
     if (!(error instanceof CallError) || error.name !== process.name) return
     const drop = (why: string): void => this.#parts.drops.add(process.sworm, process.name, tag, why)
-    if (error.reason === "MailboxFull") return drop(`${error.detail}. Send less at a time, or raise mailboxCapacity`)
-    const isRefused = error.reason === "Encoding" || error.reason === "UnknownMessage" ||
-      (error.reason === "Crashed" && process.isPaused)
+    if (error.code === "MailboxFull") return drop(`${error.detail}. Send less at a time, or raise mailboxCapacity`)
+    const isRefused = ["Overloaded", "Encoding", "KeyReused", "UnknownMessage"].includes(error.code) ||
+      (error.code === "Crashed" && process.isPaused)
     if (isRefused) return drop(error.detail)
-    if (error.reason === "OutcomeUnknown") return drop(`it may have had no effect: ${error.detail}`)
+    if (error.code === "OutcomeUnknown") return drop(`it may have had no effect: ${error.detail}`)
     if (!isUndeliveredCallError(error)) return
     const message = forward()
     if (this.#acceptsCasts(process) || !isNumbered(message)) return drop(error.detail || "its process has stopped")

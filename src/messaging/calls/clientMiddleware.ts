@@ -45,7 +45,7 @@ export const withClientMiddleware = (
   if (options?.clientMiddleware === true && !clientMiddlewareProbe.passes) {
     // The middleware may add credentials or encrypt the payload, so the call is not sent without it.
     const detail = "Sworm can't find client middleware in this version of Effect: upgrade Sworm"
-    return () => Effect.fail(new CallError({ name, reason: "Crashed", detail }))
+    return () => Effect.fail(new CallError({ name, code: "Crashed", detail }))
   }
   return (payload) =>
     Effect.withFiber((fiber) => {
@@ -78,7 +78,7 @@ export const withClientMiddleware = (
         if (callErrors.has(error)) return attempts > 1 ? asMayHaveRun(error) : error
         if (message.error.encode(error)._tag === "Success") return errorForCaller(error)
         const detail = `the client side of its middleware failed: ${describe(Exit.fail(error))}`
-        return new CallError({ name, reason: "Crashed", detail })
+        return new CallError({ name, code: "Crashed", detail })
       })
       return isMissing
         ? Effect.andThen(warnOnce(message, MISSING_LAYER_ADVICE), withDeclaredErrors)

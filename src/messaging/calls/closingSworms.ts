@@ -19,7 +19,7 @@ import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { CurrentWriter, type Writer } from "../../process/state/processImage.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
-import { CallError, type CallFailure, StartFailed, Unavailable } from "../../SwormError.ts"
+import { type CallCode, CallError, StartFailed, Unavailable } from "../../SwormError.ts"
 import { isSuccessExit } from "../../util/effect/exits.ts"
 import { polling } from "../../util/time/pollingLoops.ts"
 import type { CallEffect } from "./localCall.ts"
@@ -30,7 +30,7 @@ const BETWEEN_SWORMS_MS = 1000
 /** The time that the manual tells operators to wait after `shutdownTimeout`, before they kill a node. */
 const UNTIL_KILL_MS = 10_000
 
-const INTERRUPTION_REASONS: ReadonlyArray<CallFailure> = ["Stopped", "OutcomeUnknown", "Timeout"]
+const INTERRUPTION_CODES: ReadonlyArray<CallCode> = ["Stopped", "OutcomeUnknown", "Timeout", "StoreUnavailable"]
 
 interface CallingTurn {
   readonly process: CallingProcess
@@ -194,12 +194,12 @@ export class ClosingSworms {
   }
 
   #mayBeCausedByClose(sworm: string, error: unknown): boolean {
-    if (error instanceof Unavailable || (error instanceof CallError && INTERRUPTION_REASONS.includes(error.reason))) {
+    if (error instanceof Unavailable || (error instanceof CallError && INTERRUPTION_CODES.includes(error.code))) {
       return true
     }
     // A failed start or a missing name is blamed on the shutdown only if no other node hosts the sworm. Otherwise, the
     // error concerns the process itself.
-    const isAbsent = error instanceof StartFailed || (error instanceof CallError && error.reason === "NotRegistered")
+    const isAbsent = error instanceof StartFailed || (error instanceof CallError && error.code === "NotRegistered")
     return isAbsent && this.isClosedEverywhere(sworm)
   }
 
@@ -264,6 +264,6 @@ export class ClosingSworms {
 const abortTurn = ({ process, writer }: CallingTurn, closed: string): void => {
   const detail = `its node is shutting down, and has closed "${closed}", for which its handler was waiting. ` +
     "This message has changed nothing"
-  writer.abort(new CallError({ name: process.name, reason: "Stopped", detail }))
+  writer.abort(new CallError({ name: process.name, code: "Stopped", detail }))
   for (const { fiber } of process.handlers.running) fiber?.interruptUnsafe()
 }

@@ -21,7 +21,7 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import * as Frame from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
-import type { CallFailure } from "../../SwormError.ts"
+import type { CallCode } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { throttledWarnings } from "../../util/log.ts"
@@ -268,11 +268,11 @@ export class CallDelivery {
   #reject(
     { name, sworm }: LocalProcess,
     { caller, seq, tag }: Frame.Forwarded,
-    reason: CallFailure,
+    code: CallCode,
     detail: string
   ): void {
     if (seq === undefined) return this.#parts.drops.add(sworm, name, tag, detail)
-    const response = Frame.notRunResponse(reason, detail)
+    const response = Frame.notRunResponse(code, detail)
     this.calls.recordResponse(caller, seq, response)
     this.reply(caller, seq, ...response)
   }
@@ -307,10 +307,8 @@ export class CallDelivery {
 
   #encodeResponse(process: LocalProcess, message: Message, caller: SectionId, exit: CallExit): Frame.EncodedResponse {
     const answer = encodeExit(process.name, message, exit)
-    const [reason, detail, kind] = answer[0] === Frame.CALL_ERROR
-      ? answer[1] as readonly [CallFailure, string, string?]
-      : []
-    if (reason === "Encoding" && kind !== Frame.KEY_REUSED) {
+    const [code, detail] = answer[0] === Frame.CALL_ERROR ? answer[1] as Frame.ErrorValue : []
+    if (code === "Encoding") {
       this.#logUnsendable(process, message, caller, describeUndeclaredError(answer, exit) ?? detail)
     }
     return answer

@@ -3,7 +3,7 @@ import { Exit } from "effect"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
 import * as Frame from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
-import { CallError, type CallFailure, Forbidden, KeyReused, Overloaded, StoreUnavailable } from "../../SwormError.ts"
+import { type CallCode, CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { errorOf } from "../../util/effect/exits.ts"
 
@@ -40,9 +40,8 @@ export const encodeExit = (
   if (exit.cause.reasons[0]?._tag === "Die") return [Frame.CALL_ERROR, ["Crashed", describe(exit)]]
   const error = errorOf(exit)
   if (error instanceof CallError && (error.name === name || error.name === "")) {
-    const { code, detail, reason } = error
-    if (!error.mayHaveRun) return Frame.notRunResponse(reason, detail, code)
-    return [Frame.CALL_ERROR, code === reason ? [reason, detail] : [reason, detail, code]]
+    const { code, detail, mayHaveRun } = error
+    return mayHaveRun ? [Frame.CALL_ERROR, [code, detail]] : Frame.notRunResponse(code, detail)
   }
   return responseOf(Frame.FAILURE, message.error.encode(error), UNDECLARED_ERROR)
 }
@@ -55,20 +54,13 @@ export const describeUndeclaredError = (
   [kind, value]: Frame.EncodedResponse,
   exit: Exit.Exit<unknown, unknown>
 ): string | undefined => {
-  const [, detail] = kind === Frame.CALL_ERROR ? value as readonly [CallFailure, string] : []
+  const [, detail] = kind === Frame.CALL_ERROR ? value as Frame.ErrorValue : []
   return detail?.endsWith(UNDECLARED_ERROR) ? `${detail}: ${describe(exit)}` : undefined
 }
 
 /** The error of a call whose value a schema has rejected. */
 export const encodingError = (name: string, failure: Exit.Exit<unknown, unknown>): CallError =>
-  new CallError({ name, reason: "Encoding", detail: describe(failure) })
-
-const subclasses = new Map<string | undefined, typeof CallError>([
-  [Frame.OVERLOADED, Overloaded],
-  [Frame.KEY_REUSED, KeyReused],
-  [Frame.STORE_UNAVAILABLE, StoreUnavailable],
-  [Frame.FORBIDDEN, Forbidden]
-])
+  new CallError({ name, code: "Encoding", detail: describe(failure) })
 
 /** Decodes a response. */
 export const decodeResponse = (
@@ -77,8 +69,8 @@ export const decodeResponse = (
   response: Frame.ReceivedResponse
 ): Exit.Exit<unknown, unknown> => {
   if (response.kind === Frame.CALL_ERROR) {
-    const [reason, detail, code, , mayHaveRun] = response.value as [CallFailure, string, string?, true?, boolean?]
-    return Exit.fail(new (subclasses.get(code) ?? CallError)({ name, reason, detail, code, mayHaveRun }))
+    const [code, detail, mayHaveRun] = response.value as Frame.ErrorValue<CallCode>
+    return Exit.fail(new CallError({ name, code, detail, mayHaveRun: mayHaveRun !== false }))
   }
   const decoded = (response.kind === Frame.SUCCESS ? message.success : message.error).decode(response.value)
   if (decoded._tag === "Failure") return Exit.fail(encodingError(name, decoded))

@@ -130,7 +130,7 @@ export class OutboundStreams {
         if (problem !== undefined || encoded._tag === "Failure") {
           // The elements before the failure are sent first.
           if (chunk.length > 0) yield* this.#sendChunk(outbound, chunk)
-          return yield* Effect.fail(new CallError({ name: "", reason: "Encoding", detail: problem ?? "" }))
+          return yield* Effect.fail(new CallError({ name: "", code: "Encoding", detail: problem ?? "" }))
         }
         if (chunk.length > 0 && bytes + size > maxBytes) {
           yield* this.#sendChunk(outbound, chunk)
@@ -322,7 +322,7 @@ export class InboundStreams {
   #fail(isLost: (holder: string | undefined) => boolean, detail: string): void {
     for (const inbound of this.#streams.values()) {
       if (inbound.end !== undefined || !isLost(inbound.holder)) continue
-      inbound.end = Exit.fail(new CallError({ name: "", reason: "OutcomeUnknown", detail }))
+      inbound.end = Exit.fail(new CallError({ name: "", code: "OutcomeUnknown", detail }))
       inbound.resume?.()
     }
   }

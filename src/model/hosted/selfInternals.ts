@@ -61,7 +61,7 @@ export interface SelfInternals {
   /** The part of `EntryAccess` that `Process.rejectTurn` and `Process.nodeMemory` need. */
   readonly entries: {
     readonly memory: NodeMemory
-    reject(detail: string, operation?: string, reason?: "MailboxFull"): Effect.Effect<never>
+    reject(detail: string, operation?: string): Effect.Effect<never>
   }
   inLayerContext<A, E>(code: Effect.Effect<A, E>): Effect.Effect<A, E>
   warn(text: string, kind: string, cause: Cause.Cause<unknown>): void

@@ -562,12 +562,12 @@ class Resources {
       const fail = (cause: Cause.Cause<unknown>): Effect.Effect<never, unknown> => {
         // An interruption inside the stream must not interrupt its reader.
         if (isInterrupted(Exit.failCause(cause))) {
-          cause = Cause.fail(new CallError({ name, reason: "Stopped", detail: "the stream was interrupted" }))
+          cause = Cause.fail(new CallError({ name, code: "Stopped", detail: "the stream was interrupted" }))
         }
         const reason = cause.reasons[0]
         // A defect in a stream fails only its reader, and the process continues.
         return reason?._tag === "Die"
-          ? Exit.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
+          ? Exit.fail(new CallError({ name, code: "Crashed", detail: textOf(reason.defect) }))
           : Exit.failCause(Cause.map(cause, (error) => errorForCaller(writer?.errorOf(error) ?? error)))
       }
       const elements = afterSteps(stream, (exit) => {
@@ -591,7 +591,7 @@ class Resources {
         ? interruptibleStream
         : Stream.catch(interruptibleStream, (error) =>
           Stream.failSync(() =>
-            error instanceof CallError && error.reason === "Stopped" ? writer.errorOf(error) : error
+            error instanceof CallError && error.code === "Stopped" ? writer.errorOf(error) : error
           ))
     })
   }
@@ -619,7 +619,7 @@ class Resources {
 
 const closedStream = (name: string, reason: StopReason): Exit.Exit<never, CallError> =>
   Exit.fail(
-    new CallError({ name, reason: "Stopped", detail: `the stream's process was closed (${reason}): call again` })
+    new CallError({ name, code: "Stopped", detail: `the stream's process was closed (${reason}): call again` })
   )
 
 const isClosed = (closing: Deferred.Deferred<void> | undefined): boolean => !closing || Deferred.isDoneUnsafe(closing)

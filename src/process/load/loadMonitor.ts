@@ -3,7 +3,7 @@
  */
 import { Effect, Metric } from "effect"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
-import { Overloaded, type ProcessRef } from "../../SwormError.ts"
+import { CallError, type ProcessRef } from "../../SwormError.ts"
 import type { Pacer } from "../../util/pacing/pacer.ts"
 import { STORE_OVERLOADED, StoreQueue } from "../../util/pacing/storeQueue.ts"
 
@@ -119,10 +119,10 @@ export class LoadMonitor {
   }
 
   /** Returns the error for a new connection, stream or follower if this node is short of memory. */
-  rejectsStream(name: string): Overloaded | undefined {
+  rejectsStream(name: string): CallError | undefined {
     if (this.#parts.hasRoomForStreams()) return undefined
     this.refused("memory")
-    return new Overloaded({ name, reason: "MailboxFull", detail: SHORT_OF_MEMORY, mayHaveRun: false })
+    return new CallError({ name, code: "Overloaded", detail: SHORT_OF_MEMORY, mayHaveRun: false })
   }
 
   /**

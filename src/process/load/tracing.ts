@@ -36,7 +36,7 @@ const recordOutcome = <A, E>(span: Tracer.Span, effect: Effect.Effect<A, E>): Ef
   Effect.flatMap(Effect.exit(effect), (exit) => {
     const error: unknown = errorOf(exit)
     if (!isUndeliveredCallError(error) && !(error instanceof NameTaken)) return Effect.as(exit, exit)
-    span.attribute("sworm.outcome", "reason" in error ? error.reason : error._tag)
+    span.attribute("sworm.outcome", "code" in error ? error.code : error._tag)
     return Exit.succeed(exit)
   })
 

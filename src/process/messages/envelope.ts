@@ -5,7 +5,7 @@ import type { Message } from "../../model/hosted/hostedSworm.ts"
 import type { MovedCall } from "../../protocol/rules/calls.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import type { Forwarded, Numbered } from "../../protocol/wire/callFrames.ts"
-import { CallError } from "../../SwormError.ts"
+import { type CallCode, CallError } from "../../SwormError.ts"
 import type { Timing } from "../load/callLatency.ts"
 import type { Turn } from "../state/processImage.ts"
 import { notRun } from "./notRunErrors.ts"
@@ -106,12 +106,12 @@ export const isRead = ({ firing, message }: Envelope): boolean => message.isRead
 /** The reply to a message whose handler may have begun. */
 export const callError = (
   process: { readonly name: string },
-  reason: CallError["reason"],
+  code: CallCode,
   detail: string
-): Exit.Exit<never, CallError> => Exit.fail(new CallError({ name: process.name, reason, detail }))
+): Exit.Exit<never, CallError> => Exit.fail(new CallError({ name: process.name, code, detail }))
 
 /** The reply to a message whose handler has not begun. */
-export const rejectedCall: typeof callError = ({ name }, reason, detail) => Exit.fail(notRun(name, reason, detail))
+export const rejectedCall: typeof callError = ({ name }, code, detail) => Exit.fail(notRun(name, code, detail))
 
 /** Fails a message that has reached its turn, without running its handler. */
 export const rejectInTurn = (envelope: Envelope, error: CallError): Exit.Exit<never, CallError> => {
@@ -128,5 +128,5 @@ export const HALF_DONE_DETAIL =
  */
 export const asOutcomeUnknown = ({ detail, name }: CallError, subject: string): CallError => {
   const cause = detail.replace(/(\. This message|\. The call|: call again).*/, "")
-  return new CallError({ name, reason: "OutcomeUnknown", detail: `${subject} has failed after a change: ${cause}` })
+  return new CallError({ name, code: "OutcomeUnknown", detail: `${subject} has failed after a change: ${cause}` })
 }

@@ -248,7 +248,7 @@ export class ProcessHandlers {
     process.snapshots?.onRolledBack()
     if (!process.isAtomic) process.timerScheduler.publish()
     if (isVoid) return callError(process, "OutcomeUnknown", "its process has restarted before its changes were stored")
-    if (expectsResponse === false && error?.reason === "OutcomeUnknown") {
+    if (expectsResponse === false && error?.code === "OutcomeUnknown") {
       process.warn(
         `"${labelOf(message)}" to "${process.name}" of "${process.sworm}" is undone: ${error.detail}`,
         "undone"

@@ -22,10 +22,10 @@ import {
   ResponseCache,
   scopedId
 } from "../../protocol/rules/responseCache.ts"
-import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../../protocol/wire/callFrames.ts"
+import { CALL_ERROR, FAILURE, SUCCESS } from "../../protocol/wire/callFrames.ts"
 import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
-import { CallError, KeyReused, Overloaded } from "../../SwormError.ts"
+import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { polling } from "../../util/time/pollingLoops.ts"
 import { decodeSpilled } from "../image/formats.ts"
@@ -86,6 +86,9 @@ export const handleOnce = (process: KeyedProcess, envelope: Envelope, handle: ()
   })
 }
 
+const OTHER_PAYLOAD = "its key was used before with another payload, so this call was not executed. " +
+  "Repeat a call unchanged, and give each new call a new key"
+
 const handleForCaller = (
   process: KeyedProcess,
   envelope: Envelope,
@@ -105,7 +108,7 @@ const handleForCaller = (
   const replayResponse = (rememberedResponses: ResponseCache | undefined): KeyedResult | undefined => {
     const nowMs = process.nowMs()
     if (origin !== undefined && rememberedResponses?.hasDifferentPayload(id, nowMs, origin) === true) {
-      const error = new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD, mayHaveRun: false })
+      const error = notRun(name, "KeyReused", OTHER_PAYLOAD)
       return rejectMessage(process, envelope, error)
     }
     const answer = rememberedResponses?.get(id, nowMs, caller)
@@ -211,7 +214,7 @@ const remember = (
 const overloadedError = (
   { name, type: { options: { rememberKeysMs } } }: KeyedProcess,
   { bytes, size }: ResponseCache
-): Overloaded => {
+): CallError => {
   const kilobytes = Math.ceil(bytes / 1024)
   const time = rememberKeysMs === RESPONSE_RETENTION_MS
     ? "ten minutes"
@@ -220,7 +223,7 @@ const overloadedError = (
     `it remembers ${size} answers to messages with a key (${kilobytes} KB), and has no room for more. Each ` +
     `is forgotten after ${time}. Use a SQL store, spread such calls over more processes, shorten rememberKeys, or leave out primaryKey ` +
     "where nobody repeats a call"
-  return new Overloaded({ name, reason: "MailboxFull", detail, mayHaveRun: false })
+  return notRun(name, "Overloaded", detail)
 }
 
 const TOO_LARGE_RESPONSE: PlainResponse = [

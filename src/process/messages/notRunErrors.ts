@@ -4,24 +4,23 @@
  */
 import { Exit } from "effect"
 import { asMayHaveRun } from "../../protocol/rules/mayHaveRun.ts"
-import { CallError, type CallFailure, Overloaded, Repeatable, StoreUnavailable } from "../../SwormError.ts"
+import { type CallCode, CallError } from "../../SwormError.ts"
 import { errorOf } from "../../util/effect/exits.ts"
-import { isDirectInstanceOf } from "../../util/registeredClasses.ts"
 
 type CallOutcome = Exit.Exit<unknown, unknown>
 
 /** Creates the error of a call that is rejected before a handler has begun. */
-export const notRun = (name: string, reason: CallFailure, detail: string): CallError =>
-  new CallError({ name, reason, detail, mayHaveRun: false })
+export const notRun = (name: string, code: CallCode, detail: string): CallError =>
+  new CallError({ name, code, detail, mayHaveRun: false })
 
 /** Creates the reply to a call that is rejected because it would miss its deadline. */
 export const shedCall = (name: string, detail: string): Exit.Exit<never, CallError> =>
-  Exit.fail(new Overloaded({ name, reason: "MailboxFull", detail, mayHaveRun: false }))
+  Exit.fail(new CallError({ name, code: "Overloaded", detail, mayHaveRun: false }))
 
 /** Whether a call was rejected for overload, before its handler began. */
 export const wasShed = (exit: CallOutcome): boolean => {
   const error = errorOf(exit)
-  return error instanceof Overloaded && !error.mayHaveRun
+  return error instanceof CallError && error.code === "Overloaded" && !error.mayHaveRun
 }
 
 /**
@@ -29,7 +28,7 @@ export const wasShed = (exit: CallOutcome): boolean => {
  * up again.
  */
 export const isUndeliveredCallError = (error: unknown): error is CallError =>
-  error instanceof CallError && !error.mayHaveRun && (error.reason === "Stopped" || error.reason === "NotRegistered")
+  error instanceof CallError && !error.mayHaveRun && (error.code === "Stopped" || error.code === "NotRegistered")
 
 /** Whether a call has failed before any handler began, because the process wasn't there. */
 export const wasCallUndelivered = (exit: CallOutcome): boolean => isUndeliveredCallError(errorOf(exit))
@@ -38,12 +37,8 @@ export const wasCallUndelivered = (exit: CallOutcome): boolean => isUndeliveredC
  * Converts an error that the user's code passes on to its own caller. A nested call may be safe to retry while the
  * outer call is not.
  */
-export const errorForCaller = (error: unknown): unknown => {
-  if (!(error instanceof Repeatable)) return asMayHaveRun(error)
-  const { code, detail, name, reason } = error
-  if (isDirectInstanceOf(Repeatable, error)) return new CallError({ name, reason, detail, code })
-  return error instanceof StoreUnavailable ? new StoreUnavailable({ name, reason, detail }) : asMayHaveRun(error)
-}
+export const errorForCaller = (error: unknown): unknown =>
+  error instanceof CallError && error.isRepeatable ? new CallError(error) : asMayHaveRun(error)
 
 /**
  * Returns the exit of a handler as its caller gets it: the first error, without the interruptions that this error has

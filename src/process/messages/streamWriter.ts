@@ -210,7 +210,7 @@ export class StreamWriter extends Writer {
 
   /** Returns the error for the reader. Once the stream has changed something, no error may say that a retry is safe. */
   errorOf(error: unknown): unknown {
-    const isMisleading = error instanceof CallError && error.name === this.#process.name && error.reason !== "Crashed"
+    const isMisleading = error instanceof CallError && error.name === this.#process.name && error.code !== "Crashed"
     const isChanged = this.hasEffect || this.#pendingChanges !== "none"
     return isMisleading && isChanged ? asOutcomeUnknown(error, "its stream") : error
   }

@@ -33,7 +33,7 @@ export const runReadOnlyHandler = (handle: () => ReadHandler, repetitions = 0): 
   const handled = handle()
   if (Exit.isExit(handled)) return handled
   const reader: EntryReader = Deferred.makeUnsafe()
-  const mayRepeat = ({ reason }: CallError): boolean => reason === "Stopped" && repetitions < MAX_REPETITIONS
+  const mayRepeat = ({ code }: CallError): boolean => code === "Stopped" && repetitions < MAX_REPETITIONS
   return Effect.provideService(handled, CurrentReader, reader).pipe(
     Effect.exit,
     Effect.ensuring(Deferred.succeed(reader, undefined)),

@@ -22,7 +22,7 @@ export const rejectIfUnindexable = (process: ProcessBase, writer: Writer | undef
   if (reason === undefined) return
   // The rejection is also logged, since a cast or a timer has no caller that would get the error.
   process.warn(`A turn of "${name}" of "${sworm}" is refused: ${reason}`, `index ${sworm}`)
-  writer?.abort(new CallError({ name, reason: "Encoding", detail: `${reason}. This message has changed nothing` }))
+  writer?.abort(new CallError({ name, code: "Encoding", detail: `${reason}. This message has changed nothing` }))
 }
 
 /** Checks the index keys directly after a handler, so that the response of a rejected turn is not remembered. */

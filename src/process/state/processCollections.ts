@@ -27,7 +27,7 @@ import {
   withWrite
 } from "../../protocol/rules/collections.ts"
 import { isBefore, isCommitInRanges } from "../../protocol/rules/rows.ts"
-import { CallError, StoreUnavailable } from "../../SwormError.ts"
+import { CallError } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { StreamWriter } from "../messages/streamWriter.ts"
 import type { ProcessBase } from "../processBase.ts"
@@ -153,7 +153,7 @@ export class ProcessCollections implements EntryAccess {
         previousPage.generation !== generation
       ) {
         const detail = `"${collection}" was cleared between two of its pages: read it again`
-        return Exit.fail(new CallError({ name: this.#process.name, reason: "Stopped", detail }))
+        return Exit.fail(new CallError({ name: this.#process.name, code: "Stopped", detail }))
       }
       if (generation === undefined) return Exit.succeed([])
       scan.last = { reader, generation }
@@ -273,16 +273,16 @@ export class ProcessCollections implements EntryAccess {
     })
   }
 
-  reject(detail: string, operation: string = "use a collection", reason?: "MailboxFull"): Effect.Effect<never> {
+  reject(detail: string, operation: string = "use a collection"): Effect.Effect<never> {
     const { name, sworm } = this.#process
     // The error is also logged, since a cast or a timer has no caller that would get it.
     this.#process.warn(`"${name}" of "${sworm}" can't ${operation}: ${detail}`, `${operation} ${sworm}`)
-    return this.#fail(new CallError({ name, reason: reason ?? "Encoding", detail: detail + UNCHANGED_NOTE }))
+    return this.#fail(new CallError({ name, code: "Encoding", detail: detail + UNCHANGED_NOTE }))
   }
 
   #unavailable(detail: string): Effect.Effect<never, CallError> {
     return Exit.fail(
-      new StoreUnavailable({ name: this.#process.name, reason: "Timeout", detail: detail + UNCHANGED_NOTE })
+      new CallError({ name: this.#process.name, code: "StoreUnavailable", detail: detail + UNCHANGED_NOTE })
     )
   }
 
@@ -324,7 +324,7 @@ export class ProcessCollections implements EntryAccess {
       ),
       Effect.catchIf(isOvertaken, failAsUnconfirmed),
       Effect.catch((error) =>
-        error instanceof StoreUnavailable && this.#process.isResident
+        error instanceof CallError && error.code === "StoreUnavailable" && this.#process.isResident
           ? this.#fail(error, Effect.delay(this.#withView(use), RETRY_MS))
           : this.#fail(error)
       )

@@ -366,7 +366,7 @@ export abstract class ProcessImage {
     if (!isAtomic || writer?.isVoid === true) return
     this.warnOfLoss("its process starts again from an earlier state")
     // A turn or a stream fails, because it would otherwise report as stored a change that the state doesn't have.
-    this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, reason: "Encoding", detail: STALE_REF_DETAIL }))
+    this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, code: "Encoding", detail: STALE_REF_DETAIL }))
   }
 
   /**
@@ -895,7 +895,7 @@ export class Turn extends Writer {
 
   /** Makes a running turn fail with `OutcomeUnknown`, because some of its changes have been rolled back. */
   fail(detail: string): void {
-    if (this.isOpen) this.abort(new CallError({ name: this.#name, reason: "OutcomeUnknown", detail }))
+    if (this.isOpen) this.abort(new CallError({ name: this.#name, code: "OutcomeUnknown", detail }))
   }
 
   /**

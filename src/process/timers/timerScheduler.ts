@@ -9,7 +9,7 @@
 import { Cause, Duration, Exit } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import * as List from "../../protocol/rules/timers.ts"
-import { CallError, StoreUnavailable } from "../../SwormError.ts"
+import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { timerStateOfClaim } from "../image/image.ts"
 import type { IncomingMove } from "../lifecycle/incomingMove.ts"
@@ -35,7 +35,7 @@ const isTypedFailure = (exit: Exit.Exit<unknown, unknown> | undefined): exit is 
 const isCausedByTurn = (exit: Exit.Failure<unknown, unknown>): boolean => {
   const error = Cause.squash(exit.cause)
   if (!(error instanceof CallError)) return true
-  return error.reason === "Encoding" || (error.reason === "Timeout" && !(error instanceof StoreUnavailable))
+  return error.code === "Encoding" || error.code === "Timeout"
 }
 
 const includesFiring = (timers: List.TimerList, firing: Timer): boolean =>
@@ -281,7 +281,7 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
   #onReply({ firing, firingExit, turn }: Envelope, exit: Exit.Exit<unknown, unknown>): void {
     const [process, timer] = [this.process, firing!]
     if (this.#isCommitted(timer)) {
-      const hasFailed = exit._tag === "Failure" && (isCausedByTurn(exit) || turn?.error?.reason === "OutcomeUnknown")
+      const hasFailed = exit._tag === "Failure" && (isCausedByTurn(exit) || turn?.error?.code === "OutcomeUnknown")
       if (hasFailed) this.failed(timer, "has had its turn undone", describe(exit), true)
       Retries.pause(process, timer, process.wallMs())
     } else {

@@ -94,7 +94,7 @@ export class FollowedViews {
     if (this.#followerCount < MAX_FOLLOWERS) return this.#parts.rejectsStream(name)
     return new CallError({
       name,
-      reason: "MailboxFull",
+      code: "MailboxFull",
       detail: `this node has ${MAX_FOLLOWERS} followers already`,
       mayHaveRun: false
     })
@@ -149,7 +149,7 @@ export class FollowedViews {
 }
 
 const nodeLeftError = (name: string): CallError =>
-  new CallError({ name, reason: "Stopped", detail: "this node has left the cluster" })
+  new CallError({ name, code: "Stopped", detail: "this node has left the cluster" })
 
 /** One view of one process that this node follows, with the stream from the process's node and the latest value. */
 class FollowedView {
@@ -202,7 +202,7 @@ class FollowedView {
     this.#everyMs = Math.min(this.#everyMs, everyMs)
     const orElse = (): Effect.Effect<never, CallError> => {
       const suffix = this.#lastError === undefined ? "" : `: ${this.#lastError.detail}`
-      return Effect.fail(new CallError({ name, reason: "Timeout", detail: `no value within ${timeoutMs} ms${suffix}` }))
+      return Effect.fail(new CallError({ name, code: "Timeout", detail: `no value within ${timeoutMs} ms${suffix}` }))
     }
     const firstFrame = Effect.timeoutOrElse(Deferred.await(this.#open()), { duration: timeoutMs, orElse })
     let pull: ViewPull<A> = Effect.flatMap(firstFrame, () => pull = addFollower(this))
@@ -219,7 +219,7 @@ class FollowedView {
 
   noteGap(): void {
     this.latest.noteGap(
-      new CallError({ name: this.callee.name, reason: "Timeout", detail: "its process is unreachable" })
+      new CallError({ name: this.callee.name, code: "Timeout", detail: "its process is unreachable" })
     )
   }
 
@@ -274,7 +274,7 @@ class FollowedView {
     // The view continues if neither the alias nor the process's own name resolves. That also happens during a failover
     // or after a deletion, so it doesn't prove that the alias was removed.
     if (currentName === undefined && this.#parts.resolve(sworm, originalName) === undefined) return
-    this.end(new CallError({ name, reason: "NotRegistered", detail: "the alias was removed from its process" }))
+    this.end(new CallError({ name, code: "NotRegistered", detail: "the alias was removed from its process" }))
   }
 
   values(everyMs: number): ViewPull<unknown> {
@@ -287,7 +287,7 @@ class FollowedView {
     const before = this.#lastDecoded?.exit
     const exit = decoded._tag === "Success"
       ? Exit.succeed(shareUnchanged(before?._tag === "Success" ? before.value : undefined, decoded.value))
-      : Exit.fail(new CallError({ name: this.callee.name, reason: "Encoding", detail: describe(decoded) }))
+      : Exit.fail(new CallError({ name: this.callee.name, code: "Encoding", detail: describe(decoded) }))
     this.#lastDecoded = { from: value, exit }
     return exit
   }
@@ -319,7 +319,7 @@ class FollowedView {
       if (this.#isPermanentError(error)) {
         // If the process has been deleted, followers get the reason why it stopped, like the readers of its other
         // streams.
-        const isGone = error.reason === "NotRegistered" && this.#lastError?.reason === "Stopped"
+        const isGone = error.code === "NotRegistered" && this.#lastError?.code === "Stopped"
         return this.end(isGone ? this.#lastError! : error)
       }
       this.#lastError = error
@@ -345,12 +345,12 @@ class FollowedView {
   #errorOf(exit: Exit.Exit<unknown, unknown>): CallError {
     const { name } = this.callee
     const error = errorOf(exit)
-    return error instanceof CallError ? error : new CallError({ name, reason: "Crashed", detail: describe(exit) })
+    return error instanceof CallError ? error : new CallError({ name, code: "Crashed", detail: describe(exit) })
   }
 
   /** Whether a retry can't fix the error, so that all followers must fail. */
-  #isPermanentError({ reason }: CallError): boolean {
-    return reason === "NotRegistered" || reason === "UnknownMessage" || reason === "Encoding" ||
-      (reason === "MailboxFull" && this.latest.value === undefined)
+  #isPermanentError({ code }: CallError): boolean {
+    return code === "NotRegistered" || code === "UnknownMessage" || code === "Forbidden" || code === "Encoding" ||
+      ((code === "MailboxFull" || code === "Overloaded") && this.latest.value === undefined)
   }
 }

@@ -5,7 +5,7 @@
 import { Effect, Exit, type Schema, Stream } from "effect"
 import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
 import type { StateView, StopReason } from "../../Process.ts"
-import { CallError } from "../../SwormError.ts"
+import { type CallCode, CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import type { EnterContext } from "../../util/effect/asyncContext.ts"
 import type { OnEnd } from "../../util/effect/openStream.ts"
@@ -121,8 +121,8 @@ export class PublishedViews {
     this.#views.clear()
   }
 
-  #error(reason: CallError["reason"], detail: string): CallError {
-    return new CallError({ name: this.#process.name, reason, detail })
+  #error(code: CallCode, detail: string): CallError {
+    return new CallError({ name: this.#process.name, code, detail })
   }
 
   #createView(view: StateView): PublishedView {

@@ -24,3 +24,7 @@ export const hasNotRun = (error: unknown): boolean =>
  */
 export const asMayHaveRun = <E>(error: E): E =>
   hasNotRun(error) ? (error as CallOutcomeError<E>)[withMayHaveRun]() : error
+
+/** Whether the code of a `CallError` says that no response has arrived, so that a retry may get one. */
+export const isUnanswered = (code: string): boolean =>
+  code === "Timeout" || code === "StoreUnavailable" || code === "OutcomeUnknown"

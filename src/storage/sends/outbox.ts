@@ -11,7 +11,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { withIndexCheck } from "../../process/state/indexKeyCheck.ts"
 import type { Turn, Writer } from "../../process/state/processImage.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
-import { CallError, Overloaded } from "../../SwormError.ts"
+import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { isTestClock } from "../../util/time/clocks.ts"
 import { decodeReturned, toBytes } from "./payloads.ts"
@@ -312,14 +312,14 @@ const stateBytesOf = ({ state, type }: LocalProcess): Uint8Array => {
 const tooManySendsError = (name: string): CallError => {
   const detail = `one turn may make ${Rules.MAX_PENDING_SENDS} sends, of ${Rules.MAX_PENDING_BYTES} bytes together. ` +
     "This message has changed nothing, and would fail again: spread its sends over several turns, with a timer"
-  return new CallError({ name, reason: "Encoding", detail })
+  return new CallError({ name, code: "Encoding", detail })
 }
 
-const outboxFullError = (name: string, { pending }: Rules.SendLedger): Overloaded => {
+const outboxFullError = (name: string, { pending }: Rules.SendLedger): CallError => {
   const [first] = pending
   const detail =
     `it has ${pending.length} pending sends, and no room for more: ${Rules.MAX_PENDING_SENDS} are allowed, of ` +
     `${Rules.MAX_PENDING_BYTES} bytes together. The oldest is to "${first?.name}" of "${first?.sworm}". This message has ` +
     "changed nothing: repeat it later, unless its own sends exceed that"
-  return new Overloaded({ name, reason: "MailboxFull", detail })
+  return new CallError({ name, code: "Overloaded", detail })
 }

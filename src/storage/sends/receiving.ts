@@ -10,7 +10,8 @@ import { warnOfDroppedFields } from "../../process/messages/droppedFieldWarning.
 import type { Envelope } from "../../process/messages/envelope.ts"
 import { invokeSent } from "../../process/messages/invocation.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
-import { CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
+import { errorForCaller } from "../../process/messages/notRunErrors.ts"
+import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import type { DefectCounts } from "./defectCounts.ts"
 import { fromBytes, toBytes } from "./payloads.ts"
@@ -83,8 +84,9 @@ const obstacleForFailure = (
 ): Rules.SendObstacle => {
   let detail = describe(exit).slice(0, MAX_DETAIL_LENGTH)
   if (!Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)) {
-    const failure = Cause.squash(exit.cause)
-    if (failure instanceof StoreUnavailable && failure.name === receiver) return retryLater(detail)
+    const failure = errorForCaller(Cause.squash(exit.cause))
+    const { code, name } = failure instanceof CallError ? failure : {}
+    if (code === "StoreUnavailable" && name === receiver) return retryLater(detail)
     const error = toBytes(message.error, failure)
     if (error._tag === "Success" && error.value.byteLength <= MAX_ERROR_BYTES) {
       return { _tag: "Refused", refusal: { reason: "Failed", detail, error: error.value } }
@@ -92,8 +94,7 @@ const obstacleForFailure = (
     if (error._tag === "Success") detail = `its error takes more than ${MAX_ERROR_BYTES} bytes: ${detail}`
     // The send is retried later if the error comes from the node instead of the handler, because the node has no room
     // for the idempotency key, or lacks a middleware.
-    const isNodeError = failure instanceof Overloaded ||
-      (failure instanceof CallError && failure.reason === "UnknownMessage")
+    const isNodeError = code === "Overloaded" || code === "UnknownMessage"
     if (error._tag === "Failure" && isNodeError) return retryLater(detail)
   }
   return countDeath() ? { _tag: "Refused", refusal: { reason: "Crashed", detail } } : { _tag: "Died", detail }

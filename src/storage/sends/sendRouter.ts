@@ -95,8 +95,8 @@ export class SendRouter {
     return Effect.flatMap(Effect.exit(call), (exit): Effect.Effect<LedgerCallOutcome<Reply>> => {
       if (exit._tag === "Success") return Exit.succeed({ _tag: "Replied", reply: exit.value as Reply })
       const [first] = exit.cause.reasons
-      const reason = first?._tag === "Fail" && first.error instanceof CallError ? first.error.reason : undefined
-      if (reason === "NotRegistered") return this.#confirmAbsent(sworm, name)
+      const code = first?._tag === "Fail" && first.error instanceof CallError ? first.error.code : undefined
+      if (code === "NotRegistered") return this.#confirmAbsent(sworm, name)
       const detail = core.hosts.of(sworm).length === 0 ? `no node hosts "${sworm}" now` : describe(exit)
       return Exit.succeed({ _tag: "Unknown", detail })
     })

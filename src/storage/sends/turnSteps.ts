@@ -6,12 +6,12 @@ import { Effect, Exit } from "effect"
 import type { Savepoint } from "../../process/image/formats.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Turn } from "../../process/state/processImage.ts"
-import { type CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
+import type { CallError } from "../../SwormError.ts"
 
 type StepExit = Exit.Exit<unknown, unknown>
 
 const exitOf = (error: CallError): StepExit =>
-  error instanceof StoreUnavailable ? Exit.fail(error) : Exit.die(error.detail)
+  error.code === "StoreUnavailable" ? Exit.fail(error) : Exit.die(error.detail)
 
 /** Runs the handlers of several sends within one turn, and rolls each failed handler back individually. */
 export class TurnSteps {
@@ -42,7 +42,7 @@ export class TurnSteps {
         if (this.#turn.isVoid) return Effect.interrupt
         const error = this.#turn.takeError()
         const stepExit = this.#finishStep(before, error === undefined ? exit : exitOf(error))
-        return Effect.succeed(conclude(stepExit, error instanceof Overloaded))
+        return Effect.succeed(conclude(stepExit, error?.code === "Overloaded"))
       })
     })
   }

@@ -1,6 +1,6 @@
 /** Provides the assertions of the cases, and helpers that wait for conditions. */
 import { Cause, Clock, Duration, Effect, Equal, Exit, type Fiber, Ref, type Scope, Stream } from "effect"
-import type { CallError } from "../../SwormError.ts"
+import type { CallCode } from "../../SwormError.ts"
 
 /** The backend violated the guarantee that a case checks. */
 export class ConformanceFailure extends Error {
@@ -49,12 +49,12 @@ export const fails = <A, E, R>(
       : failure(`${description}: expected the error ${show(expected)}, got ${show(reason.error)} ${show({ ...error })}`)
   })
 
-/** Asserts that a call fails with a `CallError` that has the given `reason`. */
+/** Asserts that a call fails with a `CallError` that has the given `code`. */
 export const callFails = <A, E, R>(
   call: Effect.Effect<A, E, R>,
-  reason: CallError["reason"],
+  code: CallCode,
   description: string
-): Effect.Effect<E, ConformanceFailure, R> => fails(call, { _tag: "CallError", reason }, description)
+): Effect.Effect<E, ConformanceFailure, R> => fails(call, { _tag: "CallError", code }, description)
 
 const POLL_MIN_MS = 2
 const POLL_MAX_MS = 25

@@ -5,9 +5,10 @@
 import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import { Handoff } from "../../Handoff.ts"
 import { type Member, Membership } from "../../Membership.ts"
+import { isUnanswered } from "../../protocol/rules/mayHaveRun.ts"
 import { Registry } from "../../Registry.ts"
 import { type Child, Supervisor } from "../../Supervisor.ts"
-import type { ProcessRef } from "../../SwormError.ts"
+import { CallError, type ProcessRef } from "../../SwormError.ts"
 import { equal, eventuallyThat, fails, failure, show } from "./assertions.ts"
 import type { BackendNode, Capability, ConformanceCase, Harness } from "./Harness.ts"
 import {
@@ -67,16 +68,14 @@ interface RunningTestNode {
 }
 
 /** Whether a call has failed without a response, which the network may have lost. */
-const isUnanswered = (error: unknown): boolean =>
-  typeof error === "object" && error !== null && "reason" in error &&
-  (error.reason === "Timeout" || error.reason === "OutcomeUnknown")
+const gotNoResponse = (error: unknown): boolean => error instanceof CallError && isUnanswered(error.code)
 
 const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.Scope> =>
   Effect.gen(function* () {
     const runningNodes = new Map<string, RunningTestNode>()
     const reliable = harness.missing?.reliable === undefined
     const retry: TestCluster["retry"] = (effect) =>
-      reliable ? effect : Effect.retry(effect, { while: isUnanswered, times: 15 })
+      reliable ? effect : Effect.retry(effect, { while: gotNoResponse, times: 15 })
 
     yield* Effect.addFinalizer(() =>
       Effect.forEach([...runningNodes.values()], ({ node }) => node.stop, { concurrency: "unbounded", discard: true })

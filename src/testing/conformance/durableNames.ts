@@ -101,8 +101,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [x, y] = yield* fixture.restart("kill")
       yield* equal(yield* fixture.read(x, "kept"), ["first", "second"], "the name that has not ended")
       for (const name of names) {
-        yield* fails(fixture.read(x, name), { reason: "NotRegistered" }, `a call to "${name}"`)
-        yield* fails(fixture.read(y, `alias of ${name}`), { reason: "NotRegistered" }, "a call to its alias")
+        yield* fails(fixture.read(x, name), { code: "NotRegistered" }, `a call to "${name}"`)
+        yield* fails(fixture.read(y, `alias of ${name}`), { code: "NotRegistered" }, "a call to its alias")
         yield* equal(fixture.eventLog.count("acquired", name), 1, "its starts")
         yield* fixture.register(y, name)
         yield* equal(yield* fixture.write(x, name, "second"), 1, "the answer to a key of the last registration")

@@ -130,7 +130,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     )
     yield* fixture.awaitIdle("idle@b")
     yield* fixture.on(a).unregister("idle@b")
-    yield* fails(fixture.read(a, "idle@b"), { reason: "NotRegistered" }, "a call after unregister")
+    yield* fails(fixture.read(a, "idle@b"), { code: "NotRegistered" }, "a call after unregister")
     yield* fixture.register(b, "idle@b")
     yield* equal(yield* fixture.read(a, "idle@b"), [], "the state of the next registration")
   })

@@ -29,7 +29,7 @@ const longTimeoutOptions = { timeout: "15 seconds" } as const
 const isBusy = (workers: WorkersClient, name: string): Effect.Effect<boolean> =>
   workers.client(Counter, name, { timeout: "50 millis" }).Get().pipe(
     Effect.as(false),
-    Effect.catch(({ reason }) => Effect.succeed(reason === "Timeout"))
+    Effect.catch(({ code }) => Effect.succeed(code === "Timeout"))
   )
 
 /** Blocks a process in a handler, sends it ten more messages, and returns how many of them its mailbox has accepted. */

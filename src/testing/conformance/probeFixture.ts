@@ -327,7 +327,7 @@ export const group = (topic: string): Define<ProbeFixture> => (nodes, name, body
 export const crash = (client: ProbesClient, name: string): Effect.Effect<void, unknown> =>
   Effect.flatMap(
     Effect.flip(client.client(Probe, name, { timeout: "20 seconds" }).Crash()),
-    (error) => error.reason === "Crashed" ? Effect.void : failure(`the call that crashes "${name}": ${error.message}`)
+    (error) => error.code === "Crashed" ? Effect.void : failure(`the call that crashes "${name}": ${error.message}`)
   )
 
 /** Returns the sorted names of the registered processes, according to the registry of the client's node. */

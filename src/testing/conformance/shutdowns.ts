@@ -158,7 +158,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const call = yield* forkNow(Effect.flip(onB.client(Probe, "stuck@b", { timeout: "30 seconds" }).Wait()))
       yield* onA.unregister("stuck@b")
       const error = yield* Fiber.join(call)
-      yield* check(error.reason === "OutcomeUnknown" || error.reason === "Stopped", `the call: ${error.reason}`)
+      yield* check(error.code === "OutcomeUnknown" || error.code === "Stopped", `the call: ${error.code}`)
       yield* eventuallyThat(onB.which("b"), (all) => all.length === 0, "nothing is left of it")
       yield* onA.register("stuck@b", Probe, { start: 2 })
       yield* equal(yield* probe(fixture, onB, "stuck@b").Get(), 2, "the next one of that name")

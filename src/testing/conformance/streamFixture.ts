@@ -42,7 +42,7 @@ const makeLoopType = <const Name extends string>(name: Name, options: Process.Pr
     protocol: [
       /**
        * Sends `Visit` to the first process in `path`, with the rest of the path. Returns "end" if all calls along the
-       * path succeed, and otherwise the `reason` of the call that failed.
+       * path succeed, and otherwise the `code` of the call that failed.
        */
       Rpc.make("Visit", { payload: { path: Schema.Array(Schema.String) }, success: Schema.String }),
       Rpc.make("Visits", { success: Schema.Int })
@@ -114,7 +114,7 @@ const makeLoopImplementation = (type: typeof Loop | typeof Straight) => ({
         if (next === undefined) return "end"
         const { client } = yield* Sources
         const response = client(type, next, { timeout: "10 seconds" }).Visit({ path: rest })
-        return yield* Effect.catch(response, ({ reason }) => Effect.succeed(reason))
+        return yield* Effect.catch(response, ({ code }) => Effect.succeed(code))
       }),
     Visits: (_: void, { state }: Process.Self<number>) => Ref.get(state)
   }

@@ -186,7 +186,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "a stream of an unknown name, or with an invalid payload, fails like a call",
     forEachReader(function* (reader, name) {
       const unknownNameCall = Stream.runDrain(sourceClientOnNode(reader, "nobody").Count({ to: 1 }))
-      yield* fails(unknownNameCall, { _tag: "CallError", reason: "NotRegistered", name: "nobody" }, "of nobody")
+      yield* fails(unknownNameCall, { _tag: "CallError", code: "NotRegistered", name: "nobody" }, "of nobody")
       const invalidCall = Stream.runDrain(sourceClientOnNode(reader, name).Count({ to: 0.5 }))
       yield* callFails(invalidCall, "Encoding", "what does not fit")
       const ensuredClient = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, longTimeoutOptions)

@@ -206,7 +206,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         }),
         `registration ${i}, above epoch ${epoch}`
       )
-      yield* fails(node.workers.client(Temporary, "again@b").Crash(), { reason: "Crashed" }, "a crash")
+      yield* fails(node.workers.client(Temporary, "again@b").Crash(), { code: "Crashed" }, "a crash")
     }
   }, { needs: ["reliable"] }),
 

@@ -44,7 +44,7 @@ const makeCounterType = <const Name extends string>(name: Name, options: Process
       Rpc.make("StopNormally"),
       /**
        * Sends `Visit` to the first process in `path`, with the rest of the path. Returns "end" if all calls along the
-       * path succeed, and otherwise the `reason` of the call that failed.
+       * path succeed, and otherwise the `code` of the call that failed.
        */
       Rpc.make("Visit", { payload: { path: Schema.Array(Schema.String) }, success: Schema.String }),
       /**
@@ -153,7 +153,7 @@ const counterHandlers = {
       const { client } = yield* Workers
       return yield* Effect.catch(
         client(Counter, next, { timeout: NESTED_CALL_TIMEOUT }).Visit({ path: rest }),
-        ({ reason }) => Effect.succeed(reason)
+        ({ code }) => Effect.succeed(code)
       )
     }),
   Chain: ({ left, prefix }: { readonly left: number; readonly prefix: string }) =>

@@ -103,7 +103,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       // Setting the same timers again adds no timers.
       yield* fullProbe.Fill({ count: 64 })
       const error = yield* Effect.flip(fullProbe.After({ id: "one more", millis: 10, what: "one more" }))
-      yield* equal(error.reason, "Crashed", "one more")
+      yield* equal(error.code, "Crashed", "one more")
       yield* check(error.detail.includes("64"), `why: ${error.detail}`)
       yield* fixture.eventLog.awaitCount("serves", name, 2)
       // The process's 64 timers have survived its crash, so the case cancels one timer before it sets a new one.

@@ -75,14 +75,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const { fiber } of followers) {
         yield* fails(
           Effect.timeout(Fiber.join(fiber), FAILOVER_TIMEOUT_MS),
-          { reason: "Stopped" },
+          { code: "Stopped" },
           "the end of a follower"
         )
       }
       if (fixture.cluster.reliable) yield* awaitAllSee(followers, ["last"])
       yield* fails(
         Fiber.join((yield* follow(fixture, a, "ending@b")).fiber),
-        { reason: "NotRegistered" },
+        { code: "NotRegistered" },
         "a later one"
       )
     }

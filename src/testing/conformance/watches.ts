@@ -128,9 +128,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* Effect.scoped(b.workers.adopt("by hand"))
     yield* a.workers.unregister("unregistered@b")
     yield* a.workers.client(Counter, "stopped@b").StopNormally()
-    yield* fails(a.workers.client(Temporary, "crashed@b").Crash(), { reason: "Crashed" }, "a crash")
+    yield* fails(a.workers.client(Temporary, "crashed@b").Crash(), { code: "Crashed" }, "a crash")
     for (let i = 0; i < 3; i++) {
-      yield* fails(a.workers.client(Limited, "limited@b").Crash(), { reason: "Crashed" }, "a crash")
+      yield* fails(a.workers.client(Limited, "limited@b").Crash(), { code: "Crashed" }, "a crash")
     }
     const expectedDeletions = [
       "Unregistered by hand Unregistered",
@@ -251,7 +251,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* expectNext()
     yield* a.workers.register("seen@b", Counter, { start: 0 })
     yield* expectNext("Up b")
-    yield* fails(a.workers.client(Counter, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
+    yield* fails(a.workers.client(Counter, "seen@b").Crash(), { code: "Crashed" }, "a crash")
     yield* expectNext("Down Crashed", "Up b")
     yield* a.workers.join("group", "seen@b")
     yield* a.workers.setMetadata("seen@b", 1)
@@ -265,13 +265,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* expectNext("Down Ended for good")
     yield* a.workers.register("seen@b", Temporary, { start: 0 })
     yield* expectNext("Up b")
-    yield* fails(a.workers.client(Temporary, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
+    yield* fails(a.workers.client(Temporary, "seen@b").Crash(), { code: "Crashed" }, "a crash")
     yield* expectNext("Down Crashed for good")
     yield* a.workers.register("seen@b", Counter, { start: 0 }, { lease: "3 seconds" })
     yield* expectNext("Up b", "Down LeaseExpired for good")
     yield* a.workers.register("seen@b", Limited, { start: 0 }, { restartLimit: { max: 0, within: "1 minute" } })
     yield* expectNext("Up b")
-    yield* fails(a.workers.client(Limited, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
+    yield* fails(a.workers.client(Limited, "seen@b").Crash(), { code: "Crashed" }, "a crash")
     yield* expectNext("Down GivenUp for good")
   }, { needs: ["reliable"] }),
 

@@ -23,9 +23,9 @@ const INSPECT = Symbol.for("nodejs.util.inspect.custom")
 export const TaggedError = <Self>() =>
 <Tag extends string, const Fields extends Schema.Struct.Fields>(
   tag: Tag,
-  fields: Fields
+  fields: Fields | Schema.Struct<Fields>
 ): ErrorClass<Self, Tag, Fields> => {
-  const BaseError = Schema.TaggedError<Self>()(tag, fields) as unknown as new (
+  const BaseError = Schema.TaggedError<Self>()(tag, fields as Fields) as unknown as new (
     ...args: ReadonlyArray<unknown>
   ) => ErrorWithTag
   class Readable extends BaseError {

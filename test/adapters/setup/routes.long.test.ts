@@ -33,37 +33,35 @@ for (const [copy, Used] of [["the program", Index], ["Sworm", OtherIndex]] as co
   })
 }
 
-const fields = { name: "ada", reason: "Timeout", detail: "" } as const
-const classes = ["CallError", "Overloaded", "StoreUnavailable", "Forbidden", "Repeatable", "KeyReused"] as const
+const fields = { name: "ada", code: "Timeout", detail: "" } as const
 
-it.each(classes)("%s is an instance of the same classes in another copy of Sworm", (name) => {
-  expect(OtherError[name]).not.toBe(SwormError[name])
-  const error = new SwormError[name](fields)
-  expect(classes.filter((one) => error instanceof OtherError[one])).toEqual([...new Set(["CallError", name])])
+it("a CallError is an instance of that class in another copy of Sworm", () => {
+  expect(OtherError.CallError).not.toBe(SwormError.CallError)
+  expect(new SwormError.CallError(fields)).toBeInstanceOf(OtherError.CallError)
 })
 
 it("`instanceof` with a program's subclass of a Sworm error matches only instances of that subclass", () => {
-  class Own extends SwormError.Overloaded {}
+  class Own extends SwormError.CallError {}
   const values: ReadonlyArray<unknown> = [
     new Own(fields),
-    new SwormError.Overloaded(fields),
+    new SwormError.CallError(fields),
     { ...new Own(fields) },
     null,
     "text"
   ]
   expect(values.map((value) => value instanceof Own)).toEqual([true, false, false, false, false])
-  expect(values.map((value) => value instanceof OtherError.Overloaded)).toEqual([true, true, false, false, false])
+  expect(values.map((value) => value instanceof OtherError.CallError)).toEqual([true, true, false, false, false])
 })
 
 it.effect("catchCode and isRetryable accept the errors of another copy of Sworm", () =>
   Effect.gen(function* () {
-    const overloaded = new SwormError.Overloaded({ ...fields, reason: "MailboxFull", mayHaveRun: false })
+    const overloaded = new SwormError.CallError({ ...fields, code: "Overloaded", mayHaveRun: false })
     expect(yield* OtherError.catchCode(Effect.fail(overloaded), "Overloaded", () => Effect.succeed(1))).toBe(1)
     const errors = [
       overloaded,
-      new SwormError.Repeatable(fields),
+      new SwormError.CallError({ ...fields, isRepeatable: true }),
       new SwormError.CallError(fields),
-      new SwormError.CallError({ ...fields, reason: "NotRegistered", mayHaveRun: false })
+      new SwormError.CallError({ ...fields, code: "NotRegistered", mayHaveRun: false })
     ]
     expect(errors.map(OtherError.isRetryable)).toEqual([true, true, false, false])
   }))

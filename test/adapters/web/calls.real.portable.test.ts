@@ -128,10 +128,13 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.strictEqual(reasonOf(misfit), "Encoding")
       assert.include(String(misfit), `payload of "Once"`)
       const late = yield* Effect.flip(kitchen.Once({ id: "one" }))
-      assert.instanceOf(late, SwormError.Repeatable)
+      assert.propertyVal(late, "isRepeatable", true)
       assert.strictEqual(reasonOf(late), "Timeout")
       const unkeyed = yield* Effect.flip(kitchen.Wait({ ms: 60_000 }))
-      assert.deepStrictEqual([reasonOf(unkeyed), unkeyed instanceof SwormError.Repeatable], ["Timeout", false])
+      assert.deepStrictEqual([reasonOf(unkeyed), unkeyed instanceof SwormError.CallError && unkeyed.isRepeatable], [
+        "Timeout",
+        false
+      ])
     }).pipe(Effect.scoped))
 
   it.live("reports an unreachable server", () =>

@@ -5,7 +5,7 @@ import type { Durables, Plant } from "./plant.ts"
 export type Request = (n: number) => Effect.Effect<unknown, unknown, Durables>
 
 const isRefusal = (error: unknown): boolean =>
-  (error instanceof SwormError.Overloaded || error instanceof SwormError.Unavailable) &&
+  (error instanceof SwormError.CallError && error.code === "Overloaded" || error instanceof SwormError.Unavailable) &&
   error.message.includes("the store is overloaded")
 
 /** Offers requests at a fixed rate. The counts go on rising until all have ended. */

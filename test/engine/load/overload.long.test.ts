@@ -45,7 +45,8 @@ describe("calls whose handler takes 50 ms", { timeout: TIMEOUT_MS }, () => {
       for (let n = 0; n < 1200; n++) {
         const call = Effect.match(addPlain(names[n % count]!), {
           onSuccess: () => seen.answered++,
-          onFailure: (error) => seen[error instanceof SwormError.Overloaded ? "refused" : "late"]++
+          onFailure: (error) =>
+            seen[error instanceof SwormError.CallError && error.code === "Overloaded" ? "refused" : "late"]++
         })
         plant.world.run(ids[n % ids.length]!, call)
         await plant.pass(1000 / 60)

@@ -22,13 +22,14 @@ const Relay = Process.make("Relay", {
 })
 class Relays extends Sworm.Service<Relays>()("Relays", { placement: steer, processes: [Relay] }) {}
 
-const nested = new SwormError.Overloaded({ name, reason: "MailboxFull", detail: "", mayHaveRun: false })
+const nested = new SwormError.CallError({ name, code: "Overloaded", detail: "", mayHaveRun: false })
 const RelayLayer = Relays.toLayer(Relay, {
   init: () => Effect.succeed(0),
   handlers: {
     Pay: () => Effect.void,
     PassRefusal: () => Effect.fail(nested),
-    PassRepeatable: () => Effect.fail(new SwormError.Repeatable({ name: "other", reason: "Timeout", detail: "" })),
+    PassRepeatable: () =>
+      Effect.fail(new SwormError.CallError({ name: "other", code: "Timeout", isRepeatable: true, detail: "" })),
     PassInStream: () => Stream.fail(nested),
     Misfit: () => Effect.succeed(0.5),
     Hang: () => Effect.never

@@ -54,8 +54,8 @@ describe.for(["sworm", "web"])("the middleware of a %s client", (client) => {
 
   for (
     const error of [
-      new SwormError.Overloaded({ name: "log", reason: "MailboxFull", detail: "", mayHaveRun: false }),
-      new SwormError.Repeatable({ name: "log", reason: "Timeout", detail: "" })
+      new SwormError.CallError({ name: "log", code: "Overloaded", detail: "", mayHaveRun: false }),
+      new SwormError.CallError({ name: "log", code: "Timeout", isRepeatable: true, detail: "" })
     ]
   ) {
     itVirtual(`does not cause a retry with the ${error.code} of another call`, () =>

@@ -31,7 +31,7 @@ describe("a call that has committed only some of its changes", () => {
       await cluster.pass(15_000)
       const error = await ask((tools) => Effect.flip(keyed(tools)))
       expect(error).toMatchObject({ reason: "OutcomeUnknown" })
-      expect(error).not.toBeInstanceOf(SwormError.Repeatable)
+      expect(SwormError.isRetryable(error)).toBe(false)
       expect(await words()).toBe("first")
     }
   )

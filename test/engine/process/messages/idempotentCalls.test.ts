@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { TestClock } from "effect/testing"
-import { Memory, Process, Sworm, SwormError } from "@sworm/sworm"
+import { Memory, Process, Sworm } from "@sworm/sworm"
 import { lastWarnings } from "../../../../src/util/log.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { type NodeSettings, Stage, startCluster, steer, TIMEOUT_MS, until } from "../../support.ts"
@@ -154,7 +154,7 @@ describe("a message with an idempotency key", () => {
       for (const { things } of [a, b]) {
         const hurried = things.client(Account, "ada@a", { timeout: "50 millis" })
         const error = yield* Effect.flip(hurried.Work(ONE))
-        assert.instanceOf(error, SwormError.Repeatable)
+        assert.propertyVal(error, "isRepeatable", true)
         const text = "no answer within 50 ms. Its message has a primary key: repeat it, and it is executed once"
         assert.strictEqual(error.message, `Call to "ada@a" failed (Timeout): ${text}`)
       }
@@ -237,7 +237,7 @@ describe("a message with an idempotency key", () => {
         for (let page = 0; page < 4; page++) assert.lengthOf(yield* print(there, `page ${page}`, 3000), 3000)
         for (const client of [here, there]) {
           const refused = yield* Effect.flip(print(client, "page 4", 1))
-          assert.instanceOf(refused, SwormError.Overloaded)
+          assert.propertyVal(refused, "code", "Overloaded")
           assert.match(refused.message, /it remembers 5 answers to messages with a key \(12 KB\)/)
         }
         yield* a.handoff.move(Accounts.key, "ada@a", "b")
@@ -283,7 +283,7 @@ describe("responses to messages with an idempotency key", () => {
       yield* TestClock.adjust("5 minutes")
       for (let id = 1; id < 10_000; id++) yield* pay(id)
       const refused = yield* Effect.flip(pay(10_000))
-      assert.instanceOf(refused, SwormError.Overloaded)
+      assert.propertyVal(refused, "code", "Overloaded")
       assert.strictEqual(refused.reason, "MailboxFull")
       assert.match(
         refused.message,

@@ -2,7 +2,7 @@
 import { assert, beforeEach, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
-import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import { NameStore, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { ineffectiveDeclarations } from "../../../../src/process/definition/annotations.ts"
 import { processOptionMistakes } from "../../../../src/process/definition/options.ts"
 import { lastWarnings } from "../../../../src/util/log.ts"
@@ -90,7 +90,7 @@ describe("an idempotency key that is scoped to its caller", { timeout: TIMEOUT_M
     const { all, move, pay, refused, cluster } = await form()
     const check = async (on: string) => {
       assert.deepStrictEqual([await pay(on, "ada", 10), await pay(on, "bob", 20), await pay(on, "", 30)], [1, 2, 3])
-      assert.instanceOf(await refused(on, "bob", 10), SwormError.KeyReused)
+      assert.propertyVal(await refused(on, "bob", 10), "code", "KeyReused")
     }
     await check("a")
     await move("a", "b")
@@ -150,7 +150,7 @@ describe("an idempotency key that requires the same payload", { timeout: TIMEOUT
       for (
         const error of [await refused(on, "ada", 11, { x: 1, y: 2 }), await refused(on, "ada", 10, { x: 2, y: 1 })]
       ) {
-        assert.instanceOf(error, SwormError.KeyReused)
+        assert.propertyVal(error, "code", "KeyReused")
         assert.strictEqual(error.reason, "Encoding")
         assert.match(
           error.message,
@@ -203,7 +203,7 @@ describe("the option `rememberKeys`", { timeout: TIMEOUT_MS }, () => {
     const { pay, refused, cluster } = await form(() => Brief, stores)
     assert.strictEqual(await pay("b", "ada", 10), 1)
     await cluster.until("it has left memory", () => cluster.running().length === 0 && cluster.names("b").length === 0)
-    assert.instanceOf(await refused("b", "ada", 11), SwormError.KeyReused)
+    assert.propertyVal(await refused("b", "ada", 11), "code", "KeyReused")
     await cluster.pass(20_000)
     assert.strictEqual(await pay("b", "ada", 11), 2)
   })

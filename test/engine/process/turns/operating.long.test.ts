@@ -104,7 +104,7 @@ describe("a store under a write lock", () => {
 })
 
 describe("a call to a sleeping process while the name store is unavailable", () => {
-  it("fails with StoreUnavailable, which is Repeatable if the message has a key", async () => {
+  it("fails with StoreUnavailable, which is repeatable if the message has a key", async () => {
     const books = await new AccountCluster().open(Sleeper, ["a"])
     await books.cluster.until("it sleeps", () => books.cluster.whereis("a", NAME) === undefined)
     books.stores.cut.add("a")
@@ -115,18 +115,18 @@ describe("a call to a sleeping process while the name store is unavailable", () 
       )
     const [plain, keyed] = [await errorOf("Do"), await errorOf("Pay")]
     const classesOf = (error: unknown) => [
-      error instanceof SwormError.StoreUnavailable,
-      error instanceof SwormError.Repeatable
+      error instanceof SwormError.CallError && error.code === "StoreUnavailable",
+      error instanceof SwormError.CallError && error.isRepeatable
     ]
     assert.deepStrictEqual([classesOf(plain), classesOf(keyed)], [[true, false], [true, true]])
-    assert.match(String(plain), /failed \(Timeout\): a store is unavailable: the store of names failed/)
+    assert.match(String(plain), /failed \(StoreUnavailable\): the store of names failed/)
     assert.match(textsOf(await doctor(books, "a"), "store"), /^The store of names failed/)
     const paid = books.cluster.begin(
       "a",
       (bank) =>
         Effect.retry(books.client(bank).Pay({ steps: ["+paid"] }), {
           times: 3,
-          while: (error) => error instanceof SwormError.Repeatable
+          while: (error) => error instanceof SwormError.CallError && error.isRepeatable
         })
     )
     await books.cluster.pass(7000)

@@ -1,7 +1,6 @@
 // Only an explicit command deletes a stored state: no fault, timeout or limit does.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { SwormError } from "@sworm/sworm"
 import { Account, AccountCluster, NAME, Periodic, textOf } from "./accounts.ts"
 
 const crashOften = async (books: AccountCluster, id: string): Promise<void> => {
@@ -17,7 +16,7 @@ describe("a process whose state is in the store", () => {
     books.stores.cut.add("all")
     await books.restart()
     const error = Exit.findErrorOption(await books.do("a", "+early"))
-    assert.instanceOf(error._tag === "Some" && error.value, SwormError.StoreUnavailable)
+    assert.propertyVal(error._tag === "Some" && error.value, "code", "StoreUnavailable")
     await books.cluster.pass(60_000)
     assert.match(books.cluster.why("a", NAME), /snapshot store.*it is away/s)
     books.stores.cut.clear()

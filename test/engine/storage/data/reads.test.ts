@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { Collection, Process, Sends, States, Sworm, SwormError } from "@sworm/sworm"
+import { Collection, Process, Sends, States, Sworm } from "@sworm/sworm"
 import { steer } from "../../support.ts"
 import { ONE, openDepot, upTo } from "./shelves.ts"
 import type { FoundItems } from "../../../../src/model/rows/transactions.ts"
@@ -93,7 +93,7 @@ describe("a collection read while the store is unavailable", () => {
       await depot.pass(1000)
       away()
       for (const one of calls) {
-        for (const id of "ab") assert.instanceOf(await depot.run(Effect.flip(one), id), SwormError.StoreUnavailable)
+        for (const id of "ab") assert.propertyVal(await depot.run(Effect.flip(one), id), "code", "StoreUnavailable")
       }
       same(shown, [])
       depot.world.stores.heal()
@@ -105,7 +105,7 @@ describe("a collection read while the store is unavailable", () => {
     const { away, call, depot } = await open()
     away()
     const flow = call("Flow", (self) => Effect.andThen(Effect.forkChild(readOne(self)), Effect.never))
-    assert.include(await depot.failure(flow), "a store is unavailable")
+    assert.include(await depot.failure(flow), "(StoreUnavailable)")
   })
 
   it("fails a reentrant call, and no handler commits a fallback value", async () => {
@@ -114,7 +114,7 @@ describe("a collection read while the store is unavailable", () => {
     const heal = Effect.sync(() => depot.world.stores.heal())
     const inner = Effect.orDie(Effect.flip(shelf.Run(codeOf((self) => Effect.orDie(readOne(self))))))
     away()
-    assert.instanceOf(await depot.run(call("Run", () => Effect.tap(inner, heal))), SwormError.StoreUnavailable)
+    assert.propertyVal(await depot.run(call("Run", () => Effect.tap(inner, heal))), "code", "StoreUnavailable")
     away()
     await depot.failure(
       call(

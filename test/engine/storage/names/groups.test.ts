@@ -1,7 +1,6 @@
 // Messages to groups whose members sleep.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Metric, Option, Stream } from "effect"
-import { SwormError } from "@sworm/sworm"
 import { dropped } from "../../../../src/messaging/calls/droppedCasts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { droppedOn, warningsOf } from "./crowds.ts"
@@ -85,7 +84,7 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
       [[names[0], "Success"], [names[1], "Success"], ["", "Failure"]]
     )
     const error = Option.getOrThrow(Exit.findErrorOption(results[2]!.exit))
-    assert.instanceOf(error, SwormError.StoreUnavailable)
+    assert.propertyVal(error, "code", "StoreUnavailable")
     assert.match(error.message, /members of "all" of "Rooms" can't be listed.*no second page/)
   })
 

@@ -96,7 +96,7 @@ describe("a store that can't be reached", { timeout: TIMEOUT_MS }, () => {
     const cluster = await withSleeping(stores)
     for (const id of ["a", "b", "c", "d"]) stores.cut.add(id)
     const called = await say(cluster, "b", "away")
-    assert.match(messageOf(called), /failed \(Timeout\): a store is unavailable/)
+    assert.match(messageOf(called), /failed \(StoreUnavailable\)/)
     assert.notMatch(messageOf(called), /NotRegistered/)
     assert.strictEqual(failureOf(await cluster.ask("c", (rooms) => rooms.register("new@c", Room, {}))), "Unavailable")
     stores.cut.clear()
