@@ -9,8 +9,9 @@ import process from "node:process"
 import { parseArgs } from "node:util"
 import { Node, Process, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import { Simulation } from "@sworm/sworm/testing"
 import { seededRandom } from "../src/protocol/rules/random.ts"
+import * as VirtualNetwork from "../src/VirtualNetwork.ts"
 import { rounded } from "./measure.ts"
 
 const IDLE_MS = 300

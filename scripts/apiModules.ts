@@ -49,7 +49,7 @@ export const apiSections: Readonly<Record<string, ReadonlyArray<ApiModule>>> = {
     entryPoint("WebSocketTransport", "websocket"),
     entryPoint("Snapshots"),
     ...namespaces("sworm", "Tally", "Fenced", "Node", "Transport"),
-    entryPoint("Backend", "backend/index", "type { Backend, SharedStore }"),
+    entryPoint("Backend", "backend/index", "type { SharedStore }"),
     ...namespaces("testing", "Conformance")
   ],
   "Durable data": [

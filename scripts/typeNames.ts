@@ -7,9 +7,7 @@ const etcdAndStore = ["adapters/etcd/types.ts", "src/membership/strict/sharedSto
 
 /** Public types that share a name, with the files that declare them. */
 const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
-  Backend: ["src/Sworm.ts", "src/membership/backend.ts"],
   Compare: etcdAndStore,
-  Fault: ["adapters/etcd/memory.ts", "src/testing/simulation/Script.ts"],
   KeyValue: etcdAndStore,
   Keys: etcdAndStore,
   Lease: etcdAndStore,
@@ -19,7 +17,6 @@ const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
   Self: ["src/Discovery.ts", "src/Process.ts"],
   Services: ["adapters/memory/mod.ts", "adapters/websocket/mod.ts", "src/services/services.ts"],
   Status: ["adapters/etcd/types.ts", "src/protocol/rules/members.ts"],
-  Step: ["src/membership/strict/sharedStore.ts", "src/testing/simulation/Script.ts"],
   Transaction: etcdAndStore,
   TransactionResult: etcdAndStore,
   WatchBatch: etcdAndStore,

@@ -244,15 +244,3 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   }
   return collection as never
 }
-
-/**
- * Makes errors describe a collection's entries instead of naming the collection, which a module hides from its users.
- *
- * @internal
- */
-export const describeAs = (
-  { name, type }: Pick<Collection<unknown, never, never>, "name" | "type">,
-  description: string
-): void => {
-  collectionsOf(type).get(name)!.description = description
-}

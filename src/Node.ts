@@ -4,7 +4,7 @@
  * @module
  */
 import { Clock, Context, Effect, Layer, Random } from "effect"
-import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
+import { isNodeId, type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
 import { transportServiceKey } from "./util/effect/serviceKeys.ts"
 import * as Known from "./util/options/knownOptions.ts"
@@ -56,9 +56,6 @@ const randomSuffix: Effect.Effect<string> = Effect.gen(function* () {
   for (let i = 0; i < 8; i++) suffix += BASE32[yield* Random.nextIntBetween(0, 31)]
   return suffix
 })
-
-/** Whether a string is a valid node id or cluster name, which has 1 to 128 visible ASCII characters. @internal */
-export const isNodeId = (id: string): boolean => /^[\x21-\x7e]{1,128}$/.test(id)
 
 const checkId = (id: string): Effect.Effect<string, InvalidInput> =>
   isNodeId(id)

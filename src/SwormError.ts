@@ -503,17 +503,18 @@ export type TransportFailure =
   /** An address or an option is invalid. */
   | "Configuration"
 
-/** The schema of the reasons of a `TransportError`. */
-export const TransportFailure: Schema.Literals<
-  readonly ["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"]
-> = /* @__PURE__ */ Schema.Literals(["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"])
+const transportFailures = ["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"] as const
 
 const TransportErrorBase: ErrorClass<
   TransportError,
   "TransportError",
-  { readonly reason: typeof TransportFailure; readonly address: Schema.String; readonly detail: Schema.String }
+  {
+    readonly reason: Schema.Literals<typeof transportFailures>
+    readonly address: Schema.String
+    readonly detail: Schema.String
+  }
 > = /* @__PURE__ */ TaggedError<TransportError>()("TransportError", {
-  reason: TransportFailure,
+  reason: /* @__PURE__ */ Schema.Literals(transportFailures),
   address: Schema.String,
   detail: Schema.String
 })
@@ -558,22 +559,19 @@ const handoffFailures = [
   "Died"
 ] as const
 
-/** The schema of the reasons of a `HandoffError`. */
-export const HandoffFailure: Schema.Literals<typeof handoffFailures> = /* @__PURE__ */ Schema.Literals(handoffFailures)
-
 const HandoffErrorBase: ErrorClass<
   HandoffError,
   "HandoffError",
   {
     readonly name: Schema.String
     readonly node: Schema.String
-    readonly reason: typeof HandoffFailure
+    readonly reason: Schema.Literals<typeof handoffFailures>
     readonly detail: Schema.String
   }
 > = /* @__PURE__ */ TaggedError<HandoffError>()("HandoffError", {
   name: Schema.String,
   node: Schema.String,
-  reason: HandoffFailure,
+  reason: /* @__PURE__ */ Schema.Literals(handoffFailures),
   detail: Schema.String
 })
 
@@ -584,39 +582,8 @@ export class HandoffError extends HandoffErrorBase {
   }
 }
 
-/**
- * Decodes the reason for a failed handoff that another node has sent. An unknown reason becomes `"Refused"`.
- *
- * @internal
- */
-export const asHandoffFailure = (reason: unknown): HandoffFailure =>
-  handoffFailures.find((known) => known === reason) ?? "Refused"
-
 /** The errors with which `register` can fail. */
 export type RegisterError = NameTaken | StartFailed | TooManyProcesses | InvalidInput | Unregistered | Unavailable
-
-let cachedSchema: Schema.Codec<RegisterError, unknown> | undefined
-
-/**
- * Returns the schema of all errors of `register`. The schema is built on first use, so that bundlers can omit those
- * error classes from the browser client.
- */
-const registerErrorSchema = (): Schema.Codec<RegisterError, unknown> =>
-  cachedSchema ??= Schema.Union([NameTaken, StartFailed, TooManyProcesses, InvalidInput, Unregistered, Unavailable])
-
-/** Encodes an error of `register` as serializable data, to be sent to another node. @internal */
-export const encodeRegisterError = (error: RegisterError): unknown => {
-  const exit = Schema.encodeUnknownExit(registerErrorSchema())(error)
-  return exit._tag === "Success" ? exit.value : { _tag: "Unavailable", operation: "register", detail: String(error) }
-}
-
-/** Decodes an error of `register` that another node has encoded with `encodeRegisterError`. @internal */
-export const decodeRegisterError = (data: unknown): RegisterError => {
-  const exit = Schema.decodeUnknownExit(registerErrorSchema())(data)
-  return exit._tag === "Success"
-    ? exit.value
-    : new Unavailable({ operation: "register", detail: "the other node sent an answer that this node cannot read" })
-}
 
 const SnapshotStoreErrorBase: ErrorClass<
   SnapshotStoreError,

@@ -1,9 +1,4 @@
-/**
- * An in-memory network for tests. Nodes exchange frames through the real codec, as they would over sockets, and the
- * test controls delays, loss and partitions. Randomness is seeded, so a run is reproducible.
- *
- * @module
- */
+/** The in-memory network, and the transport on it. `testing/VirtualNetwork.ts` selects the public names. */
 import { Clock, Context, Effect, Layer, type Scope } from "effect"
 import * as Relaying from "./messaging/transport/relaying.ts"
 import { type Delivery, type Pace, SCHEME, VirtualLinks, type Weather } from "./messaging/transport/virtualLinks.ts"

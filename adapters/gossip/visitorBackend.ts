@@ -5,7 +5,7 @@
 import { Clock, Effect, PubSub, type Scope, Stream } from "effect"
 import { Discovery } from "../../src/Discovery.ts"
 import type { MemberChange } from "../../src/Membership.ts"
-import type { Backend, EngineEvents } from "../../src/membership/backend.ts"
+import type { ClusterBackend, EngineEvents } from "../../src/membership/backend.ts"
 import { MemberViews, publicMember } from "../../src/membership/memberViews.ts"
 import { Dialler } from "../../src/messaging/transport/dialler.ts"
 import { Node } from "../../src/Node.ts"
@@ -36,7 +36,7 @@ const UNLISTED_ROUNDS_BEFORE_DROP = 3
 export const makeVisitorBackend = Effect.fnUntraced(function* (
   events: EngineEvents,
   options: ResolvedGossipOptions
-): Effect.fn.Return<Backend, never, Node | Transport | Discovery | Scope.Scope> {
+): Effect.fn.Return<ClusterBackend, never, Node | Transport | Discovery | Scope.Scope> {
   const node = yield* Node
   const transport = yield* Transport
   const members = yield* makeMembers(node, transport, yield* Discovery, options, events)

@@ -8,7 +8,6 @@
 import { Effect, Layer, type Scope } from "effect"
 import { SqlClient } from "effect/sql"
 import { FencedStore } from "../../src/Fenced.ts"
-import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { Node } from "../../src/Node.ts"
 import * as Engine from "../../src/services/layers.ts"
 import type { Services } from "../../src/services/services.ts"
@@ -92,23 +91,6 @@ export const layerSqlClient = (
 ): Layer.Layer<SqlClient.SqlClient, InvalidInput | PostgresError> =>
   Layer.effect(SqlClient.SqlClient)(
     Effect.flatMap(validOptions("Postgres.layerSqlClient", Known.postgresClient, options), makeSqlClient)
-  )
-
-/**
- * Opens the underlying store, for a custom backend or for data that belongs to a cluster. The store connects with its
- * first request, and its background work ends when the scope closes.
- *
- * @internal
- */
-export const makeStore = (
-  options: StoreClientOptions = {}
-): Effect.Effect<SharedStore, InvalidInput | PostgresError, SqlClient.SqlClient | Scope.Scope> =>
-  Effect.map(
-    openStore(
-      Effect.flatMap(SqlClient.SqlClient, connectionsOf),
-      options
-    ),
-    ({ store }) => store
   )
 
 /** Provides a store for `Fenced` values in PostgreSQL, which rejects writes from stale instances of a process. */

@@ -1,7 +1,8 @@
 /** Writes a projection to a table in PostgreSQL or SQLite. */
 import { Array, Effect, Option, Stream } from "effect"
 import { SqlClient } from "effect/sql"
-import { Sworm, SwormError } from "../../mod.ts"
+import { SwormError } from "../../mod.ts"
+import { rejectUnknownOptions } from "../../src/services/extensionPoints.ts"
 import type { ProjectedChange, ProjectedTable, Projection } from "./projection.ts"
 import { readColumns, readPlace } from "./catalog.ts"
 import { columnsOf } from "./columns.ts"
@@ -49,7 +50,7 @@ export const sqlTable = <Row extends object>(
   for (const [option, value] of Object.entries(identifiers)) {
     if (typeof value !== "string" || value === "") throw invalid(`the option ${option} must be a non-empty string`)
   }
-  Sworm.rejectUnknownOptions("Projection.sqlTable", Object.keys(identifiers), options)
+  rejectUnknownOptions("Projection.sqlTable", Object.keys(identifiers), options)
   if (tombstones === table) throw invalid("the tombstones need a table of their own")
   const fields = columnsOf(projection.schema)
   if (fields === undefined) throw invalid("the projection's schema must be a struct, with a field for each column")

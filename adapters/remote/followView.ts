@@ -99,11 +99,9 @@ export const followView = (
     })
 
     const isTransient = (error: unknown): boolean => {
-      const reason = codeOf(error)
-      if (TRANSIENT_CODES.includes(reason) && (hadValue || isStore)) return true
-      const mayBeTransient = hadValue
-        ? STARTUP_CODES.includes(reason)
-        : error instanceof Unreachable && error.mayHaveRun
+      const code = codeOf(error)
+      if (TRANSIENT_CODES.includes(code) && (hadValue || isStore)) return true
+      const mayBeTransient = hadValue ? STARTUP_CODES.includes(code) : error instanceof Unreachable && error.mayHaveRun
       return mayBeTransient && nowMs() <= (deadlineMs ??= nowMs() + connectMs)
     }
 

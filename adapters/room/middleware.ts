@@ -1,7 +1,8 @@
 /** The middleware that ties a message to the connection from which it was sent. */
 import { Context, Effect, Layer } from "effect"
 import { type Rpc, RpcMiddleware } from "effect/rpc"
-import { Process, SwormError } from "../../mod.ts"
+import { SwormError } from "../../mod.ts"
+import { Precondition } from "../../src/services/extensionPoints.ts"
 import { NotConnected } from "./errors.ts"
 import { CONNECTION_HEADER } from "./protocol.ts"
 
@@ -59,7 +60,7 @@ export const layer: Layer.Layer<Connected | Member> = /* @__PURE__ */ Layer.sync
     Context.make(Connected, provideSecret),
     Member,
     (handler, options) =>
-      Context.get(options.rpc.annotations, Process.Precondition) === undefined
+      Context.get(options.rpc.annotations, Precondition) === undefined
         ? Effect.die(
           "Room.Member protects only the messages in the protocol of a room. Remove it from join, views and other types"
         )
@@ -86,5 +87,5 @@ export const withMemberCheck = (
     const detail = `Room.Member needs the middleware of join. Add "${middleware.key}"`
     throw new SwormError.InvalidInput({ what: `message "${rpc._tag}"`, detail })
   }
-  return (rpc as Rpc.Any as Rpc.Rpc<string>).annotate(Process.Precondition, findCaller as never)
+  return (rpc as Rpc.Any as Rpc.Rpc<string>).annotate(Precondition, findCaller as never)
 }

@@ -1,6 +1,6 @@
 /** Encodes and checks the values that a room's code sends to clients. An invalid value rolls its turn back. */
 import { Effect, type Schema } from "effect"
-import { Process } from "../../mod.ts"
+import { rejectTurn } from "../../src/services/extensionPoints.ts"
 import { conversionOf } from "../remote/sender.ts"
 import { type Audience, audienceBytes, bytesIn } from "./protocol.ts"
 import type { RoomSelf } from "./records.ts"
@@ -15,7 +15,7 @@ const MAX_ADDRESSED_BYTES = 128 * 1024
 export type OutputEncoder = (self: RoomSelf, value: unknown) => Effect.Effect<string>
 
 const reject = (self: RoomSelf, kind: OutputKind, detail: string): Effect.Effect<never> =>
-  Process.rejectTurn(self, `send ${NOUNS[kind]}`, detail)
+  rejectTurn(self, `send ${NOUNS[kind]}`, detail)
 
 /** Whether the detail of an error reports one of this file's size limits. Such a detail contains no user data. */
 export const isSizeLimitDetail = (detail: string): boolean =>

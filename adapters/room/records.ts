@@ -1,9 +1,10 @@
 /**
  * The stored data of a room: its connections, and a log of its latest entries. Both are collections, so they commit
- * with the turn. `Process.memo` caches the connections and the log's position, so a turn reads nothing from the store.
+ * with the turn. `memoOf` caches the connections and the log's position, so a turn reads nothing from the store.
  */
 import { Effect, HashMap, Iterable, Random, Schema } from "effect"
 import { Collection, Process } from "../../mod.ts"
+import { describeCollectionAs, memoOf, rejectTurn } from "../../src/services/extensionPoints.ts"
 import type { RoomSettings } from "./options.ts"
 import { CloseReason, positionBefore, replayBytes, RoomEntry } from "./protocol.ts"
 
@@ -145,8 +146,8 @@ export class RoomRecords {
     this.#log = Collection.of(type, "~room/log", RoomEntry, { keys })
     this.#connections = Collection.of(type, "~room/connections", StoredConnection, { keys })
     this.#data = Collection.of(type, "~room/data", settings.connection, { keys, versions: settings.versions })
-    Collection.describeAs(this.#log, "the events of the room")
-    Collection.describeAs(this.#data, "the data that connect has returned")
+    describeCollectionAs(this.#log, "the events of the room")
+    describeCollectionAs(this.#data, "the data that connect has returned")
   }
 
   /**
@@ -155,7 +156,7 @@ export class RoomRecords {
    */
   read(self: RoomSelf): Effect.Effect<RoomImage> {
     return Effect.suspend(() => {
-      const roomData = Process.memo<RoomImage>(self).get()
+      const roomData = memoOf<RoomImage>(self).get()
       return roomData === undefined ? this.#load(self) : Effect.succeed(roomData)
     })
   }
@@ -166,7 +167,7 @@ export class RoomRecords {
       const stored = yield* readAll(this.#connections, self)
       const data = new Map((yield* readAll(this.#data, self)).map(({ key, value }) => [key, value]))
       const all = stored.map(({ key: id, value }): ConnectionRecord => ({ ...value, id, data: data.get(id) }))
-      const memo = Process.memo<RoomImage>(self)
+      const memo = memoOf<RoomImage>(self)
       // The cached value takes precedence, because another fiber of this turn may have loaded and changed it in the
       // meantime.
       const roomData = memo.get() ?? {
@@ -190,10 +191,10 @@ export class RoomRecords {
     change: (roomData: RoomImage) => readonly [RoomImage, Effect.Effect<A>]
   ): Effect.Effect<A> {
     return Effect.flatMap(this.read(self), (loadedData) => {
-      const memo = Process.memo<RoomImage>(self)
+      const memo = memoOf<RoomImage>(self)
       const [roomData, writes] = change(memo.get() ?? loadedData)
       if (memo.set(roomData)) return writes
-      return Process.rejectTurn(
+      return rejectTurn(
         self,
         "emit or kick",
         "only a handler that may change the state, or Process.commit, can change a room"

@@ -10,7 +10,7 @@ import process from "node:process"
 
 const ADVICE = "Use Effect.sleep instead of setTimeout, and replace services that do I/O with layers in memory."
 
-/** Matches an error of Sworm with the code `Timeout` or `StoreUnavailable`, a start that has timed out, and the error of `Effect.timeout`. */
+/** Matches the errors of a call or a start that has timed out, and the error of `Effect.timeout`. */
 const TIMEOUT = /\((Timeout|StoreUnavailable)\)|took longer than \d+ ms|\bTimeoutError\b/
 
 /**

@@ -13,7 +13,7 @@ import { TimelinePage, TimelineQuery } from "./timelineSchema.ts"
 export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeeded", "Failed", "Interrupted"] as const
 
 /**
- * The status of an execution. The last three values of `statuses` are final.
+ * The status of an execution. `Succeeded`, `Failed` and `Interrupted` are final.
  *
  * - `NotStarted`: a deferred was completed before `execute` was called.
  * - `Suspended`: the execution is waiting for a clock, a deferred or a child workflow.

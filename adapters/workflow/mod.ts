@@ -42,6 +42,7 @@ import { Context, Duration, Effect, Layer, Option } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { WorkflowEngine } from "effect/workflow"
 import { type Placement, Sworm, SwormError } from "../../mod.ts"
+import { rejectUnknownOptions } from "../../src/services/extensionPoints.ts"
 import { type HostSettings, makeEngine } from "./engine.ts"
 import { Executions, makeExecutions } from "./Executions.ts"
 import { Retrier } from "./retry.ts"
@@ -50,7 +51,7 @@ import { makeQueueStore } from "./queueStore.ts"
 import { makeClients } from "./workflowSworms.ts"
 
 export { ActivityConcurrency, ShowsKey } from "./annotations.ts"
-export { type ExecutionStatus, statuses } from "./execution.ts"
+export type { ExecutionStatus } from "./execution.ts"
 export {
   type ExecutionDetails,
   type ExecutionEntry,
@@ -114,7 +115,7 @@ const makeEngineLayer = (
 export const layer = (
   { finishWithin = DEFAULT_FINISH_MS, keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
-  Sworm.rejectUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
+  rejectUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
   return makeEngineLayer(Effect.all({
     retentionMs: millisOf("keepFor", keepFor, MIN_RETENTION_MS),
     finishMs: millisOf("finishWithin", finishWithin, 0),

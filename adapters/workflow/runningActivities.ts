@@ -1,11 +1,12 @@
 /** Counts the activities of a workflow that run on this node, so that the node lets them finish before it leaves. */
 import { Context, Effect, Latch } from "effect"
 import { Handoff, Sworm } from "../../mod.ts"
+import { CurrentWork, withShutdownClock } from "../../src/services/extensionPoints.ts"
 import { warn } from "./warn.ts"
 
 /** Runs `wait` as the step of a node's shutdown in which the node waits for its activities or jobs. */
 export const asShutdownStep = <A>(backend: Context.Context<Sworm.Backend>, wait: Effect.Effect<A>): Effect.Effect<A> =>
-  Sworm.shuttingDown(Context.getOrUndefined(backend, Handoff.Handoff)?.finishWork?.(wait) ?? wait)
+  withShutdownClock(Context.getOrUndefined(backend, Handoff.Handoff)?.finishWork?.(wait) ?? wait, { realTimeMs: 0 })
 
 /** Counts the running activities of one workflow on this node, and lets a leaving node wait for them. */
 export class RunningActivities {
@@ -35,7 +36,7 @@ export class RunningActivities {
       }
       return Effect.acquireUseRelease(
         Effect.sync(() => block(-1)),
-        () => Effect.provideService(activity, Handoff.CurrentWork, { isAbandoned, countWaiting: block }),
+        () => Effect.provideService(activity, CurrentWork, { isAbandoned, countWaiting: block }),
         () => Effect.sync(() => block(1))
       )
     })

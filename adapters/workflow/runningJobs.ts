@@ -5,7 +5,8 @@
 import { Clock, Context, Effect, Fiber, Latch, Option, Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
-import { Handoff, Registry, type Sworm } from "../../mod.ts"
+import { Registry, type Sworm } from "../../mod.ts"
+import { CurrentWork } from "../../src/services/extensionPoints.ts"
 import type { Parent } from "./execution.ts"
 import { asShutdownStep } from "./runningActivities.ts"
 import { warn } from "./warn.ts"
@@ -60,7 +61,7 @@ class RunningJobs {
             const countWaiting = (change: number): void =>
               void ((waitingCalls += change) > 0 ? blocked.openUnsafe() : blocked.closeUnsafe())
             this.#jobs.set(worker, { element, blocked })
-            return Effect.provideService(work(element, metadata), Handoff.CurrentWork, {
+            return Effect.provideService(work(element, metadata), CurrentWork, {
               isAbandoned: () => false,
               countWaiting
             })

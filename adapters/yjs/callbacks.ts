@@ -1,8 +1,8 @@
 /** Runs the application's functions on a `Y.Doc`. */
 import { Cause, Effect, Metric, Predicate } from "effect"
 import * as Y from "yjs"
-import { Process } from "../../mod.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
+import { warnOfProcess } from "../../src/services/extensionPoints.ts"
 import type { TimerSelf } from "./serverProtocol.ts"
 import { encodeIntegrated, MAX_MERGED_UPDATES } from "./updates.ts"
 
@@ -38,7 +38,7 @@ export const reportHookFailure = (
   Effect.map(Metric.update(Metric.withAttributes(hookFailures, { type, hook }), 1), () => {
     const reason = asLine(Cause.prettyErrors(cause)[0]?.message ?? "it was interrupted")
     const warning = `The function ${hook} has failed for the document "${asLine(self.name)}": ${reason}. ${consequence}`
-    Process.warnRarely(self, `${hook} of ${type}`, warning, cause)
+    warnOfProcess(self, `${hook} of ${type}`, warning, cause)
     return reason
   })
 

@@ -7,6 +7,7 @@
 import { Effect, Schema, type Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, type SwormError } from "../../mod.ts"
+import { Hidden } from "../../src/services/extensionPoints.ts"
 import { DocumentTooLarge, InvalidUpdate } from "./errors.ts"
 import { PART_BYTES, type SaveRequest, splitIntoParts } from "./protocol.ts"
 
@@ -42,7 +43,7 @@ export const serverMessages = (): ReadonlyArray<Rpc.Any> => {
   const part = Schema.optionalKey(Schema.Struct({ upload: Schema.Int, index: Schema.Int, count: Schema.Int }))
   const error = Schema.Union([DocumentTooLarge, InvalidUpdate])
   const hidden = (operation: string, rpc: Rpc.Any): Rpc.Any =>
-    (rpc as Rpc.Rpc<string>).annotate(Process.Hidden, { operation, handlers: "Yjs.implement" })
+    (rpc as Rpc.Rpc<string>).annotate(Hidden, { operation, handlers: "Yjs.implement" })
   return [
     hidden("Yjs.edit", Rpc.make("~Open", { payload: { key }, success: bytes, error, stream: true })),
     hidden("Yjs.edit", Rpc.make("~Write", { payload: { key, bytes, part }, error })),

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { otherReleaseReason } from "../protocol/rules/versions.ts"
 import { InvalidInput } from "../SwormError.ts"
-import type { Backend } from "./backend.ts"
+import type { ClusterBackend } from "./backend.ts"
 
 /**
  * A slow discovery or store delays the start by at most this time. If the backend finds such a node later, this node
@@ -10,7 +10,7 @@ import type { Backend } from "./backend.ts"
  */
 const MAX_WAIT_MS = 3000
 
-export const requireOneRelease = (backend: Backend): Effect.Effect<void, InvalidInput> =>
+export const requireOneRelease = (backend: ClusterBackend): Effect.Effect<void, InvalidInput> =>
   backend.nodeOfOtherRelease.pipe(
     Effect.timeoutOrElse({ duration: MAX_WAIT_MS, orElse: () => Effect.undefined }),
     Effect.flatMap((node) =>

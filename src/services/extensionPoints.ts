@@ -1,9 +1,9 @@
 /**
- * Everything that inboxes and projections use of the engine beyond its public API. Those two adapters may import only
- * `mod.ts` and this file.
+ * Everything that workflows, inboxes, projections, rooms and Yjs documents use of the engine beyond its public API. None
+ * of it is exported from the package.
  */
 
-// ---- for both
+// ---- for inboxes and projections
 
 export { describe } from "../util/describe.ts"
 export { checkedOptions } from "../util/options/checks.ts"
@@ -32,3 +32,25 @@ export { countPendingSends, type ForwardedMessage, type Forwarding, forwardingTo
 export { exactMs } from "../util/time/clocks.ts"
 export { forkLogInScope, logWarning, throttledWarnings } from "../util/log.ts"
 export { type ErrorClass, TaggedError } from "../util/effect/taggedError.ts"
+
+// ---- for rooms and Yjs documents
+
+export { describeCollectionAs } from "../model/hosted/declaredCollections.ts"
+export {
+  Hidden,
+  inLayerContext,
+  memoOf,
+  nodeMemoryOf,
+  Precondition,
+  rejectTurn,
+  warnOfProcess
+} from "../model/hosted/processHooks.ts"
+
+// ---- for workflows
+
+export { CurrentWork } from "../util/retriedWork.ts"
+export { withShutdownClock } from "../util/time/shutdownClock.ts"
+
+// ---- for projections and workflows
+
+export { rejectUnknownOptions } from "../util/options/checks.ts"

@@ -1,16 +1,10 @@
-/**
- * Provides the layer of each service, and the engine on which these layers are built. Every backend is `layerServices`
- * on top of an engine. `layer` composes the two for any `Backend`, and `layerOnStore` does so for an external store
- * that owns the names, such as etcd.
- *
- * @module
- */
+/** The layers of the engine and of each service. `adapters/backend/Engine.ts` selects the public names. */
 import { Context, Effect, flow, Layer, type Scope } from "effect"
 import { Dispatch } from "../Dispatch.ts"
 import { Engine } from "../Engine.ts"
 import { Handoff } from "../Handoff.ts"
 import { Membership } from "../Membership.ts"
-import type { Backend, EngineEvents } from "../membership/backend.ts"
+import type { ClusterBackend, EngineEvents } from "../membership/backend.ts"
 import { watchForGossipNodes } from "../membership/backendMismatch.ts"
 import { warnOfGossipOptions } from "../membership/inapplicableOptions.ts"
 import { type EngineOptions, engineRules, type ResolvedOptions } from "../membership/options.ts"
@@ -77,7 +71,7 @@ export const layerDispatch: Layer.Layer<Dispatch, never, Engine> = layerOf(Dispa
  * @example
  * ```ts fragment no-run layers
  * const EngineLive = Engine.layerFrom(Memory.layer)
- * export const Backend = Layer.provide(Engine.layerServices, EngineLive)
+ * export const ClusterBackend = Layer.provide(Engine.layerServices, EngineLive)
  * ```
  */
 export const layerServices: Layer.Layer<Services, never, Engine> = Layer.fresh(Layer.mergeAll(
@@ -117,7 +111,7 @@ export const layerFrom = <E, R>(backend: Layer.Layer<Services, E, R>): Layer.Lay
  * value that would cause the loss of states, or if nodes of another backend use the snapshot store.
  */
 export const layer = <E, R>(
-  makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>,
+  makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<ClusterBackend, E, R>,
   options: EngineOptions = {}
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
   const layerEngine = Layer.effect(Engine)(withLifecycleLog(Effect.gen(function* () {

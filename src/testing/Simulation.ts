@@ -5,8 +5,8 @@
  *
  * A test cluster starts and stops its nodes itself, and advances the time. To do that yourself, create a
  * `new Simulation.World({ seed, node })`, where `node(id, seeds, machine, stores)` returns the layer of a node.
- * `Memory.layerNode({ id, seeds })` is the gossip backend there, and `Engine.layerOnStore(stores.strict)` is a strict
- * one. Without the option `silenceTimeoutMs`, the network never notices that a connection is unresponsive.
+ * `Memory.layerNode({ id, seeds })` is the backend there. Without the option `silenceTimeoutMs`, the network never notices
+ * that a connection is unresponsive.
  *
  * Advance the virtual time with `timeline.pass(untilMs, isDone?)`. After `leave`, advance the time until its result has
  * an `exit` before you start the node again. An earlier `start` kills the node that is still leaving.
@@ -15,30 +15,12 @@
  * without conditional writes. Pass `transactions: true` to the `World` to make the stores behave like the `Sql` stores,
  * as a test cluster does. Collections require this option.
  *
- * Faults are plain data, so you can generate and replay them. A _script_ is a list of faults and your own operations,
- * each with a time. `storm` generates a script of random faults, `inflict` applies one fault, `calm` repairs the faults,
- * and `shrink` minimizes a failing script.
- *
  * @module
  */
 export type { Delivery, Weather } from "../VirtualNetwork.ts"
-export { EPOCH_MS, Machine } from "./simulation/Machine.ts"
-export {
-  calm,
-  Dice,
-  type Fault,
-  type FaultKind,
-  faultKinds,
-  inflict,
-  inOrder,
-  type Script,
-  shrink,
-  type Step,
-  storm,
-  type StormOptions
-} from "./simulation/Script.ts"
+export type { Machine } from "./simulation/Machine.ts"
 export type { StoreArrival, StoreCondition, StoreKind, StoreScope } from "./simulation/StoreNetwork.ts"
 export { type NodeStores, Stores } from "./simulation/Stores.ts"
-export { Timeline } from "./simulation/Timeline.ts"
-export { Trace } from "./simulation/Trace.ts"
-export { FAIR, type NodeRun, type Running, World, type WorldOptions } from "./simulation/World.ts"
+export type { Timeline } from "./simulation/Timeline.ts"
+export type { Trace } from "./simulation/Trace.ts"
+export { type NodeRun, type Running, World, type WorldOptions } from "./simulation/World.ts"

@@ -6,4 +6,4 @@
  */
 export * as Conformance from "./Conformance.ts"
 export * as Simulation from "./Simulation.ts"
-export * as VirtualNetwork from "../VirtualNetwork.ts"
+export * as VirtualNetwork from "./VirtualNetwork.ts"

@@ -15,7 +15,6 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/workflow/secrets.ts pathCache",
     "adapters/workflow/valueCodecs.ts codecs",
     "adapters/yjs/serverCalls.ts idleClients",
-    "src/SwormError.ts cachedSchema",
     "src/model/schemas/ambiguousUnions.ts ambiguousUnions",
     "src/model/schemas/droppedFields.ts checkOf",
     "src/model/schemas/droppedFields.ts checkOfPayload",

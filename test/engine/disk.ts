@@ -2,9 +2,10 @@
 import { Effect, Exit } from "effect"
 import { type SnapshotStore, SwormError } from "@sworm/sworm"
 import { Simulation } from "@sworm/sworm/testing"
+import { Machine } from "../../src/testing/simulation/Machine.ts"
 
 /** A simulated machine that has work as long as a disk operation is in progress. */
-class Disk extends Simulation.Machine {
+class Disk extends Machine {
   busy = 0
 
   override get isRunnable(): boolean {

@@ -4,6 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Option, References } from "effect"
 import { Transport } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../adapters/etcd/memory.ts"
 import { layer, type Strict } from "../../examples/two-backends/node.ts"
 import { Purse, Purses, Room, Rooms } from "../../examples/two-backends/sworms.ts"
 import { until } from "../engine/support.ts"
@@ -14,7 +15,7 @@ const names = ["ada", "ben", "cyd", "dot", "eve", "fay", "gus", "hal"]
 type Has = Rooms | Purses | Transport.Transport
 
 const startTwo = Effect.gen(function* () {
-  const memory = yield* Etcd.EtcdMemory.make
+  const memory = yield* EtcdMemory.make
   const start = Effect.fnUntraced(function* (id: string, seeds: ReadonlyArray<string>) {
     const strict: Strict = Etcd.layerClient({ leaseTtl: "20 seconds" }).pipe(
       Layer.provide(Layer.effect(Etcd.EtcdClient)(memory.client({ name: id })))

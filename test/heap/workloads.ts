@@ -5,7 +5,7 @@ import assert from "node:assert"
 import { Memory, Node, Process, Sworm, View } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import * as Setup from "@sworm/sworm/setup"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import { makeWorld } from "../support/world.ts"
 
 const ROUND_MS = 30_000

@@ -1,5 +1,5 @@
 /** Random histories: executions of a correct registry, and mutations that make them wrong. */
-import type { Simulation } from "@sworm/sworm/testing"
+import type { Dice } from "../support/faultScripts.ts"
 import { type Asked, isUnknown, type Operation, type Ref, refOf } from "./history.ts"
 
 export interface GenerateOptions {
@@ -24,13 +24,13 @@ const nodes = ["n1", "n2", "n3"]
 
 /** A registry that does one thing after the other, and now and then something by itself. */
 class Registry {
-  readonly #dice: Simulation.Dice
+  readonly #dice: Dice
   readonly holdings: Array<Holding> = []
   #epoch = 0
   #tenure = 0
   holding: Holding | undefined
 
-  constructor(dice: Simulation.Dice) {
+  constructor(dice: Dice) {
     this.#dice = dice
   }
 
@@ -51,9 +51,9 @@ class Registry {
   }
 }
 
-const drawnAsk = (dice: Simulation.Dice): Asked["op"] => dice.pick(["register", "unregister", "whereis", "whereis"])
+const drawnAsk = (dice: Dice): Asked["op"] => dice.pick(["register", "unregister", "whereis", "whereis"])
 
-const answerOf = (registry: Registry, op: Asked["op"], at: number, dice: Simulation.Dice): Asked => {
+const answerOf = (registry: Registry, op: Asked["op"], at: number, dice: Dice): Asked => {
   const before = registry.holding
   if (op === "whereis") {
     return { op, result: before === undefined ? { _tag: "None" } : { _tag: "At", ref: before.ref } }
@@ -70,7 +70,7 @@ const answerOf = (registry: Registry, op: Asked["op"], at: number, dice: Simulat
 const GAP = 10
 
 /** Generates a linearizable history: sequential operations, each within a random time span around its effect. */
-export const generate = (dice: Simulation.Dice, options: GenerateOptions): ReadonlyArray<Operation> => {
+export const generate = (dice: Dice, options: GenerateOptions): ReadonlyArray<Operation> => {
   const registry = new Registry(dice)
   const width = GAP * options.clients
   const lost = new Set(dice.shuffled(Array.from({ length: options.operations }, (_, i) => i)).slice(0, options.unknown))
@@ -94,7 +94,7 @@ const answered = (
   drawn: Drawn & { readonly at: number },
   { holdings }: Registry,
   width: number,
-  dice: Simulation.Dice
+  dice: Dice
 ): Drawn => {
   const returnedAt = drawn.at + dice.between(0.1, width)
   if (drawn.op !== "register" || drawn.result._tag !== "Ok") return { ...drawn, returnedAt }
@@ -125,7 +125,7 @@ const timed = (drawn: ReadonlyArray<Drawn>): ReadonlyArray<Operation> => {
 }
 
 /** Generates random operations with random results, mostly not linearizable. */
-export const nonsense = (dice: Simulation.Dice, operations: number): ReadonlyArray<Operation> => {
+export const nonsense = (dice: Dice, operations: number): ReadonlyArray<Operation> => {
   const length = 2 + dice.below(3 * operations)
   return timed(Array.from({ length: operations }, (): Drawn => {
     const invokedAt = dice.between(0, length)
@@ -134,7 +134,7 @@ export const nonsense = (dice: Simulation.Dice, operations: number): ReadonlyArr
   }))
 }
 
-const drawnAnswer = (dice: Simulation.Dice): Asked => {
+const drawnAnswer = (dice: Dice): Asked => {
   const op = drawnAsk(dice)
   if (dice.chance(0.15)) return { op, result: { _tag: "Unknown" } }
   const ref = { node: dice.pick(nodes.slice(0, 2)), epoch: 1 + dice.below(4) }
@@ -144,13 +144,13 @@ const drawnAnswer = (dice: Simulation.Dice): Asked => {
   return { op, result: isFirst ? { _tag: "Ok", ref } : { _tag: "Taken", ref: dice.chance(0.5) ? ref : undefined } }
 }
 
-const changed = (dice: Simulation.Dice, ref: Ref): Ref =>
+const changed = (dice: Dice, ref: Ref): Ref =>
   dice.chance(0.5)
     ? { ...ref, node: dice.pick(nodes.filter((node) => node !== ref.node)) }
     : { ...ref, epoch: Math.max(1, ref.epoch + dice.pick([-2, -1, 1, 2])) }
 
 /** The answer that a registry with a fault might have given instead. */
-const corruptedAnswer = (dice: Simulation.Dice, asked: Asked, ref: Ref): Asked => {
+const corruptedAnswer = (dice: Dice, asked: Asked, ref: Ref): Asked => {
   const { op, result } = asked
   if (op === "unregister") return { op, result: { _tag: result._tag === "Ok" ? "NotRegistered" : "Ok" } }
   if (op === "whereis") {
@@ -162,7 +162,7 @@ const corruptedAnswer = (dice: Simulation.Dice, asked: Asked, ref: Ref): Asked =
 }
 
 /** Changes a random result in the history, if it has one. */
-export const corrupted = (dice: Simulation.Dice, history: ReadonlyArray<Operation>): ReadonlyArray<Operation> => {
+export const corrupted = (dice: Dice, history: ReadonlyArray<Operation>): ReadonlyArray<Operation> => {
   const known = history.filter((operation) => !isUnknown(operation))
   if (known.length === 0) return history
   const victim = dice.pick(known)

@@ -2,13 +2,13 @@
 // The checker on random histories: compared with brute force, and on longer ones.
 import { assert, describe, it } from "@effect/vitest"
 import { int } from "../protocol/support.ts"
+import type { Dice } from "../support/faultScripts.ts"
 import { isLinearizable } from "./bruteforce.ts"
 import { check } from "./checker.ts"
 import { isUnknown, type Operation, show } from "./history.ts"
 import { corrupted, generate, nonsense } from "./generate.ts"
 import { balanced, isReading, shrink, until } from "./shrink.ts"
 import { diceOf, lostRegister, lostUnregister, none, ok, seen } from "./support.ts"
-import type { Simulation } from "@sworm/sworm/testing"
 
 const TIMEOUT_MS = 120_000
 const aSeed = int(0, 2 ** 31 - 1)
@@ -16,7 +16,7 @@ const runs = (count: number) => ({ arbitrary: { runs: count }, timeout: TIMEOUT_
 
 const listed = (history: ReadonlyArray<Operation>): string => history.map(show).join("\n")
 
-const small = (dice: Simulation.Dice): ReadonlyArray<Operation> => {
+const small = (dice: Dice): ReadonlyArray<Operation> => {
   const operations = 1 + dice.below(6)
   return generate(dice, { operations, clients: 1 + dice.below(4), unknown: dice.below(3) })
 }
@@ -47,7 +47,7 @@ describe("a history of a few operations", () => {
   }, runs(3000))
 
   it("is generated both valid and invalid often enough for a comparison with brute force", () => {
-    const share = (make: (dice: Simulation.Dice) => ReadonlyArray<Operation>): number =>
+    const share = (make: (dice: Dice) => ReadonlyArray<Operation>): number =>
       Array.from({ length: 500 }, (_, seed) => agrees(make(diceOf(seed)))).filter((isRight) => isRight).length / 500
     for (const right of [share((dice) => corrupted(dice, small(dice))), share((dice) => nonsense(dice, 3))]) {
       assert.isAbove(right, 0.15)

@@ -1,5 +1,5 @@
 /** A short notation for histories: `ok(1, 2, "n1@1")` is a `register` from time 1 to 2 that returned this copy. */
-import { Simulation } from "@sworm/sworm/testing"
+import { Dice } from "../support/faultScripts.ts"
 import type { Asked, Operation, Ref } from "./history.ts"
 
 export const refFrom = (text: string): Ref => {
@@ -48,9 +48,9 @@ export const lostRead: MakeLost = (from, until) =>
   operation(from, until, { op: "whereis", result: { _tag: "Unknown" } })
 
 /** A random source that gives the same numbers for a seed on every runtime: mulberry32. */
-export const diceOf = (seed: number): Simulation.Dice => {
+export const diceOf = (seed: number): Dice => {
   let state = seed | 0
-  return new Simulation.Dice(() => {
+  return new Dice(() => {
     state = (state + 0x6d2b79f5) | 0
     let mixed = Math.imul(state ^ (state >>> 15), 1 | state)
     mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed

@@ -110,8 +110,8 @@ describe("docs/troubleshooting.md", () => {
 
   it.each([
     ["A call fails", SwormError.CallError.fields.code.schema.literals],
-    ["Nodes don't find each other", SwormError.TransportFailure.literals],
-    ["A process doesn't move", SwormError.HandoffFailure.literals],
+    ["Nodes don't find each other", SwormError.TransportError.fields.reason.literals],
+    ["A process doesn't move", SwormError.HandoffError.fields.reason.literals],
     ["Etcd", EtcdError.fields.reason.literals]
   ])("%s: lists each reason, and no other", (section, reasons) => {
     assert.deepStrictEqual(firstCells(sections.get(section)!, /^\| `(reason|code)` /).sort(), [...reasons].sort())

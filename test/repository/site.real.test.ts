@@ -122,7 +122,7 @@ needing(onNode).describe("the site", () => {
     for (const text of ['id="make"', "mailboxCapacity", "rememberKeys"]) assert.include(make, text)
     const errors = built("api/sworm/namespaces/SwormError")
     assert.include(errors, "NameTaken")
-    assert.notMatch(errors, /codeRegisterError|asHandoffFailure/)
+    assert.notMatch(errors, /withMayHaveRun/)
   })
 
   it("begins the reference of a sworm's client with `ensure`", () => {

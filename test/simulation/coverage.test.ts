@@ -60,12 +60,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Supervisor.Supervisor", `supervisor|${CLIENT}`],
   ["Handoff.Handoff", "handoff", { "moves finishWork": NO_MODEL }],
   ["Membership.Membership", "membership", { members: NO_MODEL }],
-  ["Process", "Process", {
-    inLayerContext: "It is internal, and only changes the context of AsyncLocalStorage.",
-    nodeMemory: "It is internal, and only reads a measurement.",
-    warnRarely: "It is internal, and only logs.",
-    rejectTurn: "It is internal, and rolls a turn back like an invalid write to a collection."
-  }],
+  ["Process", "Process"],
   ["Process.Self", "self", { token: NO_MODEL }],
   ["Process.Timers", "timers"],
   ["Sends.Sender", "self"],
@@ -74,9 +69,8 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Collection.RangedCollection", "recent|entries"],
   ["Fenced.Fenced", "fenced", { read: "It reads a store and involves no process." }],
   ["Daemons", "Sworm"],
-  ["Sworm", "Sworm", { shuttingDown: NO_MODEL, rejectUnknownOptions: "It checks options before any node runs." }],
   ["Handoff", "Handoff", { "restart ignore": NO_MODEL }],
-  ["Collection", "Collection", { describeAs: "It is internal, and only changes the text of errors." }],
+  ["Collection", "Collection"],
   ["Sends", "Sends"],
   ["Versions", "Versions"],
   ["Index", "Index"],
@@ -90,6 +84,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
 const uncheckedModules: Exemptions = {
   "Discovery Memory NameStore Node SnapshotStore Transport":
     "They make up a backend, which the simulated world provides.",
+  Sworm: "It only declares sworms, whose client and daemons are listed above.",
   "SwormError Tally": "They are plain data with pure functions."
 }
 

@@ -3,14 +3,14 @@
  * other requests of a seed don't change.
  */
 import { Effect, Stream } from "effect"
-import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
+import * as FaultScripts from "../support/faultScripts.ts"
 import { type Services, sworm, typeOf } from "./nodes.ts"
 import { type Extra, type Operation, swormIds } from "./operations.ts"
 import type { AnyError, Oracle } from "./oracle.ts"
 
-type Step = Simulation.Step<Operation>
+type Step = FaultScripts.Step<Operation>
 
 /** Share of the seeds that use each of the three, independently of the others. */
 const SHARE = 0.2
@@ -27,19 +27,20 @@ const LOOPING_FROM = 150
 const ROUNDS = 3
 
 export const extras = (seed: number, nodes: ReadonlyArray<string>, fromMs: number, forMs: number): Array<Step> => {
-  const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0xe87a)))
+  const dice = new FaultScripts.Dice(seededRandom(mix32(seed ^ 0xe87a)))
   const kinds = [linking, leasing, reading].filter(() => dice.chance(SHARE))
   if (seed >= LOOPING_FROM && seed % LOOPING_EVERY === 3) kinds.push(looping)
   return kinds.flatMap((steps) => steps(dice, nodes, fromMs, forMs))
 }
 
-type Steps = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, fromMs: number, forMs: number) => Array<Step>
+type Steps = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>, fromMs: number, forMs: number) => Array<Step>
 
-const asking = (dice: Simulation.Dice, nodes: ReadonlyArray<string>) => (atMs: number, operation: Operation): Step => ({
-  atMs: Math.round(atMs),
-  node: dice.pick(nodes),
-  operation
-})
+const asking =
+  (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>) => (atMs: number, operation: Operation): Step => ({
+    atMs: Math.round(atMs),
+    node: dice.pick(nodes),
+    operation
+  })
 
 /** Ties some of a sworm's processes together, perhaps again, and has them crash. */
 const linking: Steps = (dice, nodes, fromMs, forMs) => {

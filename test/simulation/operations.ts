@@ -1,5 +1,5 @@
 /** The operations of clients in a simulation: plain data, so that a script can be shortened and repeated. */
-import type { Simulation } from "@sworm/sworm/testing"
+import type { Dice } from "../support/faultScripts.ts"
 
 export type SwormId = "Cells" | "Roamers" | "Guarded"
 
@@ -77,7 +77,7 @@ const groups: ReadonlyArray<string> = ["red", "blue"]
 const CASTS = 1_000_000
 
 /** A random operation; messages are numbered from `next`. */
-export const operation = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, next: number): Operation => {
+export const operation = (dice: Dice, nodes: ReadonlyArray<string>, next: number): Operation => {
   const sworm = dice.chance(0.55) ? "Cells" : dice.chance(0.5) ? "Roamers" : "Guarded"
   const name = dice.pick(names)
   const roll = dice.below(100)
@@ -99,7 +99,7 @@ export const operation = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, n
 }
 
 /** Some random names in one go. */
-export const together = (dice: Simulation.Dice): Operation => {
+export const together = (dice: Dice): Operation => {
   const [name = "", ...others] = dice.shuffled(names).slice(0, 2 + dice.below(names.length - 1))
   return {
     _tag: "Together",
@@ -111,7 +111,7 @@ export const together = (dice: Simulation.Dice): Operation => {
 }
 
 /** A random command to a random node. */
-export const command = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Operation => ({
+export const command = (dice: Dice, nodes: ReadonlyArray<string>): Operation => ({
   _tag: "Command",
   sworm: "Cells",
   name: dice.pick(commands),

@@ -6,8 +6,9 @@
  * After a recovery, each state is on its replicas again.
  */
 import { Membership } from "@sworm/sworm"
-import { Simulation } from "@sworm/sworm/testing"
 import { Effect } from "effect"
+import { FAIR } from "../../src/testing/simulation/World.ts"
+import type { Fault } from "../support/faultScripts.ts"
 import type { Node } from "./nodes.ts"
 import type { Departure, Oracle } from "./oracle.ts"
 import type { World } from "./simulate.ts"
@@ -58,7 +59,7 @@ export class Outages {
   }
 
   /** Records a fault that is about to be inflicted. */
-  before(fault: Simulation.Fault): void {
+  before(fault: Fault): void {
     const { nodes, ready, timeline: { nowMs } } = this.#world
     if (nowMs >= Math.max(this.#recoveredMs, this.#announcedMs) && this.#leaving.size === 0) {
       this.#oracle.recoveries.push({ atMs: nowMs, nodes: ready.map(({ id }) => id) })
@@ -91,7 +92,7 @@ export class Outages {
       case "Heal":
         return this.#cuts.clear()
       case "Weather":
-        return void (this.#isStormy = fault.weather !== Simulation.FAIR)
+        return void (this.#isStormy = fault.weather !== FAIR)
       case "Forget":
         return this.#disturb(nowMs + this.#silenceMs)
     }

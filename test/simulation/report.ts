@@ -1,16 +1,16 @@
 /** The report about a failing seed: the broken promise, the shortest script, and the command to repeat it. */
-import { Simulation } from "@sworm/sworm/testing"
+import { type Script, shrink, type Step } from "../support/faultScripts.ts"
 import { type Plan, type Result, type Shape, simulate } from "./simulate.ts"
 
 /** A plan of any workload. */
 export interface Scripted {
   readonly seed: number
-  readonly script: Simulation.Script<unknown>
+  readonly script: Script<unknown>
 }
 
 export const kindOf = (violation: string | undefined): string => violation?.split(":")[0] ?? ""
 
-export const lineOf = (step: Simulation.Step<unknown>): string =>
+export const lineOf = (step: Step<unknown>): string =>
   `  ${step.atMs} ms  ${
     "fault" in step ? JSON.stringify(step.fault) : `${step.node}: ${JSON.stringify(step.operation)}`
   }`
@@ -28,7 +28,7 @@ export const reportOf = async <P extends Scripted>(
   const kind = kindOf(result.violations[0])
   const ofKind = ({ violations }: Result) => violations.filter((violation) => kindOf(violation) === kind)
   let last = result
-  const script = await Simulation.shrink(plan.script, async (shorter) => {
+  const script = await shrink(plan.script, async (shorter) => {
     const again = await run({ ...plan, script: shorter })
     const fails = ofKind(again).length > 0
     if (fails) last = again

@@ -1,15 +1,15 @@
 /** Regression histories: shortened scripts from the simulation, each of which has shown a fault. */
-import type { Simulation } from "@sworm/sworm/testing"
+import type * as FaultScripts from "../support/faultScripts.ts"
 import { excuses as epochExcuses } from "./checkers/epochs.ts"
 import { excuses } from "./checkers/kept.ts"
 import type { Operation } from "./operations.ts"
 import { type Plan, planOf, type Script } from "./simulate.ts"
 
-type Step = Simulation.Step<Operation>
+type Step = FaultScripts.Step<Operation>
 
 const start = (atMs: number, ...nodes: ReadonlyArray<string>): Array<Step> =>
   nodes.map((node) => ({ atMs, fault: { _tag: "Start", node } }))
-const fault = (atMs: number, fault: Simulation.Fault): Step => ({ atMs, fault })
+const fault = (atMs: number, fault: FaultScripts.Fault): Step => ({ atMs, fault })
 const ask = (atMs: number, node: string, operation: Operation): Step => ({ atMs, node, operation })
 const register = (atMs: number, node: string, sworm: Operation["sworm"], name: string): Step =>
   ask(atMs, node, { _tag: "Register", sworm, name })

@@ -13,6 +13,7 @@
 import { mix32 } from "../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { Simulation } from "@sworm/sworm/testing"
+import * as FaultScripts from "../support/faultScripts.ts"
 import { checkers } from "./checkers/all.ts"
 import { excuseLost, excuseReturned } from "./checkers/registrations.ts"
 import { ask } from "./client.ts"
@@ -23,7 +24,7 @@ import { Oracle } from "./oracle.ts"
 import { Outages, peersOf } from "./outages.ts"
 import { type Count, Tally } from "./tally.ts"
 
-export type Script = Simulation.Script<Operation>
+export type Script = FaultScripts.Script<Operation>
 export type World = Simulation.World<Services, unknown>
 
 export interface Plan {
@@ -95,9 +96,9 @@ export const planOf = (seed: number, shape: Shape = {}): Plan => {
 }
 
 const stormOf = (seed: number, { nodes: count = 5, steps = 60 }: Shape): Plan => {
-  const dice = new Simulation.Dice(seededRandom(seed))
+  const dice = new FaultScripts.Dice(seededRandom(seed))
   const nodes = Array.from({ length: count }, (_, index) => `n${index + 1}`)
-  const script: Array<Simulation.Step<Operation>> = []
+  const script: Array<FaultScripts.Step<Operation>> = []
   // the nodes start at once, one after the other, or in two halves that find each other later
   const spreadMs = dice.pick([0, 0, 500, BOOT_MS])
   if (dice.chance(0.2)) {
@@ -117,17 +118,17 @@ const stormOf = (seed: number, { nodes: count = 5, steps = 60 }: Shape): Plan =>
   if (isWatching(seed)) script.push(...forgetting(seed, nodes))
   if (seed >= COMPARED_BEFORE && seed % TOGETHER_EVERY === 2) script.push(...gathering(seed, nodes))
   script.push(...extras(seed, nodes, BOOT_MS, STORM_MS))
-  if (seed % CALM_EVERY === 0) return { seed, nodes, script: Simulation.inOrder(rivalled(dice, nodes, script)) }
+  if (seed % CALM_EVERY === 0) return { seed, nodes, script: FaultScripts.inOrder(rivalled(dice, nodes, script)) }
   const kinds = forgetfulOf(seed) === undefined ? undefined : dice.shuffled(absences).slice(0, 1 + dice.below(3))
-  for (const step of Simulation.storm<Operation>(dice, { nodes, forMs: STORM_MS, kinds })) {
+  for (const step of FaultScripts.storm<Operation>(dice, { nodes, forMs: STORM_MS, kinds })) {
     script.push({ ...step, atMs: step.atMs + BOOT_MS })
   }
-  return { seed, nodes, script: Simulation.inOrder(script) }
+  return { seed, nodes, script: FaultScripts.inOrder(script) }
 }
 
 /** Uses dice of its own, so that the other requests of a seed are the same without it. */
-const commanding = (seed: number, nodes: ReadonlyArray<string>): ReadonlyArray<Simulation.Step<Operation>> => {
-  const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0xc0d0)))
+const commanding = (seed: number, nodes: ReadonlyArray<string>): ReadonlyArray<FaultScripts.Step<Operation>> => {
+  const dice = new FaultScripts.Dice(seededRandom(mix32(seed ^ 0xc0d0)))
   return Array.from({ length: 2 + dice.below(8) }, () => {
     const atMs = Math.round(BOOT_MS + dice.between(0, STORM_MS))
     return { atMs, node: dice.pick(nodes), operation: command(dice, nodes) }
@@ -136,7 +137,7 @@ const commanding = (seed: number, nodes: ReadonlyArray<string>): ReadonlyArray<S
 
 /** Uses dice of its own, like `commanding`. */
 const gathering = (seed: number, nodes: ReadonlyArray<string>): Script => {
-  const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0xa11)))
+  const dice = new FaultScripts.Dice(seededRandom(mix32(seed ^ 0xa11)))
   return Array.from({ length: 2 + dice.below(8) }, () => {
     const atMs = Math.round(BOOT_MS / 2 + dice.between(0, STORM_MS + BOOT_MS / 2))
     return { atMs, node: dice.pick(nodes), operation: together(dice) }
@@ -147,7 +148,7 @@ const isWatching = (seed: number): boolean => seed >= COMPARED_BEFORE && seed % 
 
 /** Uses dice of its own, like `commanding`. */
 const forgetting = (seed: number, nodes: ReadonlyArray<string>): Script => {
-  const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0xf0e6)))
+  const dice = new FaultScripts.Dice(seededRandom(mix32(seed ^ 0xf0e6)))
   return Array.from({ length: dice.below(4) }, () => {
     const [from, to] = dice.shuffled(nodes) as [string, string]
     return { atMs: Math.round(BOOT_MS + dice.between(0, STORM_MS)), fault: { _tag: "Forget", from, to } }
@@ -155,7 +156,7 @@ const forgetting = (seed: number, nodes: ReadonlyArray<string>): Script => {
 }
 
 /** Removes all faults, and repeats each registration on another node at about the same time. */
-const rivalled = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, script: Script): Script =>
+const rivalled = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>, script: Script): Script =>
   script.flatMap((step): Script => {
     if ("fault" in step) return step.fault._tag === "Start" ? [step] : []
     if (step.operation._tag !== "Register") return [step]
@@ -218,7 +219,7 @@ export const simulate = async ({ nodes, script, seed }: Plan, verbose = false): 
       if ("node" in step.fault && endings.has(step.fault._tag)) {
         oracle.loses(step.fault.node, timeline.nowMs + (step.fault._tag === "Leave" ? LEAVING_MS : 0))
       }
-      Simulation.inflict(world, step.fault, (node) => nodes.filter((other) => other !== node))
+      FaultScripts.inflict(world, step.fault, (node) => nodes.filter((other) => other !== node))
       if (step.fault._tag === "Crash") {
         oracle.crashed(timeline.nowMs)
         excuseLost(world, oracle)
@@ -227,7 +228,7 @@ export const simulate = async ({ nodes, script, seed }: Plan, verbose = false): 
       ask(world, oracle, step.node, step.operation)
     }
   }
-  Simulation.calm(world)
+  FaultScripts.calm(world)
   outages.calm()
   world.trace.note(timeline.nowMs, "calm")
   const calmMs = timeline.nowMs

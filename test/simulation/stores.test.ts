@@ -4,6 +4,7 @@ import { Effect, type Exit, Layer, Stream } from "effect"
 import { NameStore, SnapshotStore } from "@sworm/sworm"
 import type { SharedStore, WatchBatch } from "@sworm/sworm/backend"
 import { Simulation } from "@sworm/sworm/testing"
+import { calm, inflict } from "../support/faultScripts.ts"
 import { makeWorld } from "../support/world.ts"
 
 type Use<A> = (stores: Simulation.NodeStores) => Effect.Effect<A, unknown>
@@ -113,13 +114,13 @@ describe("the simulated stores of snapshots and names", () => {
     const { ask, exitOf, world } = await twoNodes()
     const outcomes: Array<string> = []
     world.stores.observe((arrival) => outcomes.push(arrival.outcome))
-    Simulation.inflict(world, { _tag: "Store", scope: { node: "a", store: "snapshots" }, condition }, () => [])
+    inflict(world, { _tag: "Store", scope: { node: "a", store: "snapshots" }, condition }, () => [])
     assert.propertyVal(await ask("a", (stores) => Effect.flip(put(stores))), "_tag", "SnapshotStoreError")
     assert.closeTo(world.timeline.nowMs, afterMs, 20)
     assert.deepStrictEqual(outcomes, [outcome])
     assert.deepStrictEqual(await ask("b", get), outcome === "answerLost" ? ONE : undefined)
     assert.strictEqual((await exitOf("a", ({ names }) => names.read("S", ["ada"])))._tag, "Success")
-    Simulation.calm(world)
+    calm(world)
     assert.strictEqual((await exitOf("a", put))._tag, "Success")
   })
 })

@@ -11,7 +11,7 @@
  */
 import { Buffer } from "node:buffer"
 import type { Self } from "../../../src/Discovery.ts"
-import { isNodeId } from "../../../src/Node.ts"
+import { isNodeId } from "../../../src/protocol/rules/ids.ts"
 import { TransportError } from "../../../src/SwormError.ts"
 import { isWildcard, parseAddress } from "../../websocket/address.ts"
 

@@ -14,13 +14,13 @@
  */
 import { Deferred, Effect, Exit, Fiber } from "effect"
 import type { Callee } from "../../Dispatch.ts"
-import { CurrentWork, type RetriedWork } from "../../Handoff.ts"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { CurrentWriter, type Writer } from "../../process/state/processImage.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { type CallCode, CallError, StartFailed, Unavailable } from "../../SwormError.ts"
 import { isSuccessExit } from "../../util/effect/exits.ts"
+import { CurrentWork, type RetriedWork } from "../../util/retriedWork.ts"
 import { polling } from "../../util/time/pollingLoops.ts"
 import type { CallEffect } from "./localCall.ts"
 

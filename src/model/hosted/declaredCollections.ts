@@ -104,3 +104,13 @@ export const forwardingSworms: () => WeakMap<HostedType, ForwardingSworm> = /* @
   "forwardingSworms",
   () => new WeakMap()
 )
+
+/**
+ * Makes errors describe a collection's entries instead of naming the collection, which a module hides from its users.
+ */
+export const describeCollectionAs = (
+  { name, type }: { readonly name: string; readonly type: Parameters<typeof collectionsOf>[0] },
+  description: string
+): void => {
+  collectionsOf(type).get(name)!.description = description
+}

@@ -42,10 +42,10 @@ export interface NodeMemory {
   isFull(moreBytes: number): boolean
 }
 
-/** The value of the annotation `Process.Precondition`. It receives the `self` of the process. */
+/** The value of the annotation `Precondition`. It receives the `self` of the process. */
 export type PreconditionCheck = (self: object) => Effect.Effect<unknown, unknown>
 
-/** The value of the annotation `Process.Hidden`. */
+/** The value of the annotation `Hidden`. */
 export interface HiddenMessageNames {
   /** The user's operation that the message serves, such as `join`. */
   readonly operation: string
@@ -58,7 +58,7 @@ export interface SelfInternals {
   readonly logParts: LogParts | undefined
   /** The keys of the log parts that are already stored, but whose entries are still in the state. */
   readonly storedParts: ReadonlyArray<string> | undefined
-  /** The part of `EntryAccess` that `Process.rejectTurn` and `Process.nodeMemory` need. */
+  /** The part of `EntryAccess` that `rejectTurn` and `nodeMemoryOf` need. */
   readonly entries: {
     readonly memory: NodeMemory
     reject(detail: string, operation?: string): Effect.Effect<never>

@@ -1,6 +1,6 @@
 /** Builds a node's directory from the backend's membership and replicated entries. */
 import { Clock, Effect } from "effect"
-import type { Backend } from "../../membership/backend.ts"
+import type { ClusterBackend } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import type { RegistryChange } from "../../Registry.ts"
@@ -15,7 +15,7 @@ import { Directory, type DirectoryListener } from "./directory.ts"
  * while it is being built.
  */
 export const makeDirectory = Effect.fnUntraced(function* (
-  backend: LateBound<Pick<Backend, "members" | "sections">>,
+  backend: LateBound<Pick<ClusterBackend, "members" | "sections">>,
   listener: LateBound<DirectoryListener>
 ): Effect.fn.Return<Directory> {
   const clock = yield* Clock.Clock

@@ -3,8 +3,9 @@ import { Context, type Effect, PrimaryKey } from "effect"
 // An import from the index would add all of effect/cluster to a program.
 import * as ClusterSchema from "effect/cluster/ClusterSchema"
 import { Rpc, RpcSchema } from "effect/rpc"
+import { Hidden, Precondition } from "../../model/hosted/processHooks.ts"
 import type { HiddenMessageNames, PreconditionCheck } from "../../model/hosted/selfInternals.ts"
-import { Hidden, KeyPerCaller, Precondition, Reads, SamePayload } from "../../Process.ts"
+import { KeyPerCaller, Reads, SamePayload } from "../../Process.ts"
 import { Probe } from "../../util/effect/internalsProbe.ts"
 
 /** The annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
@@ -47,11 +48,11 @@ export const callerIdentityEffect = (
 /** Whether an idempotency key may be reused only with the same payload (`Process.SamePayload`). */
 export const needsSamePayload = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, SamePayload)
 
-/** Returns the check of the annotation `Process.Precondition`, if the message has one. */
+/** Returns the check of the annotation `Precondition`, if the message has one. */
 export const preconditionOf = ({ annotations }: Rpc.AnyWithProps): PreconditionCheck | undefined =>
   Context.get(annotations, Precondition)
 
-/** Returns the names of the annotation `Process.Hidden`, if the message has one. */
+/** Returns the names of the annotation `Hidden`, if the message has one. */
 export const hiddenNamesOf = ({ annotations }: Rpc.AnyWithProps): HiddenMessageNames | undefined =>
   Context.get(annotations, Hidden)
 

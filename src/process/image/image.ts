@@ -59,7 +59,7 @@ export interface Image extends Attachments {
    * This is `undefined` if the state is encoded like a new state, in the current version and without unknown fields.
    */
   readonly form?: StateForm | undefined
-  /** The value of `Process.memo`. The value is rolled back with the turns of one instance, and is never encoded. */
+  /** The value of `memoOf`. The value is rolled back with the turns of one instance, and is never encoded. */
   readonly memo?: unknown
 }
 

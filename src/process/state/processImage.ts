@@ -149,7 +149,7 @@ class ImageHistory {
   hasInheritedChange = false
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = NO_TURNS
-  /** The object behind `Process.memo`, once the process's code has used it. */
+  /** The object behind `memoOf`, once the process's code has used it. */
   memo: ProcessMemo | undefined
 
   /** The data that can be committed while a turn is running, if no snapshot is stored yet. */
@@ -727,7 +727,7 @@ export abstract class ProcessImage {
 
 // ---- the memo
 
-/** Implements `Process.memo`. The value is held with the process's state, so that it is rolled back with the state. */
+/** Implements `memoOf`. The value is held with the process's state, so that it is rolled back with the state. */
 export class ProcessMemo implements Memo<unknown> {
   readonly #image: ProcessImage
   readonly #process: Pick<ImageOwner, "snapshots">

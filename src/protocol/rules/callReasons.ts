@@ -8,7 +8,7 @@ const COARSER_REASONS = {
 } as const
 
 type FinerCode = keyof typeof COARSER_REASONS
-type Reason<Code> = Exclude<Code, FinerCode> | typeof COARSER_REASONS[FinerCode]
+type ReasonOfCode<Code> = Exclude<Code, FinerCode> | typeof COARSER_REASONS[FinerCode]
 
-export const reasonOfCode = <Code extends string>(code: Code): Reason<Code> =>
+export const reasonOfCode = <Code extends string>(code: Code): ReasonOfCode<Code> =>
   COARSER_REASONS[code as FinerCode] ?? code

@@ -8,6 +8,9 @@ export type SectionId = string
 
 export const sectionId = (node: string, boot: number): SectionId => `${boot}/${node}`
 
+/** Whether a string is a valid node id or cluster name, which has 1 to 128 visible ASCII characters. */
+export const isNodeId = (id: string): boolean => /^[\x21-\x7e]{1,128}$/.test(id)
+
 interface SectionParts {
   readonly node: string
   readonly boot: number

@@ -18,10 +18,7 @@ interface MachineTimeline {
   after?(work: Promise<unknown>, run: () => void): void
 }
 
-/**
- * The start of every simulation's wall clock, in ms. It is constant, so that a seed always has the same history.
- * @internal
- */
+/** The start of every simulation's wall clock, in ms. It is constant, so that a seed always has the same history. */
 export const EPOCH_MS = 1_800_000_000_000
 
 const NANOS_PER_MS = 1_000_000n

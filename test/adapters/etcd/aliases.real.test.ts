@@ -5,6 +5,7 @@ import { Context, Effect, Layer, Option, type Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { harnessOn } from "./nodes.ts"
@@ -51,7 +52,7 @@ const run = (clientOf: (id: string) => Effect.Effect<Etcd.EtcdClient, unknown, S
 describe(`a process can have ${MANY} aliases`, () => {
   it.live("on the in-memory etcd", () =>
     Effect.scoped(Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       yield* run((name) => etcd.client({ name, requestTimeout: "500 millis" }))
     })), 240_000)
 

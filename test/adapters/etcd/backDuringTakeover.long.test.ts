@@ -4,7 +4,7 @@ import { assert, describe } from "@effect/vitest"
 import { Context, Deferred, Effect, Exit, Layer, Option, References } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
@@ -19,7 +19,7 @@ const NAMES = Array.from({ length: 8 }, (_, at) => `bell${at}`)
  * process.
  */
 const takenFromA = Effect.gen(function* () {
-  const etcd = yield* Etcd.EtcdMemory.make
+  const etcd = yield* EtcdMemory.make
   const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis", retryFor: 0 }))
   const outside = yield* etcd.client({ name: "outside" })
   const gate = yield* Deferred.make<void>()

@@ -3,8 +3,9 @@ import { describe, expect } from "@effect/vitest"
 import { Clock, Context, Effect, Layer } from "effect"
 import { Membership, Node, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { Transport } from "../../../src/Transport.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { loggingTo } from "../setup/support.ts"
 import { counter, counting } from "../../support/counter.ts"
@@ -14,11 +15,11 @@ const Counter = Process.make("Counter", counter)
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
 
 const LEASE_SECONDS = 10
-type Store = Effect.Success<typeof Etcd.EtcdMemory.make>
+type Store = Effect.Success<typeof EtcdMemory.make>
 
 /** Copies a store as a snapshot does: its leases begin anew. */
 const copyOf = Effect.fnUntraced(function* (store: Store) {
-  const copy = yield* Etcd.EtcdMemory.make
+  const copy = yield* EtcdMemory.make
   const [from, to] = [yield* store.client({ name: "backup" }), yield* copy.client({ name: "backup" })]
   const lease = yield* to.grant(LEASE_SECONDS)
   for (const { key, value } of (yield* from.range({ from: "!", to: "~" })).kvs) {
@@ -28,7 +29,7 @@ const copyOf = Effect.fnUntraced(function* (store: Store) {
 })
 
 const world = Effect.gen(function* () {
-  const [network, store] = [yield* VirtualNetwork.make(), yield* Etcd.EtcdMemory.make]
+  const [network, store] = [yield* VirtualNetwork.make(), yield* EtcdMemory.make]
   const start = Effect.fnUntraced(function* (id: string, on: Store = store, host: string = id) {
     const lines: Array<string> = []
     const beganMs = yield* Clock.currentTimeMillis

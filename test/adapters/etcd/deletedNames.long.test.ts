@@ -2,6 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { hosting, NAMES, Note } from "./deletedNamesFixtures.ts"
@@ -12,7 +13,7 @@ describe("deleted processes", () => {
     "cause no writes after their node is gone, and its entries are dropped after tombAge",
     () =>
       Effect.gen(function* () {
-        const etcd = yield* Etcd.EtcdMemory.make
+        const etcd = yield* EtcdMemory.make
         const written: Array<string> = []
         const harness = yield* harnessOn(
           (name) =>

@@ -1,7 +1,7 @@
 // Deleted names don't delay the other work of a node on etcd.
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { hosting, NAMES, Note } from "./deletedNamesFixtures.ts"
@@ -10,7 +10,7 @@ import { harnessOn } from "./nodes.ts"
 describe("deleted processes", () => {
   itVirtual("don't hold up renewals or repeated changes of other names", () =>
     Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       const harness = yield* harnessOn((name) => etcd.client({ name }))
       const onA = yield* hosting(harness, "a")
       const onB = yield* hosting(harness, "b")

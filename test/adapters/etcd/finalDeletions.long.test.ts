@@ -3,7 +3,7 @@ import { assert, describe } from "@effect/vitest"
 import { Context, Deferred, type Duration, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { memoryHarness } from "../../conformance/suite.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
@@ -23,7 +23,7 @@ const setUp = Effect.fnUntraced(function* (
   stop: Effect.Effect<void> = Effect.void,
   { lease, sleepingNames }: { readonly lease?: Duration.Input; readonly sleepingNames?: boolean } = {}
 ) {
-  const etcd = yield* Etcd.EtcdMemory.make
+  const etcd = yield* EtcdMemory.make
   const harness = yield* backend === "etcd"
     ? harnessOn((name) => etcd.client({ name }), { sleepingNames })
     : memoryHarness()

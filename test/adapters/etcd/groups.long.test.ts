@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
@@ -16,7 +16,7 @@ for (const isKilled of [false, true]) {
     `publish reaches durable members that are about to start again, after ${isKilled ? "a crash" : "a restart"}`,
     () =>
       Effect.scoped(Effect.gen(function* () {
-        const etcd = yield* Etcd.EtcdMemory.make
+        const etcd = yield* EtcdMemory.make
         const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis" }))
         const start = Effect.fnUntraced(function* (id: string) {
           const scope = yield* Scope.fork(yield* Effect.scope)

@@ -5,6 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import type { Conformance } from "@sworm/sworm/testing"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { inVirtualTime, itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
@@ -67,7 +68,7 @@ describe("a move on etcd", () => {
     "continues from the state in etcd if both its nodes are lost (the first survivor can't decode it: %s)",
     (isLater) =>
       inVirtualTime(Effect.gen(function* () {
-        const etcd = yield* Etcd.EtcdMemory.make
+        const etcd = yield* EtcdMemory.make
         let isKept = false
         const harness = yield* harnessOn((name) =>
           Effect.map(etcd.client({ name }), (client): Etcd.EtcdClient =>
@@ -113,7 +114,7 @@ describe("a move on etcd", () => {
 
   itVirtual("of a state that exceeds `maxKeptBytes` fails, and the process continues", () =>
     Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       const harness = yield* harnessOn((name) => etcd.client({ name }), { maxKeptBytes: 1000 })
       const [a, b] = yield* Effect.all([hosting(harness, "a"), hosting(harness, "b")])
       const name = yield* registeredOn(b.notes, "a")
@@ -125,7 +126,7 @@ describe("a move on etcd", () => {
 
   itVirtual("that has succeeded leaves no state in etcd", () =>
     Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       const harness = yield* harnessOn((name) => etcd.client({ name }))
       const [a, b] = yield* Effect.all([hosting(harness, "a"), hosting(harness, "b")])
       const client = yield* etcd.client()
@@ -147,7 +148,7 @@ describe("a node on etcd that is ready", () => {
     "is known to the others with its sworms, however late the watch delivers them",
     () =>
       Effect.gen(function* () {
-        const etcd = yield* Etcd.EtcdMemory.make
+        const etcd = yield* EtcdMemory.make
         const harness = yield* harnessOn((name) =>
           Effect.map(etcd.client({ name }), (client): Etcd.EtcdClient => ({
             ...client,

@@ -4,6 +4,7 @@ import { Context, Effect, Exit, Layer, References } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { decodeName } from "../../../src/membership/strict/keyLayout.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
@@ -23,7 +24,7 @@ const isGivenUp = (operation: Etcd.Operation): boolean => {
 describe("a node that loses its lease twice", () => {
   itVirtual("restarts its registered processes", () =>
     Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       const away = etcd.fault("unreachable", { client: "a" })
       let isArmed = false
       const harness = yield* harnessOn((name) =>

@@ -3,7 +3,7 @@ import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Exit, Layer, Option, Random, References, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, type Registry, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { RECHECK_INTERVAL_MS } from "../../../src/handoff/stopProcesses.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
@@ -16,7 +16,7 @@ const BellLayer = Bells.toLayer(Bell, { init: () => Effect.void, handlers: { Rin
 const TIMES = 12
 
 const start = Effect.gen(function* () {
-  const etcd = yield* Etcd.EtcdMemory.make
+  const etcd = yield* EtcdMemory.make
   const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis", retryFor: 0 }))
   const a = yield* harness.start({ id: "a", seeds: [] })
   const app = Bells.layer.pipe(Layer.provide(BellLayer), Layer.provide(Layer.succeedContext(a.services)))

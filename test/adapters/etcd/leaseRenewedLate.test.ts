@@ -4,7 +4,7 @@ import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, References, Schedule, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Process, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
@@ -39,7 +39,7 @@ interface Bed {
 /** Runs a test on two nodes, which must keep their sessions: a new one would repeat all that has waited. */
 const inOneSession = (test: (bed: Bed) => Effect.Effect<unknown, unknown>): Effect.Effect<void, unknown, Scope.Scope> =>
   withJumps(Effect.fnUntraced(function* (jump) {
-    const etcd = yield* Etcd.EtcdMemory.make
+    const etcd = yield* EtcdMemory.make
     const harness = yield* harnessOn((name) => etcd.client({ name }), { leaseTtl: LEASE_MS })
     const events: Array<string> = []
     const start = Effect.fnUntraced(function* (id: string) {

@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, References } from "effect"
 import { Membership } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { listAll } from "../../../src/membership/strict/listAll.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
@@ -12,7 +13,7 @@ const KEYS = { from: "a/", to: "a0" }
 const names = Array.from({ length: 23 }, (_, at) => `a/${String(at).padStart(2, "0")}`)
 
 const filled = Effect.gen(function* () {
-  const client = yield* (yield* Etcd.EtcdMemory.make).client()
+  const client = yield* (yield* EtcdMemory.make).client()
   for (const name of names) yield* client.put(name, "old")
   return client
 })
@@ -57,7 +58,7 @@ describe("a listing in pages", () => {
 
   itVirtual("may take longer than a lease, without ending the node's membership", () =>
     Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       const slowClient = Effect.map(etcd.client({ name: "a" }), (client) => ({
         ...client,
         range: (...[keys, options]: Parameters<typeof client.range>) =>

@@ -2,7 +2,8 @@
 import { Deferred, Effect, Layer, type Scope, Stream } from "effect"
 import { Node } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { type Conformance, VirtualNetwork } from "@sworm/sworm/testing"
+import type { Conformance } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 
 type Client = Etcd.EtcdClient
 

@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Node } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { VirtualNetwork } from "@sworm/sworm/testing"
 import { clientOptions } from "../../../adapters/etcd/Options.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 
 const endpoints = ["http://127.0.0.1:1"]
 

@@ -4,7 +4,8 @@ import { assert, describe } from "@effect/vitest"
 import { type Context, Effect, Exit, Layer, Metric, Option, Scope, Stream } from "effect"
 import { Membership, Node, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { counter, counting } from "../../support/counter.ts"
@@ -28,7 +29,7 @@ interface Running {
 
 const startTestCluster = Effect.fnUntraced(function* (leaseTtl: "2 seconds" | "6 seconds" | "20 seconds") {
   const network = yield* VirtualNetwork.make()
-  const etcd = yield* Etcd.EtcdMemory.make
+  const etcd = yield* EtcdMemory.make
   const snapshots = yield* Layer.build(SnapshotStore.layerMemory)
   const start = Effect.fnUntraced(function* (id: string) {
     const scope = yield* Scope.fork(yield* Effect.scope)

@@ -6,9 +6,9 @@ import { PgClient } from "@effect/sql-pg"
 import { Effect, Layer, Redacted } from "effect"
 import process from "node:process"
 import * as Etcd from "@sworm/sworm/etcd"
-import { makeStore } from "@sworm/sworm/postgres"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { asEtcd } from "../postgres/asEtcd.ts"
+import { makeStore } from "../postgres/makeStore.ts"
 import { KEY, LEASE, pad, type Told, Writer, Writers } from "./told.ts"
 
 const [id = "", address = ""] = process.argv.slice(2)

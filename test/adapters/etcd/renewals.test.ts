@@ -5,7 +5,7 @@ import { Context, Effect, Layer, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { variants } from "../../support/variants.ts"
 import { harnessOn } from "./nodes.ts"
 
@@ -29,12 +29,12 @@ const RENEWED_EVERY_MS = LEASE_MS / 5
 const OUTAGE_MS = LEASE_MS * 0.8 - RENEWED_EVERY_MS - 200
 
 const lostBy = (
-  fault: Etcd.EtcdMemory.Fault,
+  fault: EtcdMemory.Fault,
   outageMs: number,
   phaseMs: number
 ): Effect.Effect<number, unknown, Scope.Scope> =>
   Effect.gen(function* () {
-    const etcd = yield* Etcd.EtcdMemory.make
+    const etcd = yield* EtcdMemory.make
     const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: LEASE_MS / 4 }), {
       leaseTtl: LEASE_MS
     })

@@ -3,7 +3,7 @@ import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
@@ -18,7 +18,7 @@ describe("a restarted cluster runs its processes again", () => {
       isKilled ? "after a crash of all nodes" : "after all nodes have left",
       () =>
         Effect.scoped(Effect.gen(function* () {
-          const etcd = yield* Etcd.EtcdMemory.make
+          const etcd = yield* EtcdMemory.make
           const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis" }))
           const start = Effect.fnUntraced(function* (id: string) {
             const scope = yield* Scope.fork(yield* Effect.scope)

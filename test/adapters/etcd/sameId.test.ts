@@ -3,15 +3,16 @@ import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope } from "effect"
 import { Membership, Node } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { lastWarnings } from "../../../src/util/log.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 /** Starts nodes on hosts of one network, with clocks that are behind. */
 const cluster = Effect.gen(function* () {
   const network = yield* VirtualNetwork.make()
-  const etcd = yield* Etcd.EtcdMemory.make
+  const etcd = yield* EtcdMemory.make
   const start = Effect.fnUntraced(function* (id: string, host: string, behindMs = 0) {
     const scope = yield* Scope.fork(yield* Effect.scope)
     const node = yield* Node.make({ id })

@@ -4,6 +4,7 @@ import { Context, Effect, Layer, Option, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
@@ -15,7 +16,7 @@ const BellLayer = Bells.toLayer(Bell, { init: () => Effect.void, handlers: { Rin
 describe("a watch that has become silent", () => {
   itVirtual("is replaced as soon as another node has newer data", () =>
     Effect.scoped(Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       let [watches, dead] = [0, 0]
       const deaf = (client: Etcd.EtcdClient): Etcd.EtcdClient => ({
         ...client,

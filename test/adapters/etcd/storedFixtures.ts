@@ -1,8 +1,8 @@
 /** The fixtures that the quick and long tests of stored names share. */
 import { Context, Effect, Layer, Schema, Scope, Stream } from "effect"
 import { Membership, Process, Registry, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
 import { Buffer } from "node:buffer"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { harnessOn } from "./nodes.ts"
 
 export const Lot = Process.make("Lot", { protocol: [] })
@@ -26,7 +26,7 @@ export const partsOf = (context: Context.Context<Lots | Registry.Registry>) => (
 
 /** Returns a function that starts the nodes of one cluster. */
 export const onEtcd = Effect.gen(function* () {
-  const etcd = yield* Etcd.EtcdMemory.make
+  const etcd = yield* EtcdMemory.make
   const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis" }))
   return Effect.fnUntraced(function* (id: string, app: Layer.Layer<Lots, never, Sworm.Backend> = Hosting) {
     const scope = yield* Scope.fork(yield* Effect.scope)

@@ -3,7 +3,8 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Node, Process, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import type { Simulation } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 
 /**
  * In a `"good"` version, ids that begin with "poison" kill the handler, and ids that begin with "refuse" fail. A

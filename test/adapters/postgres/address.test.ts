@@ -4,9 +4,9 @@ import { Effect, Layer, Redacted } from "effect"
 import type { PeerCertificate } from "node:tls"
 import { Node } from "@sworm/sworm"
 import * as Postgres from "@sworm/sworm/postgres"
-import { VirtualNetwork } from "@sworm/sworm/testing"
 import { parseAddress } from "../../../adapters/postgres/address.ts"
 import { checkHost } from "../../../adapters/postgres/tls.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 
 const readable: ReadonlyArray<readonly [address: string, hosts: string, rest?: Record<string, unknown>]> = [
   ["postgres://u:p@h:1/d", "h:1", { user: "u", password: "p", dbname: "d" }],

@@ -7,8 +7,9 @@ import type { SqlClient, SqlError } from "effect/sql"
 import { Fenced, Node } from "@sworm/sworm"
 import * as Postgres from "@sworm/sworm/postgres"
 import * as Sql from "@sworm/sworm/sql"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { type Open, openLayer } from "../sql/suite.ts"
+import { makeStore } from "./makeStore.ts"
 import { type Server, type ServerOptions, startServer } from "./servers.ts"
 
 export const ALL = { from: "", to: "\u{10ffff}" }
@@ -85,7 +86,7 @@ export const fencedOn = (client: TestClient, options: Postgres.StoreClientOption
 export const sharedOn = (client: TestClient, options: Postgres.StoreClientOptions = {}) =>
   Effect.flatMap(
     Layer.build(Layer.fresh(client)),
-    (context) => Effect.provideContext(Postgres.makeStore({ ...PATIENT, ...options }), context)
+    (context) => Effect.provideContext(makeStore({ ...PATIENT, ...options }), context)
   )
 
 /** Starts a node of the backend. */

@@ -3,13 +3,13 @@
 import { afterAll, assert, beforeAll, it } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"
 import { Effect, Exit, Redacted, Scope } from "effect"
-import { makeStore } from "@sworm/sworm/postgres"
 import { survivors } from "../../cluster/harness.ts"
 import { freezeHolder } from "../etcd/frozen.ts"
 import { casesOfLostLease } from "../etcd/leaseLost.ts"
 import { needing } from "../../support/needs.ts"
 import { asEtcd } from "./asEtcd.ts"
 import { serverBed } from "./beds.ts"
+import { makeStore } from "./makeStore.ts"
 import { type Server, startServer, withPostgres } from "./servers.ts"
 
 needing(withPostgres).describe("a node that has lost its lease in PostgreSQL", () => {

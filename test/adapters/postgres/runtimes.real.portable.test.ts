@@ -8,6 +8,7 @@ import { useNodes } from "../etcd/runtimes.ts"
 import { needing } from "../../support/needs.ts"
 import { layerPostgres } from "../sql/postgres.ts"
 import { asEtcd } from "./asEtcd.ts"
+import { makeStore } from "./makeStore.ts"
 import { startServer, withPostgres } from "./servers.ts"
 
 needing(withPostgres).describe("the backend on PostgreSQL", () => {
@@ -17,7 +18,7 @@ needing(withPostgres).describe("the backend on PostgreSQL", () => {
       Effect.scoped(Effect.gen(function* () {
         const { port, url } = yield* startServer()
         const client = yield* Layer.build(PgClient.layer({ url: Redacted.make(url) }))
-        const store = asEtcd(yield* Effect.provideContext(Postgres.makeStore(), client))
+        const store = asEtcd(yield* Effect.provideContext(makeStore(), client))
         // one that isn't @effect/sql-pg has no notifications
         const other = Postgres.layerClient().pipe(Layer.provide(layerPostgres(port)))
         yield* useNodes([Postgres.layer({ url }), other], store)

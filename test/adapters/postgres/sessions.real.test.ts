@@ -5,7 +5,6 @@ import { Array, Context, Effect, Layer, Ref, Schema, type Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { SqlClient } from "effect/sql"
 import { Process, Sworm } from "@sworm/sworm"
-import * as Postgres from "@sworm/sworm/postgres"
 import * as Setup from "@sworm/sworm/setup"
 import { connectToServer } from "../../../adapters/postgres/connections.ts"
 import { openStore } from "../../../adapters/postgres/openStore.ts"
@@ -14,6 +13,7 @@ import { waitUntil } from "../../cluster/wait.ts"
 import { type Need, needing } from "../../support/needs.ts"
 import { startConfigured, withBalancer } from "../web/balancer.ts"
 import { type Administer, administrator, logging, ownClient, PATIENT, storesOn } from "./databases.ts"
+import { makeStore } from "./makeStore.ts"
 import { startPooler, withPgbouncer } from "./pooler.ts"
 import { startRelay } from "./relay.ts"
 import { type Server, startServer, withPostgres } from "./servers.ts"
@@ -133,7 +133,7 @@ const cases = (): void => {
         const server = yield* startServer()
         const [administer, locker] = [yield* administrator(server.url), yield* administrator(server.url)]
         const [client, most] = [yield* Layer.build(ownClient({ url: server.url })), yield* countSessions(server)]
-        const store = yield* Effect.provideContext(Postgres.makeStore({}), client)
+        const store = yield* Effect.provideContext(makeStore({}), client)
         const database = yield* fromClient(Context.get(client, SqlClient.SqlClient))
         const { id } = yield* waitUntil("it has a lease", Effect.orElseSucceed(store.grant(600), () => undefined))
         yield* Effect.forEach(["begin", "lock sworm_revision"], locker)

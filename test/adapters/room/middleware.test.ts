@@ -1,8 +1,8 @@
 import { expect, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { Process } from "@sworm/sworm"
 import { Connected, Member, withMemberCheck } from "../../../adapters/room/middleware.ts"
+import { Precondition } from "../../../src/services/extensionPoints.ts"
 
 class Login extends RpcMiddleware.Service<Login>()("Login") {}
 class Tenant extends RpcMiddleware.Service<Tenant>()("Tenant") {}
@@ -19,7 +19,7 @@ const messageWith = (middlewares: ReadonlyArray<RpcMiddleware.AnyService>) =>
 const preconditionOf = (...middlewares: ReadonlyArray<RpcMiddleware.AnyService>) =>
   Context.get(
     withMemberCheck(messageWith(middlewares), messageWith([Login, Tenant, Audit]), findCaller).annotations,
-    Process.Precondition
+    Precondition
   )
 
 it.each(["Login", "Tenant", "Audit"])("A member's message needs each middleware of join, including %s", (missing) => {

@@ -5,8 +5,8 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { NameStore, SnapshotStore, type SwormError } from "@sworm/sworm"
-import type { Simulation } from "@sworm/sworm/testing"
 import { diceOf } from "../../linearizability/support.ts"
+import type { Dice } from "../../support/faultScripts.ts"
 
 /** A folder in memory, where there is such a place: stores flush with each change. */
 export const temporary: Effect.Effect<string, never, Scope.Scope> = Effect.acquireRelease(
@@ -52,11 +52,10 @@ export const nameOf = (name: string, revision = 1, more: Partial<NameStore.Store
   ...more
 })
 
-const bytesFrom = (dice: Simulation.Dice): Uint8Array =>
-  Uint8Array.from({ length: dice.below(40) }, () => dice.below(256))
+const bytesFrom = (dice: Dice): Uint8Array => Uint8Array.from({ length: dice.below(40) }, () => dice.below(256))
 
 /** A random operation on a store. Its result depends on the store's content, and on nothing else. */
-const operationFrom = (dice: Simulation.Dice, revisions: Map<string, number>) => {
+const operationFrom = (dice: Dice, revisions: Map<string, number>) => {
   const pick = <A>(all: ReadonlyArray<A>): A => dice.pick(all)
   const some = <A>(all: ReadonlyArray<A>): Array<A> => all.filter(() => dice.below(3) === 0)
   const [sworm, name, limit] = [pick(SWORMS), pick(NAMES), 1 + dice.below(10)]

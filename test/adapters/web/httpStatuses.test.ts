@@ -14,10 +14,14 @@ it.each(
     ["OutcomeUnknown", 502, true],
     ["MailboxFull", 503, true],
     ["Stopped", 503, true],
-    ["Timeout", 504, true]
+    ["Timeout", 504, true],
+    ["Forbidden", 404, false],
+    ["KeyReused", 409, false],
+    ["Overloaded", 503, true],
+    ["StoreUnavailable", 504, true]
   ] as const
-)("%s has the status %i, and is transient: %s", (reason, status, transient) => {
-  const error = new SwormError.CallError({ name: "a", reason, detail: "" })
+)("%s has the status %i, and is transient: %s", (code, status, transient) => {
+  const error = new SwormError.CallError({ name: "a", code, detail: "" })
   expect([httpStatus(error), isTransient(error)]).toEqual([status, transient])
 })
 
@@ -34,8 +38,8 @@ it.each(
 
 it.each(
   [
-    [{ _tag: "CallError", reason: "Stopped", mayHaveRun: false }, "SoldOut", 503, true],
-    [{ _tag: "CallError", reason: "Stopped" }, "SoldOut", 503, false],
+    [{ _tag: "CallError", code: "Stopped", mayHaveRun: false }, "SoldOut", 503, true],
+    [{ _tag: "CallError", code: "Stopped" }, "SoldOut", 503, false],
     [{ _tag: "NotAllowed" }, "SoldOut", 403, true],
     [{ _tag: "NotAllowed" }, "NotAllowed", 403, false],
     [{ _tag: "SoldOut" }, "SoldOut", 422, false]

@@ -4,6 +4,7 @@ import { Cause, Effect, Exit, Latch, Layer, Option, Schema, type Scope, Stream, 
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"
 import { Memory, Registry } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
+import { statuses } from "../../../adapters/workflow/execution.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { layerPlainStore } from "../../support/plainStore.ts"
 import { type Engine, layerSworm } from "./engines.ts"
@@ -56,7 +57,7 @@ describe("a list of executions", () => {
     yield* approve(yield* Flow.executionId({ key: "NotStarted" }))
     const registry = yield* Registry.Registry
     yield* until(Effect.map(registry.count("workflow/Flow"), (count) => count === 1))
-    for (const status of Workflows.statuses) {
+    for (const status of statuses) {
       assert.deepStrictEqual(
         (yield* listed(status)).map(({ id }) => id),
         [yield* Flow.executionId({ key: status })],

@@ -3,6 +3,7 @@ import { Effect, Stream } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import * as FaultScripts from "../../support/faultScripts.ts"
 import { type BegunStep, type Fate, fates, judge, layerOrders, Order, place, pollEnd } from "./orders.ts"
 import { type Backend, Cluster } from "./world.ts"
 
@@ -41,9 +42,9 @@ export class Shop {
     this.cluster = new Cluster(programOf, { backend, seed, finishWithin: "2 seconds" })
   }
 
-  inflict(fault: Simulation.Fault): void {
+  inflict(fault: FaultScripts.Fault): void {
     if (fault._tag === "Release") this.#thawedMs.set(fault.node, this.cluster.nowMs)
-    Simulation.inflict(this.cluster.world, fault, () => [])
+    FaultScripts.inflict(this.cluster.world, fault, () => [])
   }
 
   order(node: string, fate: Fate, pauseMs: number): void {
@@ -94,7 +95,7 @@ export class Shop {
 
 /** Runs a seed: two or three nodes, six orders, and faults of all kinds but wrong clocks. */
 export const simulate = async (seed: number): Promise<ReadonlyArray<string>> => {
-  const dice = new Simulation.Dice(seededRandom(seed))
+  const dice = new FaultScripts.Dice(seededRandom(seed))
   const nodes = ["a", "b", "c"].slice(0, 2 + dice.below(2))
   const shop = new Shop(dice.chance(0.3) ? "strict" : "gossip", seed)
   const { cluster } = shop
@@ -111,9 +112,9 @@ export const simulate = async (seed: number): Promise<ReadonlyArray<string>> => 
   }))
   const sinceMs = cluster.nowMs
   for (
-    const step of Simulation.inOrder([
+    const step of FaultScripts.inOrder([
       ...orders,
-      ...Simulation.storm<typeof orders[number]["operation"]>(dice, { nodes, kinds, forMs: FAULTS_MS })
+      ...FaultScripts.storm<typeof orders[number]["operation"]>(dice, { nodes, kinds, forMs: FAULTS_MS })
     ])
   ) {
     await world.timeline.pass(sinceMs + step.atMs)
@@ -121,7 +122,7 @@ export const simulate = async (seed: number): Promise<ReadonlyArray<string>> => 
     else shop.order(step.node, step.operation.fate, step.operation.pauseMs)
   }
   for (const node of nodes) if (world.nodes.get(node)!.machine.isHeld) shop.inflict({ _tag: "Release", node })
-  Simulation.calm(world)
+  FaultScripts.calm(world)
   const endsWithBlackout = dice.chance(0.3)
   for (const { id, leaving } of [...world.nodes.values()]) {
     if (endsWithBlackout || leaving !== undefined) world.crash(id)

@@ -4,9 +4,10 @@ import type { WorkflowEngine } from "effect/workflow"
 import { Discovery, Membership, type Memory, Node } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import * as Gossip from "@sworm/sworm/gossip"
-import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import { Simulation } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
 import { MinParkedSize } from "../../../adapters/workflow/parkedPass.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { layerInstantHash } from "./support.ts"
 
 export const backends = ["gossip", "strict"] as const

@@ -1,7 +1,7 @@
 /** The clients of a bank. They send orders through any node that is ready, repeat them, and log each attempt. */
 import { Effect } from "effect"
-import type { Simulation } from "@sworm/sworm/testing"
 import type { Remains } from "../../simulation/bank/ledger.ts"
+import type { Dice } from "../../support/faultScripts.ts"
 import { CommandFailed, type NodeGone } from "../harness.ts"
 import type { BankCommands } from "./commands.ts"
 import type { Journal } from "./journal.ts"
@@ -25,10 +25,10 @@ const failureOf = (failure: CommandFailed | NodeGone): Failure => {
 export class Clients {
   readonly log: Array<Attempt> = []
   readonly #nodes: Nodes
-  readonly #dice: Simulation.Dice
+  readonly #dice: Dice
   readonly #journal: Journal
 
-  constructor(nodes: Nodes, dice: Simulation.Dice, journal: Journal) {
+  constructor(nodes: Nodes, dice: Dice, journal: Journal) {
     this.#nodes = nodes
     this.#dice = dice
     this.#journal = journal

@@ -4,8 +4,8 @@
  * and the durations; when a fault begins also depends on how long the nodes take to recover.
  */
 import { Effect } from "effect"
-import type { Simulation } from "@sworm/sworm/testing"
 import { diceOf } from "../../linearizability/support.ts"
+import type { Dice } from "../../support/faultScripts.ts"
 import type { NeverCame } from "../harness.ts"
 import { isolate } from "../proxy.ts"
 import type { Database } from "./database.ts"
@@ -13,7 +13,7 @@ import type { Journal } from "./journal.ts"
 import { IDS, type Nodes } from "./nodes.ts"
 import type { Pace } from "./pace.ts"
 
-type Fault = (dice: Simulation.Dice) => Effect.Effect<void, NeverCame>
+type Fault = (dice: Dice) => Effect.Effect<void, NeverCame>
 
 interface Sequence {
   readonly faults: Readonly<Record<string, Fault>>
@@ -21,8 +21,8 @@ interface Sequence {
 }
 
 const sequencesOf = (nodes: Nodes, database: Database, pace: Pace, journal: Journal): ReadonlyArray<Sequence> => {
-  const duration = (dice: Simulation.Dice): number => dice.between(...pace.faultMs)
-  const victim = (dice: Simulation.Dice): string => {
+  const duration = (dice: Dice): number => dice.between(...pace.faultMs)
+  const victim = (dice: Dice): string => {
     const id = dice.pick(IDS)
     journal.note(`the fault hits ${id}`)
     return id

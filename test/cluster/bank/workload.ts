@@ -4,8 +4,8 @@
  * sends can wake it. Transfers go to busy and sleepy accounts, and to new ones shortly before and after their end.
  */
 import { Effect, Fiber } from "effect"
-import type { Simulation } from "@sworm/sworm/testing"
 import { mannerOf, paymentsOf } from "../../simulation/bank/payments.ts"
+import type { Dice } from "../../support/faultScripts.ts"
 import { named } from "../load.ts"
 import type { Clients } from "./clients.ts"
 import { NEW } from "./commands.ts"
@@ -27,7 +27,7 @@ const SLEEPY = named("sleepy", 60)
 
 export class Workload {
   readonly #clients: Clients
-  readonly #dice: Simulation.Dice
+  readonly #dice: Dice
   readonly #pace: Pace
   /** The deposits, timers and transfers of the accounts that stay open. */
   readonly #earlier: Array<Order> = []
@@ -35,7 +35,7 @@ export class Workload {
   readonly #closing: Array<string> = []
   #lastId = 0
 
-  constructor(clients: Clients, dice: Simulation.Dice, pace: Pace) {
+  constructor(clients: Clients, dice: Dice, pace: Pace) {
     this.#clients = clients
     this.#dice = dice
     this.#pace = pace

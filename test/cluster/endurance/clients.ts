@@ -2,8 +2,8 @@
 import { Effect, type Scope } from "effect"
 import * as Y from "yjs"
 import * as Remote from "@sworm/sworm/remote"
-import type { Simulation } from "@sworm/sworm/testing"
 import * as Yjs from "@sworm/sworm/yjs"
+import type { Dice } from "../../support/faultScripts.ts"
 import type { Journal } from "../bank/journal.ts"
 import type { ShopCommands } from "./commands.ts"
 import type { Nodes, ShopNode } from "./nodes.ts"
@@ -30,10 +30,10 @@ export interface Editor {
 export class Clients {
   retries = 0
   readonly #nodes: Nodes
-  readonly #dice: Simulation.Dice
+  readonly #dice: Dice
   readonly #journal: Journal
 
-  constructor(nodes: Nodes, dice: Simulation.Dice, journal: Journal) {
+  constructor(nodes: Nodes, dice: Dice, journal: Journal) {
     this.#nodes = nodes
     this.#dice = dice
     this.#journal = journal

@@ -1,9 +1,9 @@
 /** Tests a process that falls asleep on its source after an offer has timed out, before the target has prepared it. */
 import { Process, Sworm } from "@sworm/sworm"
-import { Simulation } from "@sworm/sworm/testing"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
+import { FAIR } from "../../../src/testing/simulation/World.ts"
 import { steer } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 
@@ -59,7 +59,7 @@ describe.each([true, false])(
       const { network } = cluster.world
       network.change({ delay: { minMs: DELAY_MS, maxMs: DELAY_MS }, reordering: 1 })
       await cluster.ended(cluster.moving(NAME, "b", "a"))
-      network.change(Simulation.FAIR)
+      network.change(FAIR)
       await increment()
       await cluster.until("it sleeps", () => cluster.running("a").length === 0)
       expect(eventsOnTarget).toEqual([])

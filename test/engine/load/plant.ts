@@ -4,9 +4,10 @@ import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import { Simulation } from "@sworm/sworm/testing"
 import { conditionsOf, obstaclesInReports } from "../../../adapters/observe/conditions.ts"
 import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 
 export const backends = ["gossip", "strict"] as const
 export type Backend = typeof backends[number]

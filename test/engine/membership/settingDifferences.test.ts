@@ -3,8 +3,8 @@ import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, type LogLevel, Ref, Schema, type Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { Membership, Placement, Process, Sworm } from "@sworm/sworm"
-import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { lastWarnings } from "../../../src/util/log.ts"
 import { harnessOn } from "../../adapters/etcd/nodes.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
@@ -153,7 +153,7 @@ itVirtual(
   "[U9] a placement with a changed function and the same name is reported, on etcd too",
   () =>
     Effect.scoped(Effect.gen(function* () {
-      const etcd = yield* Etcd.EtcdMemory.make
+      const etcd = yield* EtcdMemory.make
       const { start: startOne } = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis" }))
       const nodes = yield* Effect.forEach(["a", "b"], (id) =>
         Effect.gen(function* () {

@@ -2,9 +2,9 @@
 import { Effect } from "effect"
 import { describe, expect, it } from "vitest"
 import { Membership } from "@sworm/sworm"
-import { VirtualNetwork } from "@sworm/sworm/testing"
 import { diagnose } from "../../../adapters/observe/doctor.ts"
 import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { Stage, thingsOf } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 

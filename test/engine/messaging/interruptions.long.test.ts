@@ -4,8 +4,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
-import { Simulation } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { Dice } from "../../support/faultScripts.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
@@ -68,7 +68,7 @@ const kept = (cluster: EngineCluster<Boxes, Client>): ReadonlyArray<string> =>
   })
 
 /** Creates a random request of a caller, which may stop waiting for it. */
-const asking = (dice: Simulation.Dice, id: number) => {
+const asking = (dice: Dice, id: number) => {
   const name = dice.pick(names)
   const timeout = dice.pick([20, 100, 400, 5000])
   const patienceMs = dice.pick([1, 10, 50, 300, 2000])
@@ -91,7 +91,7 @@ describe("many interrupted and timed-out calls", () => {
   it.each(seeds)(
     "[H21] leave nothing behind, and none is executed twice in a sworm without snapshots (seed %i)",
     async (seed) => {
-      const dice = new Simulation.Dice(seededRandom(seed))
+      const dice = new Dice(seededRandom(seed))
       const executed: Array<number> = []
       const cluster = await clusterOf(seed, executed)
       const { network } = cluster.world

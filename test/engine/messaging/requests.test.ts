@@ -2,10 +2,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer } from "effect"
 import { Node, Transport } from "@sworm/sworm"
-import { VirtualNetwork } from "@sworm/sworm/testing"
 import { type Exchange, makeExchange } from "../../../src/messaging/requests/exchange.ts"
 import { makeRequests } from "../../../src/messaging/requests/requests.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 const limits = { frameBytes: 1024, partsBytes: 64 * 1024 }

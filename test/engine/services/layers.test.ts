@@ -3,9 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Discovery, Handoff, Membership, Memory, Node, Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
 import { Dispatch, Engine } from "@sworm/sworm/backend"
 import * as Gossip from "@sworm/sworm/gossip"
-import { VirtualNetwork } from "@sworm/sworm/testing"
 import { Context, Effect, Exit, Layer, Logger, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 const Counter = Process.make("Counter", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })

@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Discovery, Memory, NameStore, Node, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import * as Gossip from "@sworm/sworm/gossip"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 type Backend = Layer.Layer<Sworm.Backend, unknown>

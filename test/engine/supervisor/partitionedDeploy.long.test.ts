@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Memory, Node, Placement } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { makeWorld } from "../../support/world.ts"
 import { Conditions, Feed, type Feeds, feedsOn, NAMES } from "../feeds.ts"
 

@@ -2,7 +2,7 @@
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process } from "@sworm/sworm"
-import type { Simulation } from "@sworm/sworm/testing"
+import type { Dice } from "../../support/faultScripts.ts"
 
 /** What a handler does after it has changed the state: it waits, and its first run may die. */
 export interface Manner {
@@ -54,14 +54,14 @@ export const Till = Process.make("Till", {
 /** Whether payments use a feature. One that is off still rolls its dice. */
 type Has = (feature: "slow" | "deaths" | "tills" | "closes") => boolean
 
-export const mannerOf = (dice: Simulation.Dice, has: Has): Manner => {
+export const mannerOf = (dice: Dice, has: Has): Manner => {
   const slowMs = dice.pick([300, 900])
   return { slowMs: dice.chance(0.15) && has("slow") ? slowMs : 0, diesOnce: dice.chance(0.1) && has("deaths") }
 }
 
 /** Draws the payments of one order: to these accounts, to tills and to a missing name. */
 export const paymentsOf = (
-  dice: Simulation.Dice,
+  dice: Dice,
   accounts: ReadonlyArray<string>,
   nextId: () => number,
   has: Has

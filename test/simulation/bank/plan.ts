@@ -34,9 +34,9 @@
  * - `transactions`, `groupCommit`, `statements`: the fields of `Setup` with these names.
  * - `streams`: streams that change accounts.
  */
-import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import * as FaultScripts from "../../support/faultScripts.ts"
 import { type Manner, mannerOf, type Payment, paymentsOf } from "./payments.ts"
 import { safeFeatures, type SafeOperation, safePlanOf, type SafeSetup } from "./safes/plan.ts"
 
@@ -80,7 +80,7 @@ export type Operation =
     | { readonly _tag: "Close"; readonly by: "stop" | "unregister" }
   )
 
-export type Step = Simulation.Step<Operation | SafeOperation>
+export type Step = FaultScripts.Step<Operation | SafeOperation>
 
 /** The features that a seed chooses by its first dice, in this order. */
 const firstFeatures = [
@@ -155,8 +155,8 @@ const STRICT_SHARE = 0.25
 type Has = (feature: Feature) => boolean
 
 /** Each part has dice of its own, and a feature that is off still rolls them: so the rest of a script stays the same. */
-const diceOf = (seed: number, part: number): Simulation.Dice =>
-  new Simulation.Dice(seededRandom(mix32(mix32(seed) ^ part)))
+const diceOf = (seed: number, part: number): FaultScripts.Dice =>
+  new FaultScripts.Dice(seededRandom(mix32(mix32(seed) ^ part)))
 
 export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [] }: Shape = {}): Plan => {
   const nodes = Array.from({ length: count }, (_, index) => `n${index + 1}`)
@@ -204,7 +204,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     endsWithBlackout: isAllowed("blackout"),
     safes: safes?.setup
   }
-  const script = Simulation.inOrder<Operation | SafeOperation>([
+  const script = FaultScripts.inOrder<Operation | SafeOperation>([
     ...nodes.map((node): Step => ({ atMs: dice.below(500), fault: { _tag: "Start", node } })),
     ...ACCOUNTS.map((account, index): Step => {
       // the last account is opened amid the faults
@@ -228,7 +228,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
 
 // ---- clients
 
-const requestsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, id: number, has: Has): Array<Step> => {
+const requestsOf = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>, id: number, has: Has): Array<Step> => {
   const atMs = BOOT_MS + dice.below(STORM_MS)
   const account = dice.pick(ACCOUNTS)
   const step = (operation: Operation, laterMs = 0): Step => ({
@@ -262,7 +262,11 @@ const requestsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, id: num
 const BURST_SHARE = 0.6
 
 /** Moves a share of the requests to the account and the moment of the one before, so that their turns share a write. */
-const inBursts = (dice: Simulation.Dice, share: number, requests: ReadonlyArray<ReadonlyArray<Step>>): Array<Step> => {
+const inBursts = (
+  dice: FaultScripts.Dice,
+  share: number,
+  requests: ReadonlyArray<ReadonlyArray<Step>>
+): Array<Step> => {
   let leader: { readonly atMs: number; readonly account: string } | undefined
   return requests.flatMap((steps) => {
     const all = steps as ReadonlyArray<{ atMs: number; node: string; operation: Operation }>
@@ -277,7 +281,7 @@ const inBursts = (dice: Simulation.Dice, share: number, requests: ReadonlyArray<
 const FIRST_TRANSFER = 100_000
 
 /** Some seeds have few transfers, so that marks are removed and senders forgotten between them. */
-const transfersOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps: number, has: Has): Array<Step> => {
+const transfersOf = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>, steps: number, has: Has): Array<Step> => {
   const accounts = ACCOUNTS.slice(0, dice.pick([3, ACCOUNTS.length]))
   let lastId = FIRST_TRANSFER
   return Array.from({ length: Math.ceil(steps * dice.pick([0.1, 0.25, 0.5])) }, (): Step => {
@@ -292,7 +296,7 @@ const transfersOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps:
 /** The ids of streams begin here. */
 const FIRST_STREAM = 300_000
 
-const streamsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps: number, has: Has): Array<Step> => {
+const streamsOf = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>, steps: number, has: Has): Array<Step> => {
   let lastId = FIRST_STREAM
   return Array.from({ length: Math.ceil(steps / 5) }, (): Step => {
     const [atMs, node, account] = [BOOT_MS + dice.below(STORM_MS), dice.pick(nodes), dice.pick(ACCOUNTS)]
@@ -303,7 +307,7 @@ const streamsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, steps: n
   })
 }
 
-const closesOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<Step> =>
+const closesOf = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>): Array<Step> =>
   ACCOUNTS.slice(0, 1 + dice.below(2)).map((account) => ({
     atMs: BOOT_MS + dice.below(STORM_MS),
     node: dice.pick(nodes),
@@ -314,7 +318,7 @@ const closesOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<St
 const FIRST_CONTESTED = 200_000
 
 /** In a split, all nodes open one account at about the same time, and pay into it. */
-const rivalsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<Step> => {
+const rivalsOf = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>): Array<Step> => {
   const splitMs = BOOT_MS + dice.below(STORM_MS / 3)
   const [openMs, withinMs] = [splitMs + 3000 + dice.below(2000), dice.pick([5, 20, 500])]
   const [shuffled, cut] = [dice.shuffled(nodes), 1 + dice.below(Math.max(1, nodes.length - 1))]
@@ -337,7 +341,7 @@ const rivalsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<St
 /** Faults of stores are listed twice, since the other simulation has none. */
 const faultKinds = ["crash", "blackout", "leave", "roll", "hold", "cut", "part", "weather", "store", "store"] as const
 
-const faultsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, isAllowed: Has): Array<Step> => {
+const faultsOf = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>, isAllowed: Has): Array<Step> => {
   const kinds = dice.shuffled(faultKinds).slice(0, 1 + dice.below(4))
   return Array.from({ length: 1 + dice.below(6) }, () => {
     const kind = dice.pick(kinds)
@@ -345,13 +349,13 @@ const faultsOf = (dice: Simulation.Dice, nodes: ReadonlyArray<string>, isAllowed
       ? blackout(dice, nodes)
       : kind === "roll"
       ? rollingRestart(dice, nodes)
-      : Simulation.storm<Operation>(dice, { nodes, forMs: STORM_MS, kinds: [kind], incidents: 1 })
+      : FaultScripts.storm<Operation>(dice, { nodes, forMs: STORM_MS, kinds: [kind], incidents: 1 })
     return isAllowed(kind) ? steps.map((step) => ({ ...step, atMs: step.atMs + BOOT_MS })) : []
   }).flat()
 }
 
 /** Kills all nodes at once, and starts them again. */
-const blackout = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<Step> => {
+const blackout = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>): Array<Step> => {
   const atMs = dice.below(STORM_MS)
   const backMs = atMs + 1 + dice.below(dice.pick([100, 5000]))
   return nodes.flatMap((node): Array<Step> => [
@@ -360,7 +364,7 @@ const blackout = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<St
   ])
 }
 
-const rollingRestart = (dice: Simulation.Dice, nodes: ReadonlyArray<string>): Array<Step> => {
+const rollingRestart = (dice: FaultScripts.Dice, nodes: ReadonlyArray<string>): Array<Step> => {
   const [fromMs, everyMs] = [dice.below(STORM_MS / 2), 1000 + dice.below(3000)]
   return dice.shuffled(nodes).flatMap((node, index): Array<Step> => [
     { atMs: fromMs + index * everyMs, fault: { _tag: "Leave", node } },

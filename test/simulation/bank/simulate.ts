@@ -25,6 +25,7 @@
  */
 import { Effect } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
+import * as FaultScripts from "../../support/faultScripts.ts"
 import { QUIET_MS, type Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"
 import { inParts } from "./arrivals.ts"
@@ -132,7 +133,7 @@ class History {
       else if (step.operation._tag === "Safe") this.safes?.ask(step.node, step.operation)
       else this.#clients.ask(step.node, step.operation)
     }
-    Simulation.calm(world)
+    FaultScripts.calm(world)
     this.safes?.calm()
     world.trace.note(this.#nowMs, "calm")
     if (setup.restartsNodes || world.running.length === 0) this.#inflictOnAll("Start", nodes)
@@ -245,7 +246,7 @@ class History {
     for (const node of nodes) this.#inflict({ _tag, node })
   }
 
-  #inflict(fault: Simulation.Fault): void {
+  #inflict(fault: FaultScripts.Fault): void {
     const { world } = this
     world.trace.note(this.#nowMs, JSON.stringify(fault))
     this.safes?.rows.onFault(fault, this.#nowMs)
@@ -257,7 +258,7 @@ class History {
       if (run?.leaving !== undefined && !run.machine.isDead) return void this.#restarting.add(fault.node)
       this.#restarting.delete(fault.node)
     }
-    Simulation.inflict(world, fault, (node) => this.#plan.nodes.filter((other) => other !== node))
+    FaultScripts.inflict(world, fault, (node) => this.#plan.nodes.filter((other) => other !== node))
     const left = fault._tag === "Leave" ? world.nodes.get(fault.node) : undefined
     if (left !== undefined) this.#exitOnceLeft(left)
   }

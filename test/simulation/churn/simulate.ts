@@ -5,11 +5,11 @@
  * `NameTaken` while an expired or stopped process is still being deleted. Other seeds can fail for that reason.
  */
 import { Process, Sworm } from "@sworm/sworm"
-import type { Simulation } from "@sworm/sworm/testing"
 import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { EngineCluster } from "../../engine/engineCluster.ts"
 import { diceOf } from "../../linearizability/support.ts"
+import type { Dice } from "../../support/faultScripts.ts"
 import { type Answer, BoxModel, boxOf, type Kind, LEASE_MS, lives, type Operation } from "./boxModel.ts"
 
 const State = Schema.Struct({ life: Schema.Int, values: Schema.Array(Schema.Int) })
@@ -62,7 +62,7 @@ const answerOf = (exit: Exit.Exit<Answer, Failure> | undefined): Answer => {
 
 interface Stage {
   readonly cluster: EngineCluster<Boxes, BoxesClient>
-  readonly dice: Simulation.Dice
+  readonly dice: Dice
   /** The nodes that accept new operations. */
   readonly callers: Set<string>
   readonly exited: Set<string>

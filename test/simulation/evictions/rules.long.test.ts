@@ -1,9 +1,9 @@
 // Each rule of early eviction, in virtual time. Faults hit node b unless a test names another.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { VirtualNetwork } from "@sworm/sworm/testing"
 import type { Transaction, TransactionResult } from "../../../src/membership/strict/sharedStore.ts"
 import type { Visitor } from "../../../src/protocol/rules/visitors.ts"
+import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { Cluster, PRESENCES } from "./cluster.ts"
 import { inject, SLOW_EXIT_MS } from "./faults.ts"
 import type { Fault, Setup } from "./plan.ts"

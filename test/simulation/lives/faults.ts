@@ -1,5 +1,6 @@
 /** Injects the faults of a script. Each ends by itself, or with `calm`. */
 import { Simulation } from "@sworm/sworm/testing"
+import * as FaultScripts from "../../support/faultScripts.ts"
 import type { Cluster } from "./cluster.ts"
 import type { Fault } from "./plan.ts"
 
@@ -36,7 +37,7 @@ export class Faults {
   calm(): void {
     const cluster = this.#cluster
     this.#isCalm = true
-    Simulation.calm(cluster.world)
+    FaultScripts.calm(cluster.world)
     for (const { id, leaving, services } of cluster.world.nodes.values()) {
       if (leaving !== undefined || services === undefined) cluster.kill(id)
       cluster.start(id)

@@ -1,7 +1,7 @@
 /** What a seed with load is: its backend, its one trouble, and what work costs. Calls are expensive, so that few suffice. */
-import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { Dice } from "../../support/faultScripts.ts"
 
 /** Seeds take these in turn, each on both backends. */
 export const troubles = [
@@ -37,8 +37,7 @@ export interface Plan {
   readonly excess: number
 }
 
-export const diceOf = (seed: number, salt: number): Simulation.Dice =>
-  new Simulation.Dice(seededRandom(mix32(seed ^ salt)))
+export const diceOf = (seed: number, salt: number): Dice => new Dice(seededRandom(mix32(seed ^ salt)))
 
 export const planOf = (seed: number): Plan => {
   const dice = diceOf(seed, 0x10ad)

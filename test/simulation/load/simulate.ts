@@ -18,6 +18,7 @@
 import { Effect, Schedule } from "effect"
 import { Simulation } from "@sworm/sworm/testing"
 import { estimateBytes } from "../../../src/protocol/wire/estimateBytes.ts"
+import type { Dice } from "../../support/faultScripts.ts"
 import type { Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"
 import { checkers, mostDeaths } from "./checkers.ts"
@@ -52,7 +53,7 @@ class History implements Hooks {
   readonly journal = new Journal()
   readonly world: Simulation.World<Sheets | Counters, unknown>
   readonly #plan: Plan
-  readonly #dice: Simulation.Dice
+  readonly #dice: Dice
   readonly #machines: Array<Simulation.Machine> = []
   readonly #copies = new Map<string, { readonly machine: Simulation.Machine; readonly sinceMs: number }>()
   /** Until when the join or stall of a node explains that names come or go. */

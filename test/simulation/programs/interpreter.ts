@@ -1,6 +1,7 @@
 /** Executes the operations of a program on one node, through the public API, and records each in the history. */
 import { Context, Cron, Effect, Exit, type Fiber, Option, Ref, Scope, Stream } from "effect"
 import { Index, Process } from "@sworm/sworm"
+import { memoOf } from "../../../src/services/extensionPoints.ts"
 import {
   type ActorsClient,
   type ActorSelf,
@@ -227,7 +228,7 @@ export class Interpreter {
 
   /** Appends a step to the memo, if the step is part of a turn. A step has cycles, so it can't be encoded. */
   #markMemo(step: Step, self: ActorSelf, marks: ReadonlyArray<number>): void {
-    const memo = Process.memo<ReadonlyArray<Step>>(self)
+    const memo = memoOf<ReadonlyArray<Step>>(self)
     const found = memo.get() ?? []
     if (!memo.set([...found, step])) return
     step.memo = { found: found.map(({ id }) => id), state: [...marks], reportedAt: Infinity }

@@ -1,6 +1,6 @@
 /** What has really happened in a run: the room's changes, what the store has, and what each page has seen. */
-import { Simulation } from "@sworm/sworm/testing"
 import type { Audience, CloseReason } from "@sworm/sworm/room"
+import { Trace } from "../../../src/testing/simulation/Trace.ts"
 import type { ClientKind, LoginCheck } from "./plan.ts"
 
 /** A page's _visit_ lasts until its next `Remote.reconnect`. A user's name contains the number of the visit. */
@@ -93,7 +93,7 @@ export interface PageRecord {
 }
 
 export class History {
-  readonly trace = new Simulation.Trace()
+  readonly trace = new Trace()
   /** By their ids. */
   readonly changes: Array<Change> = []
   readonly pages: Array<PageRecord> = []

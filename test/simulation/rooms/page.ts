@@ -3,6 +3,8 @@ import { Cause, Effect, Exit, type Fiber, Stream } from "effect"
 import * as Remote from "@sworm/sworm/remote"
 import { Simulation } from "@sworm/sworm/testing"
 import { CurrentPlatform } from "../../../adapters/remote/platform.ts"
+import { Machine } from "../../../src/testing/simulation/Machine.ts"
+import type { Dice } from "../../support/faultScripts.ts"
 import { type History, type PageRecord, type Period, userOf, type ViewRecord } from "./history.ts"
 import { PageNetwork } from "./network.ts"
 import type { ClientKind, PageAction, Say } from "./plan.ts"
@@ -17,7 +19,7 @@ export interface Surroundings {
   readonly world: Simulation.World<Services, unknown>
   readonly program: Program
   readonly history: History
-  readonly dice: Simulation.Dice
+  readonly dice: Dice
 }
 
 type Client = Remote.EffectClient<Program["declared"]["HallApi"]>
@@ -32,7 +34,7 @@ export class Page {
   readonly record: PageRecord
   readonly network: PageNetwork
   readonly #around: Surroundings
-  readonly #machine: Simulation.Machine
+  readonly #machine: Machine
   #fiber: Fiber.Fiber<unknown, unknown> | undefined
   #joined: Joined | undefined
   #client: Client | undefined
@@ -61,7 +63,7 @@ export class Page {
       absences: [],
       peers: {}
     }
-    this.#machine = new Simulation.Machine(`page ${id}`, timeline, dice.below(2 ** 31))
+    this.#machine = new Machine(`page ${id}`, timeline, dice.below(2 ** 31))
     this.network = new PageNetwork(around, this.record, this.#machine)
     history.pages.push(this.record)
     timeline.machines.push(this.#machine)

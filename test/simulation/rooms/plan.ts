@@ -1,7 +1,7 @@
 /** The script of a seed: what pages do in one room, which faults happen, and how the room and its nodes are set up. */
-import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import * as FaultScripts from "../../support/faultScripts.ts"
 
 /** How a page reaches the server, and where it has its login. Only `"script"` doesn't run in a browser. */
 export type ClientKind = "script" | "socket with cookie" | "http with cookie" | "http with token"
@@ -59,10 +59,10 @@ export type LoginCheck = "allow" | "middleware"
 export interface Plan {
   readonly seed: number
   readonly setup: Setup
-  readonly script: Simulation.Script<Operation>
+  readonly script: FaultScripts.Script<Operation>
 }
 
-const FAULTS: ReadonlyArray<Simulation.FaultKind> = [...Simulation.faultKinds, "store", "store"]
+const FAULTS: ReadonlyArray<FaultScripts.FaultKind> = [...FaultScripts.faultKinds, "store", "store"]
 /** A clock that jumps back delays the timer that closes connections, so longer jumps would only make runs longer. */
 const MAX_JUMP_MS = 30_000
 const ON_CLUSTER = ["move", "move", "killHost", "stopHost", "killAll", "deploy", "breakCloseHook"] as const
@@ -73,7 +73,7 @@ const IN_BROWSER = ["socket with cookie", "socket with cookie", "http with cooki
 const MAX_DEATHS = 2
 
 export const planOf = (seed: number): Plan => {
-  const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0x400d5)))
+  const dice = new FaultScripts.Dice(seededRandom(mix32(seed ^ 0x400d5)))
   const nodes = ["a", "b", "c"].slice(0, dice.pick([2, 3, 3]))
   // The other seeds spend their steps on the room itself, whose rarer races need streams that are seldom reopened.
   const hasBrowsers = seed % 3 !== 1
@@ -88,7 +88,7 @@ export const planOf = (seed: number): Plan => {
     endsInBlackout: dice.chance(0.05)
   }
   const forMs = dice.pick([3000, 10_000, 25_000])
-  const script = Simulation.storm<Operation>(dice, {
+  const script = FaultScripts.storm<Operation>(dice, {
     nodes,
     forMs,
     kinds: dice.shuffled(FAULTS).slice(0, 1 + dice.below(3)),
@@ -150,5 +150,5 @@ export const planOf = (seed: number): Plan => {
     add(dice.below(5), () => seated({ kind: "renewLogin" }))
     add(dice.below(4), () => seated({ kind: "reconnect", revokesLogin: dice.chance(0.5) }))
   }
-  return { seed, setup, script: Simulation.inOrder(script) }
+  return { seed, setup, script: FaultScripts.inOrder(script) }
 }

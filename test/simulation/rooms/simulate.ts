@@ -28,6 +28,7 @@ import { Simulation } from "@sworm/sworm/testing"
 import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import * as FaultScripts from "../../support/faultScripts.ts"
 import type { Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"
 import { checkers, Facts, RECOVERY_MS, unsettledIn } from "./checkers.ts"
@@ -42,7 +43,7 @@ const IDLE_MS = 1000
 /** A room that has lost its node together with all web servers closes its connections after this time, plus `grace`. */
 const IDLE_SWEEP_MS = 300_000
 /** The faults of a script that are no outage: the remaining nodes must keep their connections through these. */
-const ORDERLY: ReadonlyArray<Simulation.Fault["_tag"]> = ["Crash", "Start", "Leave"]
+const ORDERLY: ReadonlyArray<FaultScripts.Fault["_tag"]> = ["Crash", "Start", "Leave"]
 
 const text = new TextDecoder()
 
@@ -50,7 +51,7 @@ class Run implements Surroundings {
   readonly history: History = new History(() => this.world.timeline.nowMs)
   readonly world: Simulation.World<Services, unknown>
   readonly program: Program
-  readonly dice: Simulation.Dice
+  readonly dice: FaultScripts.Dice
   readonly violations: Array<string> = []
   readonly #plan: Plan
   readonly #pages: Array<Page> = []
@@ -60,7 +61,7 @@ class Run implements Surroundings {
 
   constructor(plan: Plan) {
     const { seed, setup } = this.#plan = plan
-    this.dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0x9a6e)))
+    this.dice = new FaultScripts.Dice(seededRandom(mix32(seed ^ 0x9a6e)))
     this.program = new Program(setup, this.history)
     this.world = new Simulation.World({
       seed,
@@ -82,13 +83,13 @@ class Run implements Surroundings {
 
   // ---- nodes
 
-  #inflict(fault: Simulation.Fault): void {
+  #inflict(fault: FaultScripts.Fault): void {
     const { history, world } = this
     history.note(JSON.stringify(fault))
     // A clock that jumps forward also shortens the grace periods that have begun.
     const fromMs = history.nowMs - (fault._tag === "Jump" ? this.#plan.setup.graceMs : 0)
     if (!ORDERLY.includes(fault._tag)) history.outages.push({ fromMs, toMs: Infinity })
-    Simulation.inflict(world, fault, (node) => this.#plan.setup.nodes.filter((other) => other !== node))
+    FaultScripts.inflict(world, fault, (node) => this.#plan.setup.nodes.filter((other) => other !== node))
     for (const page of this.#pages) page.network.checkServers()
   }
 
@@ -207,7 +208,7 @@ class Run implements Surroundings {
       else this.#perform(step.node, step.operation)
     }
     history.note("calm")
-    Simulation.calm(world)
+    FaultScripts.calm(world)
     for (const outage of history.outages) outage.toMs = history.nowMs
     await this.#until(2 * RECOVERY_MS, () => {
       this.#startStopped()

@@ -1,8 +1,8 @@
 /** The callers of the lists, which record each response in the history. */
 import { Effect } from "effect"
-import { Simulation } from "@sworm/sworm/testing"
 import { hash32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { Dice } from "../../support/faultScripts.ts"
 import type { Cluster } from "./cluster.ts"
 import type { Response } from "./history.ts"
 import { namesOf } from "./program.ts"
@@ -67,7 +67,7 @@ export class Clients {
   #keepCalling(name: string): void {
     const cluster = this.#cluster
     // Each list has its own dice, so that its calls stay at the same times when the script is shortened.
-    const dice = new Simulation.Dice(seededRandom(hash32(name, cluster.plan.seed)))
+    const dice = new Dice(seededRandom(hash32(name, cluster.plan.seed)))
     const next = (): void => {
       if (this.#isStopped) return
       this.#call(dice.pick(cluster.serving), name, dice.chance(0.25) ? undefined : ++this.#lastValue)

@@ -2,11 +2,12 @@
 import { Effect, Layer, Logger, Scope, Stream } from "effect"
 import { Membership, Supervisor } from "@sworm/sworm"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { EtcdMemory } from "../../../adapters/etcd/mod.ts"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
 import { layerOfNode } from "../../../adapters/testing/backends.ts"
 import { textOf } from "../../../adapters/testing/testRun.ts"
 import * as Relaying from "../../../src/messaging/transport/relaying.ts"
+import { Machine } from "../../../src/testing/simulation/Machine.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { type Execution, History, ListHistory, type RegistrarQuery } from "./history.ts"
 import { isStrict, type Moment, type Plan } from "./plan.ts"
@@ -24,7 +25,7 @@ export interface Occurrence {
 /** One start of a node. */
 export interface Boot {
   readonly node: string
-  readonly machine: Simulation.Machine
+  readonly machine: Machine
   readonly executions: Array<Execution>
   /** The node's boot number and its transport below the relays, while the node is attached to the network. */
   attachment?: { readonly boot: number; readonly transport: Transport } | undefined
@@ -57,7 +58,7 @@ export class Cluster {
       node: (node, _, machine, stores) => this.#layerOf(node, machine, stores)
     })
     // Etcd has a machine of its own, so that its leases expire whichever nodes stall.
-    const machine = new Simulation.Machine("etcd", this.world.timeline, plan.seed)
+    const machine = new Machine("etcd", this.world.timeline, plan.seed)
     this.world.timeline.machines.push(machine)
     const etcd = Effect.tap(Scope.provide(EtcdMemory.make, Scope.makeUnsafe()), ({ fault }) => fault({ slow: 3 }))
     this.#etcd = Effect.runSync(Effect.provideContext(etcd, machine.context))
@@ -105,7 +106,7 @@ export class Cluster {
     return this.world.ready.map(({ id }) => id).filter((node) => this.boots.get(node)!.isSynced)
   }
 
-  start(node: string, expectsCluster: boolean): Simulation.Machine {
+  start(node: string, expectsCluster: boolean): Machine {
     if (expectsCluster && !this.history.isStrict) this.#expectingCluster.add(node)
     else this.#expectingCluster.delete(node)
     const { machine } = this.world.start(node, [])
@@ -118,7 +119,7 @@ export class Cluster {
     Effect.runSync(this.#etcd.fault(isCut ? "silent" : undefined, { client: node }))
   }
 
-  #layerOf(node: string, machine: Simulation.Machine, stores: Simulation.NodeStores) {
+  #layerOf(node: string, machine: Machine, stores: Simulation.NodeStores) {
     const boot: Boot = { node, machine, executions: [], isMember: false, isSynced: false }
     this.boots.set(node, boot)
     const backend = layerOfNode({

@@ -1,7 +1,7 @@
 /** What a seed decides: the number of names, the cost of their code, the changes of the cluster and the faults. */
-import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
+import { Dice } from "../../support/faultScripts.ts"
 
 /** The configurations. `majority` is gossip with `Placement.keepMajority`. */
 export const setups = ["gossip", "majority", "etcd", "postgres"] as const
@@ -86,11 +86,11 @@ type Change = typeof CHANGES[number]
 
 class Planner {
   readonly steps: Array<Step> = []
-  readonly #dice: Simulation.Dice
+  readonly #dice: Dice
   readonly #setup: Setup
   readonly #members: Array<string>
 
-  constructor(dice: Simulation.Dice, setup: Setup, nodes: ReadonlyArray<string>) {
+  constructor(dice: Dice, setup: Setup, nodes: ReadonlyArray<string>) {
     this.#dice = dice
     this.#setup = setup
     this.#members = [...nodes]
@@ -220,7 +220,7 @@ class Planner {
 }
 
 export const planOf = (seed: number, setup: Setup): Plan => {
-  const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0x510e)))
+  const dice = new Dice(seededRandom(mix32(seed ^ 0x510e)))
   // Few seeds have many names, since those seeds cost the most. A strict backend stores each claim separately, which
   // costs even more.
   const hasBacklog = dice.chance(isStrict(setup) ? 0.06 : 0.22)

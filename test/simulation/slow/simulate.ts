@@ -19,7 +19,7 @@
  *
  *   npm run sim -- --slow --setup gossip --seeds 300 --brief   # or majority, etcd, postgres
  */
-import { Simulation } from "@sworm/sworm/testing"
+import { type Script, shrink } from "../../support/faultScripts.ts"
 import { kindOf } from "../report.ts"
 import type { Result } from "../simulate.ts"
 import type { Count } from "../tally.ts"
@@ -115,9 +115,9 @@ export const simulate = async (
   const isLoss = result.violations.every((violation) => kindOf(violation) !== "down" && kindOf(violation) !== "doubled")
   if (known === undefined || !isLoss || !result.isLossLogged) return result
   if (!hasKillAndTwoFaults(plan.script)) return result
-  const fails = async (script: Simulation.Script<Step["operation"]>): Promise<boolean> =>
+  const fails = async (script: Script<Step["operation"]>): Promise<boolean> =>
     (await play({ ...plan, script: plan.script.filter((step) => script.includes(step)) })).violations.length > 0
-  const shortest = await Simulation.shrink(plan.script, fails)
+  const shortest = await shrink(plan.script, fails)
   if (!hasKillAndTwoFaults(plan.script.filter((step) => shortest.includes(step)))) return result
   const excused: Count = { checker: "lost", unit: "known failures", excuse: known.why, units: 1, broken: 1 }
   return { ...result, violations: [], counts: [...result.counts, excused] }

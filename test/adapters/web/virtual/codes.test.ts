@@ -28,13 +28,11 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 })
 
-itVirtual("a rejection has mayHaveRun after a lost attempt, or from a server of 0.2.0", () =>
+itVirtual("a rejection has mayHaveRun after a lost attempt", () =>
   Effect.gen(function* () {
     const { remote, wire } = yield* office("http")
     let lost = 1
     wire.proxy = (pass) => pass().then((response) => lost-- > 0 ? new Response("", { status: 503 }) : response)
-    yield* fails(remote("nobody").Notes(), "NotRegistered", true)
-    wire.proxy = async (pass) => new Response((await (await pass()).text()).replace(/,"code":[^}]*/, ""))
     yield* fails(remote("nobody").Notes(), "NotRegistered", true)
   }))
 

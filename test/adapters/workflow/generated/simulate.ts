@@ -14,9 +14,9 @@
  */
 import { Cause, Effect, Option, Stream } from "effect"
 import { WorkflowEngine } from "effect/workflow"
-import { Simulation } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
+import { Dice } from "../../../support/faultScripts.ts"
 import { Notes } from "../support.ts"
 import { Cluster } from "../world.ts"
 import { predict } from "./model.ts"
@@ -28,7 +28,7 @@ const END_WITHIN_MS = 300_000
 type Mode = "calm" | "ties" | "outage" | "faults"
 type Event = readonly [tick: number, happen: () => unknown]
 
-const planOf = (dice: Simulation.Dice, mode: Mode): { tree: Tree; stop: number; expected: ReadonlyArray<string> } => {
+const planOf = (dice: Dice, mode: Mode): { tree: Tree; stop: number; expected: ReadonlyArray<string> } => {
   if (mode === "ties") {
     return { tree: growTies(dice), stop: dice.chance(0.3) ? nearTick(dice, 1) : Infinity, expected: [] }
   }
@@ -70,7 +70,7 @@ const wrongCompensations = (tree: Tree, notes: Notes): ReadonlyArray<string> =>
 
 /** Returns what is wrong, and then the tree. */
 export const simulate = async (seed: number, parksAll: boolean): Promise<ReadonlyArray<string>> => {
-  const dice = new Simulation.Dice(seededRandom(seed))
+  const dice = new Dice(seededRandom(seed))
   const mode = seed % 10 === 0 ? "outage" : seed % 10 > 6 ? "faults" : seed % 5 === 1 ? "ties" : "calm"
   const { expected, stop, tree } = planOf(dice, mode)
   const notes = new Notes()

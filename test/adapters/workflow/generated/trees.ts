@@ -1,5 +1,5 @@
 /** Random workflows as data. Times are in ticks. */
-import type { Simulation } from "@sworm/sworm/testing"
+import type { Dice } from "../../../support/faultScripts.ts"
 
 export type Tree =
   & { readonly name: string }
@@ -31,7 +31,7 @@ const LEAVES = ["activity", "activity", "activity", "failure", "nap", "clock", "
 const COMMON = ["sequence", "all", "race", "child", "undoable"] as const
 const FORKS = [...COMMON, ...COMMON, "all", "plainRace", "discarded", "detached", "caught"] as const
 
-export const growTree = (dice: Simulation.Dice): Tree => {
+export const growTree = (dice: Dice): Tree => {
   let count = 0
   /** Effect replays nothing within a decided race, and so registers no compensation there. */
   const grow = (depth: number, mayUndo: boolean): Tree => {
@@ -61,7 +61,7 @@ export const growTree = (dice: Simulation.Dice): Tree => {
 export const OUTAGE_TICKS = 12
 
 /** Races of clocks that are due during an outage, and of signals that are sent right after it. */
-export const growRaces = (dice: Simulation.Dice, depth = 2, path = ""): Tree => {
+export const growRaces = (dice: Dice, depth = 2, path = ""): Tree => {
   if (depth === 2 || (depth === 1 && dice.chance(0.4))) {
     const kind = dice.pick(["race", "race", "plainRace"] as const)
     return { kind, name: kind + path, parts: [0, 1, 2].map((at) => growRaces(dice, depth - 1, path + at)) }
@@ -72,10 +72,10 @@ export const growRaces = (dice: Simulation.Dice, depth = 2, path = ""): Tree => 
 }
 
 /** A time within a few writes after a tick. */
-export const nearTick = (dice: Simulation.Dice, tick: number): number => tick + dice.below(15) / 1000
+export const nearTick = (dice: Dice, tick: number): number => tick + dice.below(15) / 1000
 
 /** Branches whose activities end while the results of others are stored. The execution fails, in half of them after a replay. */
-export const growTies = (dice: Simulation.Dice): Tree => {
+export const growTies = (dice: Dice): Tree => {
   let count = 0
   const leaf = (kind: "activity" | "failure" | "clock"): Tree => ({
     kind,

@@ -2,9 +2,10 @@
 import { expect, it } from "@effect/vitest"
 import { Discovery, type Memory, Node } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import { Simulation } from "@sworm/sworm/testing"
 import { Effect, Latch, Layer, Option } from "effect"
 import type { SharedStore } from "../../../../src/membership/strict/sharedStore.ts"
+import * as VirtualNetwork from "../../../../src/VirtualNetwork.ts"
 import { makeWorld } from "../../../support/world.ts"
 import { Stage, Thing, type Things, thingsOf } from "../../support.ts"
 

@@ -3,9 +3,10 @@ import { expect } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { Membership, Node } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as EtcdMemory from "../../../../adapters/etcd/memory.ts"
 import { KeyLayout } from "../../../../src/membership/strict/keyLayout.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
+import * as VirtualNetwork from "../../../../src/VirtualNetwork.ts"
 import { loggingTo } from "../../../adapters/setup/support.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 
@@ -17,7 +18,7 @@ for (const [release, value] of [["an older", presence], ["a later", [...presence
     `[U3] a node stays outside until the lease of a member of ${release} release has ended`,
     () =>
       Effect.gen(function* () {
-        const store = yield* Etcd.EtcdMemory.make
+        const store = yield* EtcdMemory.make
         const other = yield* store.client({ name: "other" })
         const lease = yield* other.grant(60)
         yield* other.put(new KeyLayout(PREFIX).presence("1/other"), msgpack.encode(value), { lease: lease.id })

@@ -1,7 +1,8 @@
 import { Layer } from "effect"
 import { type Handoff, Memory, Node } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import type { Simulation } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../../../src/VirtualNetwork.ts"
 import { makeWorld } from "../../../support/world.ts"
 
 /** A world with stores like those of `Setup`. */

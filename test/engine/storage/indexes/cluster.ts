@@ -2,8 +2,9 @@
 import { Effect, Layer } from "effect"
 import { Membership, Memory, Node, type SnapshotStore, type SwormError } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
+import type { Simulation } from "@sworm/sworm/testing"
 import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
+import * as VirtualNetwork from "../../../../src/VirtualNetwork.ts"
 import { makeWorld } from "../../../support/world.ts"
 import { indexed, listed, withoutIndex } from "./twins.ts"
 

@@ -4,7 +4,7 @@ import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import * as VirtualNetwork from "../../../../src/VirtualNetwork.ts"
 import { makeWorld } from "../../../support/world.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 

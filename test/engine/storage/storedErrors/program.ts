@@ -102,8 +102,10 @@ const layerOf = (database: string, failure?: CallError) => {
 const until = <A, E, R>(effect: Effect.Effect<A, E, R>, isDone: (value: A) => boolean) =>
   Effect.repeat(effect, { until: isDone, schedule: Schedule.spaced("10 millis") })
 
-const tokenOf = (deferred: typeof Signal | typeof Go, executionId: string) =>
-  DurableDeferred.tokenFromExecutionId(deferred, { workflow: Waiting, executionId })
+const tokenOf = <Failure extends Schema.Top>(
+  deferred: DurableDeferred.DurableDeferred<Schema.Void, Failure>,
+  executionId: string
+) => DurableDeferred.tokenFromExecutionId(deferred, { workflow: Waiting, executionId })
 
 /** Stores `failure` in every place. */
 export const store = (database: string, failure: CallError): Effect.Effect<void, unknown> =>

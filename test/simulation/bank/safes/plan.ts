@@ -17,7 +17,7 @@
  * - `late`: requests that reach their store after 3 to 36 s.
  * - `chores`, `daemons`: the rest of the API, without checkers of its own.
  */
-import type { Simulation } from "@sworm/sworm/testing"
+import type * as FaultScripts from "../../../support/faultScripts.ts"
 import { type Chore, choreNames } from "./chores.ts"
 
 /** The share of seeds that draw each feature. All others need `safes`. */
@@ -89,7 +89,7 @@ const FROM_MS = 3000
 /** By then the other side of a split has taken over. */
 const FAILOVER_MS = 6000
 
-type Step = Simulation.Step<SafeOperation>
+type Step = FaultScripts.Step<SafeOperation>
 type Feature = SafeFeature | "part" | "store" | "crash" | "leave" | "sleep"
 
 /** What the scenes of a seed share. If it has a split, that cuts `lone` off, to which the safes were moved. */
@@ -102,7 +102,7 @@ interface Stage {
   readonly has: (feature: Feature) => boolean
 }
 
-type Scene = (dice: Simulation.Dice, stage: Stage) => ReadonlyArray<Step>
+type Scene = (dice: FaultScripts.Dice, stage: Stage) => ReadonlyArray<Step>
 
 const PUT: Order = { _tag: "Put" }
 
@@ -268,7 +268,7 @@ export interface SafePlan {
 }
 
 export const safePlanOf = (
-  diceOf: (part: number) => Simulation.Dice,
+  diceOf: (part: number) => FaultScripts.Dice,
   nodes: ReadonlyArray<string>,
   isAllowed: (feature: Feature) => boolean
 ): SafePlan | undefined => {

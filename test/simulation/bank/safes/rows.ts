@@ -1,5 +1,6 @@
 /** Follows which rows of the snapshot store have data of safes. It looks for lives in their bytes, and knows no format. */
 import type { Simulation } from "@sworm/sworm/testing"
+import type { Fault } from "../../../support/faultScripts.ts"
 import { entriesIn } from "../entries.ts"
 import type { Records, Remnant, SafeRecord } from "./records.ts"
 
@@ -58,7 +59,7 @@ export class Rows {
     return [before, row]
   }
 
-  onFault(fault: Simulation.Fault, nowMs: number): void {
+  onFault(fault: Fault, nowMs: number): void {
     if (fault._tag === "Crash") this.#kills.push({ node: fault.node, atMs: nowMs })
     // a node that is held may be killed before it goes on
     if (fault._tag === "Crash" || fault._tag === "Hold") {

@@ -1,4 +1,4 @@
-/** The rules for `Process.memo`. Each `mark` in a stored turn also appends its id to the memo. */
+/** The rules for `memoOf`. Each `mark` in a stored turn also appends its id to the memo. */
 import type { Run, Step } from "../history.ts"
 import * as P from "../program.ts"
 import type { Facts } from "./facts.ts"

@@ -2,9 +2,9 @@
  * Defines the script of a simulation, which says when each fault and request happens. A script is plain data that is
  * generated from a seed, so it can be shortened and replayed.
  */
-import type { StoreCondition, StoreScope } from "./StoreNetwork.ts"
-import { FAIR, type World } from "./World.ts"
-import type { Weather } from "../../VirtualNetwork.ts"
+import type { StoreCondition, StoreScope } from "../../src/testing/simulation/StoreNetwork.ts"
+import { FAIR, type World } from "../../src/testing/simulation/World.ts"
+import type { Weather } from "../../src/VirtualNetwork.ts"
 
 /** A fault to inject, or the repair of a fault. */
 export type Fault =
