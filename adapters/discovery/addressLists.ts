@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises"
 import { isIPv6 } from "node:net"
 import process from "node:process"
 import { TransportError } from "../../src/SwormError.ts"
-import { peersOfEnvironment } from "../../src/util/environment.ts"
+import { peersOfEnvironment, withoutQuotes } from "../../src/util/environment.ts"
 import { warn } from "../../src/util/log.ts"
 import { decodeText } from "../internal/files/text.ts"
 import { formatAddress, parseAddress } from "../websocket/address.ts"
@@ -73,6 +73,7 @@ const readVariable = (variable: string): string | undefined =>
  * ```
  */
 export const env = (variable: string): Source => {
+  withoutQuotes(variable, readVariable(variable))
   const read = makeListReader(`The variable ${variable}`)
   return { name: `The variable ${variable}`, look: Effect.suspend(() => read(readVariable(variable) ?? "")) }
 }

@@ -63,10 +63,6 @@ export const address: ValueReader<string> = {
   read: (text) => flagOf(text) === undefined ? text : undefined
 }
 
-/** Whether a value still has the quotes that only a shell removes. A secret may contain quotes by chance. */
-export const hasLiteralQuotes = (text: string, isSecret: boolean): boolean =>
-  isSecret ? /^(["']).*\1$/s.test(text.trim()) : /(^|[\s,;=])(["']).*\2($|[\s,;])/s.test(text)
-
 export const labels: ValueReader<Readonly<Record<string, string>>> = {
   expected: 'labels like "zone=a,disk=ssd"',
   read: (text) => {
