@@ -1,8 +1,7 @@
 /** Determines the PostgreSQL schema in which the snapshot store and the name store have created their tables. */
 import { Effect } from "effect"
 import { SqlClient } from "effect/sql"
-import type { SnapshotStoreError } from "../../src/SwormError.ts"
-import { warn } from "../../src/util/log.ts"
+import { InvalidInput, type SnapshotStoreError } from "../../src/SwormError.ts"
 import { fromClient } from "../sql/client.ts"
 import type { Database } from "../sql/database.ts"
 
@@ -23,21 +22,24 @@ export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
     params: []
   })
   const { first, found, path, role } = row!
-  const firstNamedSchema = parseSearchPath(String(path)).find((schema) => schema !== "$user")
+  // Some providers escape the dollar sign of "$user" in their default path.
+  const firstNamedSchema = parseSearchPath(String(path)).find((schema) => !/^\\*\$user$/.test(schema))
   if (found !== first) {
-    yield* warn(
-      `The search_path begins with "${first}", but this node uses the tables that it has found in "${found}", and joins ` +
-        `their cluster. Set the option schema: to "${found}" for these tables, or to "${first}" for new ones`
+    return yield* invalidSearchPath(
+      `it begins with "${first}", but Sworm's tables are in "${found}", where they may belong to another ` +
+        `cluster. Set the option schema: to "${found}" for these tables, or to "${first}" for new ones`
     )
   } else if (found !== firstNamedSchema && found !== role) {
     // PostgreSQL silently skips a schema in the `search_path` that is missing or inaccessible.
-    yield* warn(
-      `The search_path names "${firstNamedSchema}", which is missing or closed to this role, so this node uses the tables in "${found}", ` +
-        `and joins their cluster. Set the option schema: to "${found}" for these tables, or to "${firstNamedSchema}" for new ones`
+    return yield* invalidSearchPath(
+      `it names "${firstNamedSchema}", which is missing or closed to this role, so this node would use the tables in "${found}", ` +
+        `which may belong to another cluster. Set the option schema: to "${found}" for these tables, or to "${firstNamedSchema}" for new ones`
     )
   }
   return String(found)
 })
+
+const invalidSearchPath = (detail: string): InvalidInput => new InvalidInput({ what: "search_path", detail })
 
 /** Parses the schema names in a `search_path`. PostgreSQL folds unquoted names to lower case. */
 const parseSearchPath = (path: string): ReadonlyArray<string> =>

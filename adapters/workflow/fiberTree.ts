@@ -7,9 +7,6 @@ export type BranchFiber = Fiber.Fiber<unknown, unknown>
 /** The `blockedOn` label of a fiber that waits for a result in the journal. */
 export const AWAITS_RESULT_LABEL: object = {}
 
-/** Whether Effect can report the fibers of a body, as it can since 4.2.0. */
-export const hasSupervisors = (): boolean => "withSupervisor" in Effect
-
 /** Records which fiber has forked which while a workflow's body runs, and which of those fibers are active. */
 export class FiberTree {
   readonly finalizers: UserFinalizers = new UserFinalizers()
@@ -46,7 +43,7 @@ export class FiberTree {
 
   /** Tracks the fibers of `body`. Without supervisors, no pass is parked, and no interruption is postponed. */
   supervise<A, E, R>(body: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
-    return hasSupervisors() ? Effect.withSupervisor(body, this.#supervisor) : body
+    return Effect.withSupervisor(body, this.#supervisor)
   }
 
   /**

@@ -7,7 +7,7 @@ import { Context, Effect, Fiber, Function, Result, Schedule, Schema, Scope, Sema
 import { WebCrypto } from "effect/crypto"
 import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow, WorkflowEngine } from "effect/workflow"
 import { SwormError } from "../../mod.ts"
-import { AWAITS_RESULT_LABEL, FiberTree, hasSupervisors } from "./fiberTree.ts"
+import { AWAITS_RESULT_LABEL, FiberTree } from "./fiberTree.ts"
 import { CLOCK_PREFIX, RACE_PREFIX, RETRY_PREFIX } from "./journalEntries.ts"
 import { deferredNameOfJob, DURABLE_QUEUE_PREFIX } from "./runningJobs.ts"
 import { recognizesRedacted } from "./secrets.ts"
@@ -175,13 +175,14 @@ const warnOnce = (text: string): Effect.Effect<void> => {
 const warnOfFailure = (name: string, consequence: string): Effect.Effect<void> =>
   warnOnce(`The internals of Effect have changed: ${describeFailure(name, consequence)}`)
 
-const NO_SUPERVISORS = `Sworm's probe "supervisors" has failed. Large executions replay for each result, and a ` +
-  "timeout or a race may skip a compensation. Workflows need Effect 4.2.0 or later"
+const NO_SUPERVISORS = `Sworm's probe "supervisors" has failed, so a timeout or a race could skip a compensation. ` +
+  "Workflows need Effect 4.2.0 or later"
 
 /** Warns about each failed probe once per program. Dies if a required internal has changed. */
 export const checkInternals = Effect.fnUntraced(function* (): Effect.fn.Return<void> {
-  // Programs on Effect 4.1 keep running. Most probes would fail there for this one reason.
-  if (!hasSupervisors()) return yield* warnOnce(NO_SUPERVISORS)
+  if (!Object.hasOwn(Effect, "withSupervisor")) {
+    return yield* Effect.die(new SwormError.InvalidInput({ what: "version of Effect", detail: NO_SUPERVISORS }))
+  }
   for (const [name, { consequence, isRequired, probe }] of Object.entries(WORKFLOW_RELIANCES)) {
     if (passes(probe)) continue
     if (isRequired) {

@@ -34,10 +34,10 @@ export const ALTERATIONS: ReadonlyArray<Alteration> = [
     outcome: { passes: 2 }
   },
   {
-    title: "has no supervisors, workflows replay",
+    title: "has no supervisors, the workflow engine doesn't start",
     edits: [["Effect.js", /withSupervisor: /g, "supervised: "]],
     probes: ["supervisors"],
-    outcome: { passes: 2 }
+    outcome: "no start"
   },
   {
     title: "changes the id of the Redacted schema, secrets stay hidden",

@@ -8,17 +8,25 @@ import type { HiddenMessageNames, PreconditionCheck } from "../../model/hosted/s
 import { KeyPerCaller, Reads, SamePayload } from "../../Process.ts"
 import { Probe } from "../../util/effect/internalsProbe.ts"
 
-/** The annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
-const ignoredAnnotations = [
-  [
-    "Persisted",
-    `processes with snapshot: "eachCall" store what a call has changed, and self.send stores a message with that`
-  ],
-  ["WithTransaction", "a FencedStore keeps writes of an outdated copy out of a database"],
+type ClusterAnnotations = ReadonlyArray<
+  readonly [
+    name: "Persisted" | "WithTransaction" | "InterruptOnTermination" | "ShardGroup" | "Dynamic",
+    alternative: string
+  ]
+>
+
+/** The annotations of effect/cluster that promise to protect data, each with Sworm's alternative. */
+const rejectedAnnotations: ClusterAnnotations = [
+  ["Persisted", "a durable process stores what a call has changed, and an inbox or self.send stores a message"],
+  ["WithTransaction", "a FencedStore keeps writes of an outdated copy out of a database"]
+]
+
+/** The other annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
+const ignoredAnnotations: ClusterAnnotations = [
   ["InterruptOnTermination", "messages that wait move along with their process"],
   ["ShardGroup", "the option placement decides where processes run"],
   ["Dynamic", "declare a message for each case"]
-] as const
+]
 
 /** Whether the message is declared as read-only, with `Process.Reads`. */
 export const isRead = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, Reads)
@@ -59,16 +67,24 @@ export const hiddenNamesOf = ({ annotations }: Rpc.AnyWithProps): HiddenMessageN
 const NEEDS_KEY =
   "has no effect: it needs a message with a primaryKey that is not read-only and does not return a stream"
 
-/** Describes the parts of a declaration that have no effect, one line each. */
-export const ineffectiveDeclarations = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
-  ...ignoredAnnotations.flatMap(([name, alternative]) =>
+const describeAnnotations = (rpc: Rpc.AnyWithProps, annotations: ClusterAnnotations): ReadonlyArray<string> =>
+  annotations.flatMap(([name, alternative]) =>
     Context.getOrUndefined<never, unknown, never>(rpc.annotations, ClusterSchema[name])
       ? [`its annotation ${name} has no effect here: ${alternative}`]
       : []
-  ),
+  )
+
+/** Describes the guarantees that a declaration asks for, and that Sworm doesn't give. */
+export const unmetGuarantees = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
+  ...describeAnnotations(rpc, rejectedAnnotations),
   ...hasPrimaryKey(rpc) && RpcSchema.isStreamSchema(rpc.successSchema)
-    ? ["its primaryKey has no effect, since its answer is a stream: each call is executed"]
-    : [],
+    ? ["its primaryKey has no effect, since its response is a stream: each call is executed"]
+    : []
+]
+
+/** Describes the parts of a declaration that have no effect and do no harm, one line each. */
+export const ineffectiveDeclarations = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
+  ...describeAnnotations(rpc, ignoredAnnotations),
   ...callerIdentityEffect(rpc) !== undefined && !isKeyed(rpc) ? [`its annotation KeyPerCaller ${NEEDS_KEY}`] : [],
   ...needsSamePayload(rpc) && !isKeyed(rpc) ? [`its annotation SamePayload ${NEEDS_KEY}`] : []
 ]

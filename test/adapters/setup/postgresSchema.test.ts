@@ -10,18 +10,15 @@ import { stub } from "../../support/stubs.ts"
 it.each([
   ['"$user", public', "public", "public", undefined],
   ['"$user", public', "ada", "ada", undefined],
+  ['"\\$user", public, extensions', "public", "public", undefined],
   ["APP,public", "app", "app", undefined],
   ['"My, ""App""", public', 'My, "App"', 'My, "App"', undefined],
   ["app, public", "app", "public", 'begins with "app"'],
   ["app, public", "public", "public", 'names "app", which is missing']
-])("The search_path %s, whose first usable schema is %s, finds the tables in %s", (path, first, found, warning) => {
-  const { effect, lines } = logged(
-    schemaOfStores(stub({ read: () => Effect.succeed([{ first, found, path, role: "ada" }]) }))
-  )
-  expect([Effect.runSync(effect), lines]).toEqual([
-    found,
-    warning === undefined ? [] : [expect.stringContaining(warning)]
-  ])
+])("The search_path %s, whose first usable schema is %s, finds the tables in %s", (path, first, found, refusal) => {
+  const schema = schemaOfStores(stub({ read: () => Effect.succeed([{ first, found, path, role: "ada" }]) }))
+  expect(Effect.runSync(Effect.catch(schema, (error) => Effect.succeed(String(error)))))
+    .toEqual(refusal === undefined ? found : expect.stringContaining(refusal))
 })
 
 it.each([

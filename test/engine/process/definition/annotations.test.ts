@@ -1,6 +1,6 @@
 // Annotations of effect/cluster on the messages of a process.
-import { assert, describe } from "@effect/vitest"
-import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm } from "@sworm/sworm"
@@ -13,9 +13,8 @@ const Task = Process.make("Task", {
   protocol: [
     Rpc.make("Finish").annotate(ClusterSchema.Uninterruptible, true),
     Rpc.make("Begin").annotate(ClusterSchema.Uninterruptible, "client"),
-    Rpc.make("Save").annotate(ClusterSchema.Persisted, true),
+    Rpc.make("Save").annotate(ClusterSchema.Dynamic, (annotations) => annotations),
     Rpc.make("Pay", { payload: { id: Schema.String }, primaryKey: ({ id }) => id }),
-    Rpc.make("List", { payload: { id: Schema.String }, primaryKey: ({ id }) => id, success: Schema.Int, stream: true }),
     Rpc.make("Get", { success: Schema.Int })
   ]
 })
@@ -33,7 +32,6 @@ describe("annotations of effect/cluster", () => {
         Begin: work,
         Save: () => Effect.void,
         Pay: () => Effect.void,
-        List: () => Stream.empty,
         Get: (_, { state }) => Ref.get(state)
       }
     })
@@ -47,9 +45,17 @@ describe("annotations of effect/cluster", () => {
       assert.strictEqual(yield* tasks.client(Task, "one").Get(), 1)
       const warnings = lastWarnings().map(({ text }) => text).filter((text) => text.includes(`of "Task"`))
       assert.deepStrictEqual(warnings.map((text) => text.split(": ").slice(0, 2).join(": ")), [
-        `Message "Save" of "Task": its annotation Persisted has no effect here`,
-        `Message "List" of "Task": its primaryKey has no effect, since its answer is a stream`
+        `Message "Save" of "Task": its annotation Dynamic has no effect here`
       ])
     }).pipe(Effect.provide(Tasks.layer.pipe(Layer.provide(TaskLayer), Layer.provide(Memory.layer))))
   })
+})
+
+it.each([
+  ["its annotation Persisted", Rpc.make("Save").annotate(ClusterSchema.Persisted, true)],
+  ["its annotation WithTransaction", Rpc.make("Save").annotate(ClusterSchema.WithTransaction, true)],
+  ["its primaryKey", Rpc.make("Save", { payload: { id: Schema.String }, primaryKey: ({ id }) => id, stream: true })]
+])("a message is rejected if %s asks for a guarantee that Sworm doesn't give", (what, message) => {
+  const processes = [Process.make("Job", { protocol: [message] })]
+  assert.throws(() => Sworm.Service()("Jobs", { processes }), `Message "Save" of "Job": ${what} has no effect`)
 })

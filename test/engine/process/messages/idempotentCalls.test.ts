@@ -30,7 +30,6 @@ const Account = Process.make("Account", {
     Rpc.make("Crash", { ...payment, success: Schema.Int }),
     /** Calls itself with the same key. */
     Rpc.make("Circle", { ...payment, success: Schema.String }),
-    Rpc.make("History", { ...payment, success: Schema.Int, stream: true }),
     /** Answers as much text. */
     Rpc.make("Print", { ...payment, success: Schema.String }),
     /** Answers something that can't be sent. */
@@ -69,7 +68,6 @@ const app = (stage: Stage) => {
           const again = yield* Effect.flip(accounts.client(Account, name).Circle(payment))
           return again.reason
         }).pipe(Effect.orDie),
-      History: () => Stream.make(1, 2),
       Print: ({ cents }, { state }) => Effect.as(Ref.update(state, (n) => n + 1), "x".repeat(cents)),
       Open: (_, { state }) => {
         const cycle: Record<string, unknown> = {}
@@ -210,19 +208,6 @@ describe("a message with an idempotency key", () => {
     Effect.gen(function* () {
       const { there } = yield* start()
       assert.strictEqual(yield* there.Circle(ONE), "Reentrant")
-    }).pipe(Effect.scoped))
-
-  itVirtual("runs each time if its response is a stream, and the log says so", () =>
-    Effect.gen(function* () {
-      const { there } = yield* start()
-      for (let time = 0; time < 2; time++) {
-        assert.deepStrictEqual(yield* Stream.runCollect(there.History(ONE)), [1, 2])
-      }
-      const warnings = new Set(
-        lastWarnings().map(({ text }) => text).filter((text) => text.includes('"History" of "Account"'))
-      )
-      assert.lengthOf([...warnings], 1)
-      assert.match([...warnings][0]!, /^Message "History" of "Account": its primaryKey has no effect, since/)
     }).pipe(Effect.scoped))
 
   itVirtual(
