@@ -20,6 +20,7 @@ import { compileType } from "./process/definition/compileType.ts"
 import { resolveOptions, shutdownRules } from "./process/definition/options.ts"
 import { Registry } from "./Registry.ts"
 import { Supervisor } from "./Supervisor.ts"
+import { InvalidInput } from "./SwormError.ts"
 import { warn } from "./util/log.ts"
 import * as Known from "./util/options/knownOptions.ts"
 import { checkedOptions } from "./util/options/checks.ts"
@@ -165,7 +166,8 @@ export const daemons = <E, R>(
   const sworm = `daemons/${name}`
   if (size === "each node") return makePerNodeLayer(sworm, run, options)
   if (!Number.isSafeInteger(size) || size < 1) {
-    throw new RangeError(`Sworm.daemons: a size of ${String(size)}: give a number of at least 1, or "each node"`)
+    const detail = `it can't be ${String(size)}. Give an integer of at least 1, or "each node"`
+    throw new InvalidInput({ what: "option size of Sworm.daemons", detail })
   }
   const spread = Placement.spread({ of: (index) => ({ key: sworm, index: Number(index) }) }, placement)
   return makePoolLayer(sworm, size, spread, run, options)

@@ -24,6 +24,7 @@
  * @module
  */
 import type { Schema } from "effect"
+import { InvalidInput } from "./SwormError.ts"
 
 /** One version's schema, with the migrations from and to the previous version. */
 export interface VersionStep {
@@ -49,7 +50,13 @@ export interface VersionList<A> {
 
 const listOf = <A>(steps: ReadonlyArray<VersionStep>): VersionList<A> => ({
   steps,
-  to: (schema, up, down) => listOf([...steps, { schema, up, down }])
+  to: (schema, up, down) => {
+    if (typeof up !== "function" || (down !== undefined && typeof down !== "function")) {
+      const detail = "give its migrations as functions, as in to(schema, up) or to(schema, up, down)"
+      throw new InvalidInput({ what: `version ${steps.length + 1}`, detail })
+    }
+    return listOf([...steps, { schema, up, down }])
+  }
 })
 
 /** Starts a version list with the schema in which the data was first stored. */

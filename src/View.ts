@@ -9,7 +9,7 @@ import type * as Process from "./Process.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/options/knownOptions.ts"
 import { checkedOptions } from "./util/options/checks.ts"
-import { millisOfOption } from "./util/time/durations.ts"
+import { interval } from "./util/options/numericOptions.ts"
 
 /** A view of the states of a process type; its values have the schema `V`, and `M` is its middleware. */
 export interface ViewOf<
@@ -78,10 +78,7 @@ export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMid
   show: (state: T["state"]["Type"]) => V["Type"],
   { middleware = [], recheckEvery = "15 seconds", ...others }: ViewOptions<M> = {}
 ): ViewOf<T, V, M> => {
-  checkedOptions(`view "${name}"`, Known.view, others)
-  if (!(millisOfOption("recheckEvery", recheckEvery) > 0)) {
-    throw new InvalidInput({ what: `recheckEvery of the view "${name}"`, detail: "give a duration above 0" })
-  }
+  checkedOptions(`view "${name}"`, Known.view, { recheckEvery, ...others }, { recheckEvery: interval() })
   const view = { type, name, schema, show, ...middleware.length > 0 && { middleware, recheckEvery } }
   const views = type.views as Map<string, Process.StateView>
   // A second view with the same name is rejected, because clients select views by name, and the second view could

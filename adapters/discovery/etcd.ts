@@ -1,7 +1,7 @@
 /** Discovery by etcd: each node registers its address under a key with a lease. */
 import { Effect, Latch, type Scope, Stream } from "effect"
 import { Self } from "../../src/Discovery.ts"
-import { TransportError } from "../../src/SwormError.ts"
+import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
 import { type EtcdOptions, make } from "../etcd/client.ts"
@@ -36,8 +36,8 @@ const REVOKE_TIMEOUT_MS = 1000
 export const etcd = (options: EtcdSourceOptions): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.matchEffect(make(checkedOptions("Discover.etcd", Known.etcdSource, options)), {
     onSuccess: (client) => etcdWithClient(client, options),
-    // Creating the client fails only if the options are invalid, which each lookup then reports.
-    onFailure: (error) => Effect.succeed({ name: SOURCE_NAME, look: Effect.fail(toSourceError(error)) })
+    // Creating the client fails only if the options are invalid.
+    onFailure: ({ message }) => Effect.die(new InvalidInput({ what: "options of Discover.etcd", detail: message }))
   })
 
 const SOURCE_NAME = "Etcd"

@@ -32,8 +32,9 @@ export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
   } else if (found !== firstNamedSchema && found !== role) {
     // PostgreSQL silently skips a schema in the `search_path` that is missing or inaccessible.
     return yield* invalidSearchPath(
-      `it names "${firstNamedSchema}", which is missing or closed to this role, so this node would use the tables in "${found}", ` +
-        `which may belong to another cluster. Set the option schema: to "${found}" for these tables, or to "${firstNamedSchema}" for new ones`
+      `it names "${firstNamedSchema}", which is missing or closed to this role, so this node would use the tables ` +
+        `in "${found}", which may belong to another cluster. Set the option schema: to "${found}" for these tables, ` +
+        `or to "${firstNamedSchema}" for new ones`
     )
   }
   return String(found)

@@ -1,7 +1,8 @@
 /** The checks that all routes of `Web.layer` share: the origin of the page, the method, and the encoding. */
 import { Context, Effect, type Scope } from "effect"
 import { Headers, HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { throttledWarnings, warn } from "../../src/util/log.ts"
+import { InvalidInput } from "../../src/SwormError.ts"
+import { throttledWarnings } from "../../src/util/log.ts"
 import { exactMs } from "../../src/util/time/clocks.ts"
 import { STREAM_HEADERS } from "../internal/httpServer/streamHeaders.ts"
 import { CORS_EXPOSE_HEADERS, type HttpRequest, type HttpResponse, isJson, rejectionResponse } from "./httpHelpers.ts"
@@ -111,7 +112,8 @@ export const makeGuard = Effect.fnUntraced(function* (
   )
   const origins = parseOrigins(entries)
   for (const [entry, reason] of origins.unusable) {
-    yield* warn(`The entry "${entry}" in the option origins of Web.layer at ${path} can never match: ${reason}`)
+    const what = `option origins of Web.layer at ${path}`
+    return yield* Effect.die(new InvalidInput({ what, detail: `the entry "${entry}" can never match: ${reason}` }))
   }
 
   /** The HTTP methods that each route pattern supports. */

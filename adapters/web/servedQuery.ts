@@ -8,6 +8,7 @@ import { withoutSpan } from "../../src/util/effect/traceContext.ts"
 import { throttledWarnings } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
+import { time } from "../../src/util/options/numericOptions.ts"
 import { isInRealTime } from "../../src/util/pacing/scheduler.ts"
 import { exactMs } from "../../src/util/time/clocks.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
@@ -63,7 +64,11 @@ export const servedQuery = <S extends Schema.Top, R = never>(
   options: QueryOptions
 ): Served<Exclude<R, Scope.Scope>> => {
   const query = exposed.type.name
-  checkedOptions("Web.servedQuery", Known.servedQuery, options)
+  checkedOptions("Web.servedQuery", Known.servedQuery, options, {
+    every: time(),
+    timeout: time(),
+    recheckEvery: time()
+  })
   const { allow, every = "1 second", maxBytes = 256 * 1024, maxOpen = 1000, recheckEvery, timeout = "5 seconds" } =
     options
   const [everyMs, timeoutMs] = [millisOfOption("every", every), millisOfOption("timeout", timeout)]

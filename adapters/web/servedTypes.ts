@@ -10,6 +10,7 @@ import { forkInScope } from "../../src/util/effect/forkInScope.ts"
 import { throttledWarnings, warn, withLogSubject } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
+import { interval, time } from "../../src/util/options/numericOptions.ts"
 import { afterInScope, Alarms } from "../../src/util/time/alarms.ts"
 import { exactMs } from "../../src/util/time/clocks.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
@@ -28,6 +29,9 @@ import { makeLookupLimit } from "./lookupLimit.ts"
 import { ClientRateLimits, type RateBudget, type RateLimitOptions } from "./rateLimits.ts"
 import { CurrentNodes } from "./servedNodes.ts"
 import { CurrentShutdown } from "./serverShutdown.ts"
+
+/** A misspelt filter of `list` would list every name. */
+const SERVED_OPTIONS = { ...Known.served, list: { fields: { group: {}, where: {} } } }
 
 /** The authorization and timeout options for one exposed process type. */
 export interface ServedOptions {
@@ -88,8 +92,10 @@ export const served = <
   const rejectOption = (option: string, detail: string): never => {
     throw new InvalidInput({ what: `option ${option} for "${exposed.type.name}"`, detail })
   }
-  const { create, list, recheckEvery = 1 } = checkedOptions("Web.served", Known.served, options)
-  if (!(millisOfOption("recheckEvery", recheckEvery) > 0)) rejectOption("recheckEvery", "give a duration above 0")
+  const { create, list } = checkedOptions("Web.served", SERVED_OPTIONS, options, {
+    recheckEvery: interval(),
+    timeout: time()
+  })
   if (create !== undefined && !exposed.create) rejectOption("create", "give Remote.expose the option create, too")
   if (list !== undefined && !exposed.list) rejectOption("list", "give Remote.expose the option list, too")
   if (exposed.room && exposed.extension === undefined) {

@@ -11,7 +11,7 @@ import { Dispatch } from "../../src/Dispatch.ts"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
-import { atLeast } from "../../src/util/options/numericOptions.ts"
+import { atLeast, time } from "../../src/util/options/numericOptions.ts"
 import { drainOnClose } from "../../src/util/serverDrains.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
@@ -178,7 +178,14 @@ const makeServer = Effect.fnUntraced(function* (
  */
 export const layerServer = (options: ServerOptions = {}): Layer.Layer<HttpServer.HttpServer, TransportError> =>
   Layer.effectContext(Effect.gen(function* () {
-    checkedOptions("Web.layerServer", Known.webServer, options, { maxUnsentBytes: atLeast(1) })
+    checkedOptions("Web.layerServer", Known.webServer, options, {
+      leaveTimeout: time(),
+      idleTimeout: time(),
+      silenceTimeout: time(),
+      maxConnections: atLeast(1),
+      maxMessageBytes: atLeast(1),
+      maxUnsentBytes: atLeast(1)
+    })
     const address = parseAddress(options.listen ?? "127.0.0.1:8080")
     if (address instanceof TransportError) return yield* address
     return yield* makeServer(options, address)

@@ -40,6 +40,7 @@ const sources: Readonly<Record<string, string>> = {
   network: "src/VirtualNetwork.ts#NetworkOptions",
   world: "src/testing/simulation/World.ts#WorldOptions",
   testCluster: "adapters/testing/types.ts#TestRunOptions",
+  testNode: "adapters/testing/types.ts#TestNodeOptions",
   backend: BACKENDS,
   memory: `adapters/memory/mod.ts#MemoryOptions ${BACKENDS}`,
   postgres: `adapters/postgres/Options.ts#PostgresBackendOptions ${BACKENDS}`,
@@ -47,6 +48,7 @@ const sources: Readonly<Record<string, string>> = {
   postgresClient: "adapters/postgres/Options.ts#SqlClientOptions",
   etcd: `adapters/etcd/Options.ts#EtcdBackendOptions ${BACKENDS}`,
   etcdClient: "adapters/etcd/client.ts#EtcdOptions",
+  etcdMemory: "adapters/etcd/memory.ts#MemoryClientOptions",
   webSockets: "adapters/websocket/mod.ts#WebSocketOptions",
   dns: "adapters/discovery/dns.ts#DnsOptions",
   kubernetes: "adapters/discovery/kubernetes.ts#KubernetesOptions",
@@ -66,13 +68,25 @@ const sources: Readonly<Record<string, string>> = {
   expose: "adapters/remote/exposed.ts#ExposeOptions",
   connect: "adapters/remote/clientLink.ts#ConnectOptions",
   promiseCall: "adapters/remote/promiseClient.ts#PromiseCallOptions adapters/remote/clients.ts#PaceOptions",
+  pace: "adapters/remote/clients.ts#PaceOptions adapters/remote/promiseRunner.ts#AbortOptions",
   observe: "adapters/observe/server.ts#ServeOptions",
   setup: "adapters/setup/options.ts#SetupOptions",
   start: "adapters/setup/options.ts#SetupStartOptions"
 }
 
 /** Options whose value has options of its own. */
-const NESTED = ["snapshot", "restartLimit", "tls", "tlsFiles", "ssl", "observe", "etcd", "rateLimit"]
+const NESTED = [
+  "snapshot",
+  "restartLimit",
+  "tls",
+  "tlsFiles",
+  "ssl",
+  "observe",
+  "etcd",
+  "auth",
+  "rateLimit",
+  "settings"
+]
 
 const membersOf = (type: ts.Type): ReadonlyArray<ts.Type> => type.isUnion() ? type.types : [type]
 

@@ -30,7 +30,7 @@ export const commonSamples = (first: AST, other: AST, budget: SampleBudget, recu
 
 /**
  * Returns the encoded side of a schema. The string forms of a number, such as "NaN", are ignored, because they would
- * cause a warning for every union of a number and a string.
+ * rule out every union of a number and a string.
  */
 const encodedFormOf = (ast: AST): AST => {
   const form = ast.encoding?.at(-1)?.to

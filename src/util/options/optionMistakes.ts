@@ -25,11 +25,15 @@ const editDistance = (a: string, b: string): number => {
   return row[b.length]!
 }
 
+const sortedLetters = (name: string): string => [...name].sort().join("")
+
+/** Swapped letters are the likeliest typo, so `tsl` is closer to `tls` than to `ssl`. */
+const distanceOf = (a: string, b: string): number => sortedLetters(a) === sortedLetters(b) ? 0 : editDistance(a, b)
+
 const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
-  const distances = knownNames.map((other) => editDistance(name.toLowerCase(), other.toLowerCase()))
+  const distances = knownNames.map((other) => distanceOf(name.toLowerCase(), other.toLowerCase()))
   const minDistance = Math.min(...distances)
-  // Two swapped letters have a distance of 2, which must count as close also in a short name such as `tls`.
-  return minDistance <= Math.max(2, name.length / 2)
+  return minDistance <= name.length / 2
     ? `Did you mean ${knownNames[distances.indexOf(minDistance)]}? Correct the name, or leave the option out`
     : `Leave it out, or use one of these: ${knownNames.join(", ")}`
 }

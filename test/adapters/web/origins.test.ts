@@ -39,7 +39,7 @@ it("A page counts as same-origin if its host matches the request's", () => {
   assert.strictEqual(trust("null", "null"), "refused")
 })
 
-itVirtual("Origins that can never match are logged at the start, and admit nobody", () =>
+itVirtual("An origin that can never match stops the start", () =>
   Effect.gen(function* () {
     const wrong = [
       "https://chat.example/app",
@@ -49,11 +49,13 @@ itVirtual("Origins that can never match are logged at the start, and admit nobod
       "a.example,b.example",
       ""
     ]
-    const { ask, log } = yield* asking(
-      (yield* startFeeds).layer({ origins: [...wrong, "https://good.example", "null"] })
-    )
-    assert.deepStrictEqual(log.map((line) => /^The entry "(.*?)" .* can never match: /.exec(line)?.[1]), wrong)
-    assert.strictEqual((yield* ask("POST /feeds/a/Clear", { headers: { origin: "https://chat.example" } })).status, 403)
+    const feeds = yield* startFeeds
+    for (const entry of wrong) {
+      const started = asking(feeds.layer({ origins: ["https://good.example", "null", entry] }))
+      const error = yield* Effect.catchDefect(started, Effect.succeed)
+      assert.match(String(error), /^InvalidInput: Invalid option origins/)
+      assert.include(String(error), `"${entry}" can never match`)
+    }
   }))
 
 itVirtual(

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Collection, Fenced, Memory, Process, Sworm, SwormError, Versions, View } from "@sworm/sworm"
+import { Collection, Fenced, Memory, Process, Sends, Sworm, SwormError, Versions, View } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { ambiguousUnions } from "../../../../src/model/schemas/ambiguousUnions.ts"
 import { plainCodec } from "../../../../src/model/schemas/plainCodec.ts"
@@ -156,5 +156,46 @@ it("a state whose earlier version is ambiguous starts, and is read", () => {
     yield* box.Show()
     yield* cluster.restart("a", { program: after.Live })
     assert.strictEqual(yield* box.Show(), '{"_tag":"Text","value":"cheap"}')
+  })
+})
+
+it("args, a timer and a send that were stored as NullishOr are read with optional(NullOr)", () => {
+  /** Builds a program whose process notes each value that it reads. Its `Begin` stores `value` in a timer and in a send. */
+  const program = (at: Schema.Codec<unknown, unknown>, value: unknown, read: Array<unknown>) => {
+    const protocol = [Rpc.make("Begin"), Rpc.make("Note", { payload: { at } })] as const
+    const Clerk = Process.make("Clerk", { args: { at }, state: Schema.Int, protocol })
+    const Archive = Process.make("Archive", { state: Schema.Int, protocol: [protocol[1]] })
+    class Clerks extends Sworm.Service<Clerks>()("Clerks", { processes: [Clerk], durable: true }) {}
+    class Archives extends Sworm.Service<Archives>()("Archives", { processes: [Archive], durable: true }) {}
+    const note = (place: string, { at }: { readonly at: unknown }) => Effect.sync(() => void read.push([place, at]))
+    const archive = Archives.receiver(Archive)
+    const ClerkLayer = Clerks.toLayer(Sends.from(Clerk, [archive]), {
+      init: ({ args }) => Effect.as(note("args", args), 0),
+      handlers: {
+        Begin: (_, self) =>
+          Effect.andThen(
+            self.timers.after("Note", "1 minute", { at: value }),
+            self.send(archive, "a", "Note", { at: value }, { start: {} })
+          ),
+        Note: (payload) => note("timer", payload)
+      },
+      returned: () => Effect.void
+    })
+    const ArchiveLayer = Archives.toLayer(Archive, {
+      init: () => Effect.succeed(0),
+      handlers: { Note: (payload) => note("send", payload) }
+    })
+    const clerks = Layer.provide(Clerks.layer, ClerkLayer)
+    return { Clerk, Clerks, clerks, all: Layer.merge(clerks, Layer.provide(Archives.layer, ArchiveLayer)) }
+  }
+  // This schema starts, and stores `None` exactly as `NullishOr` stores `undefined`. The send waits for a host of its receiver.
+  const before = program(Schema.OptionFromNullishOr(Schema.Int), Option.none(), [])
+  const read: Array<unknown> = []
+  const after = program(Schema.optional(Schema.NullOr(Schema.Int)), undefined, read)
+  return TestCluster.run(before.clerks, { nodes: ["a"] }, function* (cluster) {
+    yield* cluster.client(before.Clerks).ensure(before.Clerk, "one", { at: Option.none() }).Begin()
+    yield* cluster.restart("a", { program: after.all })
+    yield* cluster.advance("2 minutes")
+    assert.includeDeepMembers(read, [["args", null], ["timer", null], ["send", null]])
   })
 })

@@ -1,10 +1,9 @@
 // Messages with a key are executed once: what their handlers may do meanwhile, and which answers are remembered.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Fiber, Layer, Ref, Schema, Stream } from "effect"
+import { Effect, Exit, Fiber, Layer, Ref, Schema } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { TestClock } from "effect/testing"
 import { Memory, Process, Sworm } from "@sworm/sworm"
-import { lastWarnings } from "../../../../src/util/log.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { type NodeSettings, Stage, startCluster, steer, TIMEOUT_MS, until } from "../../support.ts"
 
