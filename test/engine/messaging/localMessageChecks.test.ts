@@ -17,7 +17,11 @@ const Shelf = Process.make("Shelf", {
   protocol: [
     Rpc.make("Put", { payload: { item: Schema.Unknown }, success: Schema.Unknown }),
     Rpc.make("Sort", { payload: { items: Schema.Unknown }, success: Schema.Int }),
-    Rpc.make("Mark", { payload: { at: Schema.NullishOr(Schema.Int) }, success: Schema.String }),
+    // The pattern rejects all samples, so this ambiguous union is not detected at the start.
+    Rpc.make("Mark", {
+      payload: { at: Schema.Union([Schema.BigInt, Schema.String.check(Schema.isPattern(/^0\d+$/))]) },
+      success: Schema.String
+    }),
     Rpc.make("Sell", { success: Schema.Union([InShop, Online]) }),
     Rpc.make("Run", { payload: { task: Schema.Any }, success: Schema.String }),
     Rpc.make("Clear"),
@@ -68,7 +72,7 @@ const tried = (shelf: Client) =>
       bigint: yield* outcome(shelf.Put({ item: 5n })),
       sorted: yield* outcome(shelf.Sort({ items })),
       items,
-      marked: yield* outcome(shelf.Mark({ at: undefined })),
+      marked: yield* outcome(shelf.Mark({ at: "007" })),
       ran: yield* outcome(shelf.Run({ task: () => "done" })),
       found: yield* outcome(shelf.Find()),
       isMissing: (yield* Effect.flip(shelf.Find())) instanceof Missing,
@@ -131,9 +135,9 @@ describe("messages within a node", () => {
           Effect.gen(function* () {
             for (let i = 0; i < 10; i++) assert.strictEqual(yield* shelf.Put({ item: map }), map)
             // fields that the schema doesn't have
-            assert.strictEqual(yield* shelf.Mark({ at: 5, ...{ more: 1 } }), "5")
-            assert.strictEqual(yield* shelf.Mark({ at: undefined }), "undefined")
-            assert.strictEqual(yield* shelf.Mark({ at: undefined }), "undefined")
+            assert.strictEqual(yield* shelf.Mark({ at: 5n, ...{ more: 1 } }), "5")
+            assert.strictEqual(yield* shelf.Mark({ at: "007" }), "007")
+            assert.strictEqual(yield* shelf.Mark({ at: "007" }), "007")
             assert.strictEqual(yield* shelf.Sort({ items: [2, 1] }), 1)
             yield* shelf.Sell()
             return yield* tried(shelf)
@@ -147,7 +151,7 @@ describe("messages within a node", () => {
         )
         assert.match(
           warned[1]!,
-          /"Mark" of "Shelf" would be changed: in its payload, undefined arrives as null.*\["at"\]/
+          /"Mark" of "Shelf" would be changed: in its payload, string arrives as bigint.*\["at"\]/
         )
         assert.match(
           warned[2]!,
