@@ -66,6 +66,7 @@ const checkId = (id: string): Effect.Effect<string, InvalidInput> =>
 export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> = Effect.fnUntraced(
   function* (options = {}) {
     yield* checkRuntime
+    yield* validOptions("the node", Known.node, options)
     const id = yield* checkId(options.id ?? `${options.host ?? "node"}-${yield* randomSuffix}`)
     const cluster = yield* checkId(options.cluster ?? "default")
     // The boot is at least 1, although a `TestClock` begins at 0. The id of this node's section is built from the boot,
@@ -76,5 +77,4 @@ export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> 
 )
 
 /** Provides a node's identity, for a transport that doesn't provide one itself. */
-export const layer = (options?: NodeOptions): Layer.Layer<Node, InvalidInput> =>
-  Layer.effect(Node)(Effect.flatMap(validOptions("Node.layer", Known.node, options), make))
+export const layer = (options?: NodeOptions): Layer.Layer<Node, InvalidInput> => Layer.effect(Node)(make(options))

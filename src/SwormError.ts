@@ -10,6 +10,7 @@ import { reasonOfCode } from "./protocol/rules/callReasons.ts"
 import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./protocol/rules/mayHaveRun.ts"
 import { fieldLineOf } from "./protocol/wire/sanitizeText.ts"
 import { type ErrorClass, TaggedError } from "./util/effect/taggedError.ts"
+import { mistakesIn } from "./util/options/optionMistakes.ts"
 import { registerClass } from "./util/registeredClasses.ts"
 
 /** A reference to a process. It records the node and the epoch that the process had at the time of the lookup. */
@@ -475,8 +476,12 @@ export const retrySafely: {
   <A, E, R>(self: Effect.Effect<A, E, R>, options?: RetryOptions): Effect.Effect<A, E, R>
 } = /* @__PURE__ */ dual(
   (args) => Effect.isEffect(args[0]),
-  (self: Effect.Effect<unknown, unknown>, { schedule = defaultBackoff(), times = 5 }: RetryOptions = {}) =>
+  (self: Effect.Effect<unknown, unknown>, options: RetryOptions = {}) =>
     Effect.suspend(() => {
+      // `checks.ts` imports this file, so its functions aren't available here.
+      const [mistake] = mistakesIn("retrySafely", { schedule: {}, times: {} }, options)
+      if (mistake !== undefined) return Effect.die(new InvalidInput({ what: "options", detail: mistake }))
+      const { schedule = defaultBackoff(), times = 5 } = options
       let mayHaveRun = false
       return self.pipe(
         Effect.tapError((error) => Effect.sync(() => mayHaveRun ||= !hasNotRun(error))),

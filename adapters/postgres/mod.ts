@@ -15,6 +15,7 @@ import type { InvalidInput } from "../../src/SwormError.ts"
 import type { Transport } from "../../src/Transport.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { validOptions } from "../../src/util/options/checks.ts"
+import { pickKnownOptions } from "../../src/util/options/optionMistakes.ts"
 import { connectionsOf, connectToServer, type ServerConnections } from "./connections.ts"
 import { makeFencedStore } from "./fencedStore.ts"
 import { openPassiveStore, openStore, requireUsable, warnAboutServer } from "./openStore.ts"
@@ -116,7 +117,7 @@ const backendLayerOnConnections = <R>(
 ): Layer.Layer<Services, InvalidInput | PostgresError, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.unwrap(
     Effect.map(Effect.tap(openStore(connect, options), requireUsable("renewals")), (opened) =>
-      Engine.layerOnStore(opened.store, options, {
+      Engine.layerOnStore(opened.store, pickKnownOptions(Known.backend, options), {
         raiseLimit: "raise maxKeptBytes",
         check: warnAboutServer(opened),
         nameInMark: nameInMark(opened.settings.tables)

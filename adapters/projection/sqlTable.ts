@@ -1,8 +1,8 @@
 /** Writes a projection to a table in PostgreSQL or SQLite. */
-import { Array, Effect, Option, Stream } from "effect"
+import { Array, Effect, Option, Record, Stream } from "effect"
 import { SqlClient } from "effect/sql"
 import { SwormError } from "../../mod.ts"
-import { rejectUnknownOptions } from "../../src/services/extensionPoints.ts"
+import { checkedOptions } from "../../src/services/extensionPoints.ts"
 import type { ProjectedChange, ProjectedTable, Projection } from "./projection.ts"
 import { readColumns, readPlace } from "./catalog.ts"
 import { columnsOf } from "./columns.ts"
@@ -50,7 +50,7 @@ export const sqlTable = <Row extends object>(
   for (const [option, value] of Object.entries(identifiers)) {
     if (typeof value !== "string" || value === "") throw invalid(`the option ${option} must be a non-empty string`)
   }
-  rejectUnknownOptions("Projection.sqlTable", Object.keys(identifiers), options)
+  checkedOptions("Projection.sqlTable", Record.map(identifiers, () => ({})), options)
   if (tombstones === table) throw invalid("the tombstones need a table of their own")
   const fields = columnsOf(projection.schema)
   if (fields === undefined) throw invalid("the projection's schema must be a struct, with a field for each column")

@@ -2,6 +2,7 @@
 import { Effect, type Schema } from "effect"
 import type { Rpc } from "effect/rpc"
 import { type Process, type Sworm, SwormError } from "../../mod.ts"
+import { checkedOptions } from "../../src/services/extensionPoints.ts"
 import type { Extensible, Extension } from "../remote/exposed.ts"
 import type { ServedExtension } from "../web/extensions.ts"
 import { extendClient, type RoomClients } from "./clients.ts"
@@ -290,6 +291,7 @@ export const handlers = <T extends AnyRoom, RConnect = never, RSnapshot = never,
   if (declaredRoom === undefined) {
     throw invalidInputError(`process type "${type.name}"`, "Room.handlers takes the result of Room.from")
   }
+  checkedOptions("Room.handlers", { connect: {}, snapshot: {}, close: {} }, hooks)
   declaredRoom.host ??= new RoomHost(type, declaredRoom.settings, declaredRoom.messages)
   return declaredRoom.host.handlers(hooks as unknown as AnyHooks) as never
 }

@@ -1,8 +1,8 @@
 /** The options of `Room.from`, with their defaults and checks. */
-import { type Duration, type Effect, Schema } from "effect"
+import { Duration, type Effect, Option, Schema } from "effect"
 import type { Rpc } from "effect/rpc"
 import { SwormError, type Versions } from "../../mod.ts"
-import { millisOfOption } from "../../src/util/time/durations.ts"
+import { checkedOptions } from "../../src/services/extensionPoints.ts"
 
 /** A `Schema.Struct` with any fields. */
 export type AnyStruct = Schema.Top & { readonly fields: Schema.Struct.Fields }
@@ -111,6 +111,24 @@ const MIN_GRACE_MS = 1000
 type LimitName = keyof typeof LIMITS
 type AnyOptions = RoomSchemas<Rpc.AnyWithProps, AnyStruct, Schema.Top, AnyStruct, never, Schema.Top> & RoomLimits
 
+const ROOM_OPTIONS: Record<keyof AnyOptions, object> = {
+  join: {},
+  event: {},
+  signal: {},
+  connection: {},
+  versions: {},
+  presence: {},
+  owner: {},
+  reduce: {},
+  grace: {},
+  maxConnections: {},
+  maxEventBytes: {},
+  maxPresenceBytes: {},
+  maxReplayEvents: {},
+  maxReplayBytes: {},
+  maxLagBytes: {}
+}
+
 /** The options of a room with their defaults, and with erased types. */
 export interface RoomSettings extends Readonly<Record<LimitName, number>> {
   readonly join: Rpc.AnyWithProps
@@ -126,6 +144,7 @@ export interface RoomSettings extends Readonly<Record<LimitName, number>> {
 
 /** Applies the defaults to the options of a room. Throws `InvalidInput` if an option is invalid. */
 export const settingsOf = (typeName: string, options: object): RoomSettings => {
+  checkedOptions(`the room "${typeName}"`, ROOM_OPTIONS, options)
   const {
     connection = Schema.Struct({}),
     event,
@@ -141,7 +160,6 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
   const reject = (option: string, detail: string): never => {
     throw new SwormError.InvalidInput({ what: `option ${option} of the room "${typeName}"`, detail })
   }
-  for (const option of Object.keys(givenLimits)) if (!(option in LIMITS)) reject(option, "Room.from has no such option")
   if (join?.middlewares === undefined) reject("join", 'give a message, such as Rpc.make("Join")')
   if (!Schema.isSchema(event)) reject("event", "give a schema")
   if (signal !== undefined && !Schema.isSchema(signal)) reject("signal", "give a schema")
@@ -154,7 +172,7 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
       "join has middleware, so give an effect that returns the id of the user whom that middleware provides"
     )
   }
-  const graceMs = millisOfOption("grace", grace)
+  const graceMs = Option.match(Duration.fromInput(grace), { onNone: () => NaN, onSome: Duration.toMillis })
   if (!(graceMs >= MIN_GRACE_MS && graceMs < Infinity)) reject("grace", "give a finite duration of at least 1 second")
   const limits = Object.entries(LIMITS).map(([option, [defaultValue, maximum]]) => {
     const value = givenLimits[option as LimitName] ?? defaultValue

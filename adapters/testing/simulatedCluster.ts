@@ -6,6 +6,8 @@ import type { ProcessRef } from "../../src/SwormError.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { NodeStores } from "../../src/testing/simulation/Stores.ts"
 import { World } from "../../src/testing/simulation/World.ts"
+import { checkedOptions } from "../../src/util/options/checks.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
 import * as EtcdMemory from "../etcd/memory.ts"
 import { layerOfNode, type NodeStart, timeoutsOf } from "./backends.ts"
 import { bind } from "./boundClient.ts"
@@ -237,6 +239,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   }
 
   add(node: string, options: TestNodeOptions = {}): Effect.Effect<void> {
+    checkedOptions("cluster.add", Known.testNode, options)
     return this.#start([node], options)
   }
 
@@ -262,6 +265,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   }
 
   restart(node: string, options?: TestNodeOptions): Effect.Effect<void> {
+    checkedOptions("cluster.restart", Known.testNode, options)
     return Effect.suspend(() =>
       Effect.andThen(this.nodes.includes(node) ? this.stop(node) : Effect.void, this.add(node, options))
     )

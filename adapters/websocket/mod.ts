@@ -16,6 +16,7 @@ import { info, warn } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { validOptions } from "../../src/util/options/checks.ts"
 import { atLeast, type Rules, timer } from "../../src/util/options/numericOptions.ts"
+import { pickKnownOptions } from "../../src/util/options/optionMistakes.ts"
 import { ProgramMemory } from "../../src/util/pacing/memory.ts"
 import { withShutdownClock } from "../../src/util/time/shutdownClock.ts"
 import { listenToCommand } from "../internal/run/ipcChannel.ts"
@@ -135,7 +136,10 @@ const make = Effect.fnUntraced(function* (
   userOptions: WebSocketOptions
 ): Effect.fn.Return<Context.Context<Services>, TransportError | InvalidInput, Scope.Scope> {
   const options = yield* validOptions("WebSocketTransport.layer", Known.webSockets, userOptions, rules)
-  const node = yield* Node.make({ ...options, host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node" })
+  const node = yield* Node.make({
+    ...pickKnownOptions(Known.node, options),
+    host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node"
+  })
   const secrets = secretsOf(options.secret)
   if (secrets instanceof InvalidInput) return yield* secrets
   const visitorKinds = resolveVisitorKinds(options.visitors ?? {}, secrets)

@@ -29,7 +29,7 @@ import {
   notingStepFinalizer,
   scheduleClock
 } from "./steps.ts"
-import { type AnyResult, codecsOf, deferredExits } from "./valueCodecs.ts"
+import { type AnyResult, codecsOf, deferredExits, rejectAmbiguousUnions } from "./valueCodecs.ts"
 import { type Clients, swormOf } from "./workflowSworms.ts"
 
 /** The options of a node that runs workflows. */
@@ -131,6 +131,7 @@ const makeRegister = (
       const detail = "this node has it already. Provide its layer once, or give the other workflow another name"
       return yield* Effect.die(new SwormError.InvalidInput({ what: `workflow "${tag}"`, detail }))
     }
+    yield* rejectAmbiguousUnions(workflow)
     yield* Effect.acquireRelease(
       Effect.sync(() => hostedTags.add(tag)),
       () => Effect.sync(() => hostedTags.delete(tag))

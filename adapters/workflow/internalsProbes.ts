@@ -175,12 +175,14 @@ const warnOnce = (text: string): Effect.Effect<void> => {
 const warnOfFailure = (name: string, consequence: string): Effect.Effect<void> =>
   warnOnce(`The internals of Effect have changed: ${describeFailure(name, consequence)}`)
 
+const hasSupervisors = (): boolean => "withSupervisor" in Effect
+
 const NO_SUPERVISORS = `Sworm's probe "supervisors" has failed, so a timeout or a race could skip a compensation. ` +
   "Workflows need Effect 4.2.0 or later"
 
 /** Warns about each failed probe once per program. Dies if a required internal has changed. */
 export const checkInternals = Effect.fnUntraced(function* (): Effect.fn.Return<void> {
-  if (!Object.hasOwn(Effect, "withSupervisor")) {
+  if (!hasSupervisors()) {
     return yield* Effect.die(new SwormError.InvalidInput({ what: "version of Effect", detail: NO_SUPERVISORS }))
   }
   for (const [name, { consequence, isRequired, probe }] of Object.entries(WORKFLOW_RELIANCES)) {

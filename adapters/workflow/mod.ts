@@ -42,7 +42,7 @@ import { Context, Duration, Effect, Layer, Option } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { WorkflowEngine } from "effect/workflow"
 import { type Placement, Sworm, SwormError } from "../../mod.ts"
-import { rejectUnknownOptions } from "../../src/services/extensionPoints.ts"
+import { checkedOptions } from "../../src/services/extensionPoints.ts"
 import { type HostSettings, makeEngine } from "./engine.ts"
 import { Executions, makeExecutions } from "./Executions.ts"
 import { Retrier } from "./retry.ts"
@@ -115,7 +115,7 @@ const makeEngineLayer = (
 export const layer = (
   { finishWithin = DEFAULT_FINISH_MS, keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
-  rejectUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
+  checkedOptions("Workflows.layer", { finishWithin: {}, keepFor: {}, placement: {} }, others)
   return makeEngineLayer(Effect.all({
     retentionMs: millisOf("keepFor", keepFor, MIN_RETENTION_MS),
     finishMs: millisOf("finishWithin", finishWithin, 0),

@@ -4,6 +4,7 @@
  */
 import { Cause, Effect, Exit, Schema } from "effect"
 import { Workflow } from "effect/workflow"
+import { ambiguityError, plainSchema } from "../../src/services/extensionPoints.ts"
 import { MAX_VALUE_BYTES } from "./journalEntries.ts"
 
 export type AnyResult = Workflow.Result<unknown, unknown>
@@ -44,7 +45,7 @@ export const stringify = (data: unknown): Effect.Effect<string, string> => {
  * services.
  */
 const jsonOf = <A>(schema: Schema.Top): JsonCodec<A> => {
-  const codec = Schema.toCodecJson(schema) as unknown as Schema.Codec<A, unknown>
+  const codec = plainSchema(schema) as unknown as Schema.Codec<A, unknown>
   const [encode, decode] = [Schema.encodeEffect(codec), Schema.decodeUnknownEffect(codec)]
   return {
     write: (value) => Effect.flatMap(withPrefixedErrors(encode(value), "doesn't fit its schema"), stringify),
@@ -92,6 +93,15 @@ export const codecsOf = (workflow: Workflow.Any): WorkflowCodecs => {
   }
   codecs.set(workflow, workflowCodecs)
   return workflowCodecs
+}
+
+/** Dies if a stored payload or result of the workflow would be misread. */
+export const rejectAmbiguousUnions = (
+  { _tag, errorSchema, payloadSchema, successSchema }: Workflow.Any
+): Effect.Effect<void> => {
+  const schemas = Object.entries({ payload: payloadSchema, success: successSchema, error: errorSchema })
+  const error = ambiguityError(`workflow "${_tag}"`, schemas.map(([name, schema]) => [name, plainSchema(schema).ast]))
+  return error === undefined ? Effect.void : Effect.die(error)
 }
 
 /** The result that `poll` gives for an execution that waits. */

@@ -2,6 +2,7 @@
 import type { Awareness } from "y-protocols/awareness"
 import type * as Y from "yjs"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
+import { checkedOptions } from "../../src/services/extensionPoints.ts"
 import type * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import { shareAwareness } from "./awareness.ts"
@@ -329,6 +330,7 @@ export const bind = <E>(
   doc: Y.Doc,
   options: BindOptions = {}
 ): Binding<E | DocumentFailure> => {
+  checkedOptions("Yjs.bind", { awareness: {}, user: {} }, options)
   const room = client.join(name, newJoinPayload())
   return new DocumentBinding(room, name, doc, options).store as Binding<E | DocumentFailure>
 }

@@ -2,6 +2,7 @@
 import { Effect, Schedule, Stream } from "effect"
 import * as Y from "yjs"
 import { SwormError } from "../../mod.ts"
+import { checkedOptions } from "../../src/services/extensionPoints.ts"
 import { type DocumentCallback, recordEdits } from "./callbacks.ts"
 import { joinParts } from "./protocol.ts"
 import { type EditFailure, type ServerCalls, writeInParts } from "./serverProtocol.ts"
@@ -121,8 +122,9 @@ const editCopy = <E, R>(
 export const edit = <EClient, RClient, E = never, R = never>(
   client: { readonly Read: () => Stream.Stream<Uint8Array, EClient, RClient> },
   change: DocumentCallback<[doc: Y.Doc], E, R>,
-  { key }: EditOptions = {}
+  options: EditOptions = {}
 ): Effect.Effect<void, E | EClient | EditFailure | SwormError.CallError, R | RClient> => {
+  const { key } = checkedOptions("Yjs.edit", { key: {} }, options)
   const calls = client as unknown as ServerCalls
   // With a key, `SwormError.retrySafely` may repeat the whole edit.
   const call = <A, ECall>(attempt: Effect.Effect<A, ECall>): Effect.Effect<A, ECall | SwormError.CallError> =>

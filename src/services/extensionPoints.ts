@@ -3,10 +3,13 @@
  * of it is exported from the package.
  */
 
+// ---- for all
+
+export { checkedOptions } from "../util/options/checks.ts"
+
 // ---- for inboxes and projections
 
 export { describe } from "../util/describe.ts"
-export { checkedOptions } from "../util/options/checks.ts"
 
 // ---- for projections
 
@@ -48,9 +51,7 @@ export {
 
 // ---- for workflows
 
+export { ambiguityError } from "../model/schemas/ambiguousUnions.ts"
+export { plainSchema } from "../model/schemas/plainSchema.ts"
 export { CurrentWork } from "../util/retriedWork.ts"
 export { withShutdownClock } from "../util/time/shutdownClock.ts"
-
-// ---- for projections and workflows
-
-export { rejectUnknownOptions } from "../util/options/checks.ts"

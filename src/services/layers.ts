@@ -20,8 +20,8 @@ import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
 import { withoutSpan } from "../util/effect/traceContext.ts"
 import { warn } from "../util/log.ts"
-import { errorForMistakes } from "../util/options/checks.ts"
-import { rangeMistakes } from "../util/options/numericOptions.ts"
+import { checkedOptions, validOptions } from "../util/options/checks.ts"
+import * as Known from "../util/options/knownOptions.ts"
 import { onScheduler } from "../util/pacing/scheduler.ts"
 import { makeEngine } from "./engine.ts"
 import { withLifecycleLog } from "./lifecycleLog.ts"
@@ -115,7 +115,7 @@ export const layer = <E, R>(
   options: EngineOptions = {}
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
   const layerEngine = Layer.effect(Engine)(withLifecycleLog(Effect.gen(function* () {
-    yield* Effect.orDie(errorForMistakes(rangeMistakes("the backend", options, engineRules)) ?? Effect.void)
+    checkedOptions("the backend", Known.backend, options, engineRules)
     const engine = onScheduler(makeEngine(options, makeBackend))
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
@@ -134,7 +134,7 @@ export const layerOnStore = (
   Layer.unwrap(Effect.gen(function* () {
     const { cluster } = yield* Node
     const transport = yield* Transport
-    yield* errorForMistakes(rangeMistakes("the backend", options, storeRules)) ?? Effect.void
+    yield* validOptions("the backend", Known.backend, options, storeRules)
     const resolved = resolveStoreOptions(options, cluster)
     const failInvalid = (what: string, detail: string) => Effect.fail(new InvalidInput({ what, detail }))
     if (transport.isVisitor === true) return yield* failInvalid("visitor", "a cluster takes visitors only on gossip")

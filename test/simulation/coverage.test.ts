@@ -137,13 +137,14 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
 ]
 
 const unsimulatedSets: Exemptions = {
-  "postgres postgresOnClient postgresClient etcd etcdClient sql sqlite backup fileSystem":
+  "postgres postgresOnClient postgresClient etcd etcdClient etcdMemory sql sqlite backup fileSystem":
     "They need real databases or files.",
   "webSockets dns kubernetes consul multicast etcdSource setup start": "They need a real network.",
-  "web webPath served servedQuery webHandlers webServer expose connect promiseCall observe": "They need real HTTP.",
+  "web webPath served servedQuery webHandlers webServer expose connect promiseCall pace observe":
+    "They need real HTTP.",
   "node backend": 'The set "memory" includes them.',
   "network": "A world makes its own network.",
-  "testCluster": "A test cluster is itself a simulation.",
+  "testCluster testNode": "A test cluster is itself a simulation.",
   "spread placement": PURE
 }
 

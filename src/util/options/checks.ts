@@ -45,10 +45,3 @@ export const validOptions = <Options>(
   rules?: NumericRules
 ): Effect.Effect<Options, InvalidInput> =>
   Effect.suspend(() => optionsError(owner, shape, options, rules) ?? Effect.succeed(options))
-
-/**
- * Throws `InvalidInput` if `options` has a key that is not in `known`. Modules that are built on Sworm use this function
- * to reject misspelt options in the same way as Sworm.
- */
-export const rejectUnknownOptions = (owner: string, known: ReadonlyArray<string>, options: object | undefined): void =>
-  void checkedOptions(owner, Object.fromEntries(known.map((name) => [name, {}])), options)

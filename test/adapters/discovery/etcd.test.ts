@@ -67,9 +67,10 @@ describe("etcd as a source of addresses", () => {
       assert.deepStrictEqual(yield* a.look, both)
     }))
 
-  it.effect("reports invalid options with their reason", () =>
+  it.effect("rejects invalid options with their reason", () =>
     Effect.gen(function* () {
-      const source = yield* Effect.provideService(etcd({ endpoints: ["no address"] }), Discovery.Self, selfAt(""))
-      assert.match((yield* Effect.flip(source.look)).message, /Etcd cannot list the nodes: Cannot make a client/)
+      const source = Effect.provideService(etcd({ endpoints: ["no address"] }), Discovery.Self, selfAt(""))
+      const error = yield* Effect.catchDefect(source, Effect.succeed)
+      assert.match(String(error), /^InvalidInput: Invalid options of Discover.etcd: Cannot make a client/)
     }))
 })

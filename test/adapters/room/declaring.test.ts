@@ -17,7 +17,7 @@ it.each([
   [{ grace: 10 }, "at least 1 second"],
   [{ maxConnections: 0 }, "an integer above 0, not 0"],
   [{ maxReplayEvents: 5001 }, "from 1 to 5000"],
-  [{ maxConections: 1 }, "no such option"],
+  [{ maxConections: 1 }, "Did you mean maxConnections?"],
   [{ signal: {} }, "give a schema"],
   [{ presence: Schema.String }, "give a Schema.Struct"]
 ])(

@@ -48,7 +48,7 @@ it("fields of args may have the same names as the members of Schema.Struct", () 
 
 it("args that aren't a struct are rejected, and the error names the option and the type", () => {
   class Bounds extends Schema.Class<Bounds>("Bounds")(fields) {}
-  const message = 'Option args of "Range" must be a Schema.Struct, or fields'
+  const message = 'option args of "Range": give a Schema.Struct, or fields'
   // @ts-expect-error: a number has no fields
   assert.throws(() => Process.make("Range", { args: Schema.Int, protocol }), message)
   // @ts-expect-error: a class is not a struct
