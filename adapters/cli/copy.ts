@@ -3,7 +3,6 @@ import { Console, Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
-import { hasLiteralQuotes, QUOTES_ADVICE } from "../../src/util/environment.ts"
 import { type CopyProgress, copyStore } from "../sql/copy/copy.ts"
 import { CommandError, ExitCode } from "./httpClient.ts"
 import { faint, green } from "./output.ts"
@@ -35,9 +34,6 @@ interface CopyArguments {
 const run = Effect.fnUntraced(function* ({ fromPrefix, locations, prefix, schema }: CopyArguments) {
   const [source, address = process.env["DATABASE_URL"]?.trim(), ...rest] = locations
   const file = source && pathIn(source)
-  if (hasLiteralQuotes(schema ?? "")) {
-    return yield* new CommandError({ code: ExitCode.usage, message: `The schema has quotes. ${QUOTES_ADVICE}` })
-  }
   // An error message must not repeat an argument, since an address may contain a password.
   if (file === undefined || mayBeAddress(file) || !isAddress(address) || rest.length > 0) {
     return yield* new CommandError({ code: ExitCode.usage, message: USAGE })
