@@ -33,8 +33,8 @@ export type Parent = typeof Parent.Type
 const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, sampled: Schema.Boolean })
 
 /**
- * The paths of the `Redacted` parts in the payload or result that the same struct contains. Earlier releases omit this
- * field.
+ * The paths of the `Redacted` parts in the payload or result that the same struct contains. Without this field, the
+ * value is never shown.
  */
 const secrets = Schema.optionalKey(SecretPaths)
 

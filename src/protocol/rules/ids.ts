@@ -64,8 +64,7 @@ export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED_PR
 export const REPLACING_MARKER = ">"
 
 /**
- * Returns the form that `REPLACING_MARKER` takes in a tombstone with this epoch. Earlier releases treat the string
- * as an unknown registration id.
+ * Returns the form that `REPLACING_MARKER` takes in a tombstone with this epoch.
  */
 export const replacementMarkerAtEpoch = (epoch: number): string => `${REPLACING_MARKER}${epoch}`
 
