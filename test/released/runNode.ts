@@ -1,9 +1,8 @@
 /** Runs the samples of a dump on one of its three nodes. This file also runs with the package of a release. */
 import { Effect, Layer, Logger, type Scope } from "effect"
-import { Membership } from "@sworm/sworm"
 import { type Dump, importSamples } from "./catalog.ts"
 import { layerNode, type Place } from "./nodes.ts"
-import { type NodeId, type Sample, Scene, START_MS } from "./sample.ts"
+import { joined, type NodeId, type Sample, Scene, START_MS } from "./sample.ts"
 
 /** Lets the wall clock of this program run from the given time, until the scope closes. */
 const setWallClock = (startMs: number): Effect.Effect<unknown, never, Scope.Scope> =>
@@ -18,7 +17,6 @@ const setWallClock = (startMs: number): Effect.Effect<unknown, never, Scope.Scop
   )
 
 const concurrently = { concurrency: "unbounded", discard: true } as const
-const joined = Effect.flatMap(Membership.Membership, ({ awaitSynced }) => awaitSynced)
 
 /** Each sample stops its processes as soon as it is prepared, so that they don't go on working. */
 const prepareAll = (samples: ReadonlyArray<Sample>, scene: Scene) =>

@@ -1,6 +1,6 @@
 /** Defines what the files in `samples` have in common. Like them, this file also runs with the package of a release. */
-import { Effect, Latch, type Layer, type Scope } from "effect"
-import type { SnapshotStore } from "@sworm/sworm"
+import { Effect, Latch, Layer, type Scope } from "effect"
+import { Membership, type SnapshotStore } from "@sworm/sworm"
 import type { SetupServices } from "@sworm/sworm/setup"
 import { becomes } from "../cluster/wait.ts"
 import type { Place } from "./nodes.ts"
@@ -98,6 +98,14 @@ export interface Sample<R = never> {
 
 /** Checks the types of a sample, and hides its services. */
 export const defineSample = <R>(sample: Sample<R>): Sample => sample as unknown as Sample
+
+export const joined = Effect.flatMap(Membership.Membership, ({ awaitSynced }) => awaitSynced)
+
+/**
+ * Delays a sworm until the killed node has lost its lease. Before that, a node of the first releases with indexes looks
+ * like a host without them, which costs one needless rebuild. A sample that rules out a rebuild must therefore wait.
+ */
+export const AfterJoin = Layer.effectDiscard(joined)
 
 /** Returns the code of the error with which an effect fails, or the error's tag if it has no code. */
 export const failureOf = <A, R>(

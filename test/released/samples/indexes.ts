@@ -2,7 +2,7 @@
 import { Effect, Layer } from "effect"
 import assert from "node:assert/strict"
 import { declareDevices, generationOf } from "../devices.ts"
-import { defineSample, type NodeId } from "../sample.ts"
+import { AfterJoin, defineSample, type NodeId } from "../sample.ts"
 
 const built = declareDevices("Built", { hasIndex: true })
 const halfBuilt = {
@@ -12,7 +12,7 @@ const halfBuilt = {
 } satisfies Record<NodeId, unknown>
 
 export const sample = defineSample({
-  layer: ({ node }) => Layer.merge(built.layer, halfBuilt[node].layer),
+  layer: ({ node }) => Layer.provide(Layer.merge(built.layer, halfBuilt[node].layer), AfterJoin),
   *prepare() {
     const { move } = halfBuilt.older
     yield* Effect.all([move("a", "oslo"), move("b", "nowhere"), move("c", "bern")])

@@ -1,13 +1,13 @@
 /** A projection whose table lags behind, with its identity, its pending changes and its tombstones. */
-import { Effect } from "effect"
+import { Effect, Layer } from "effect"
 import assert from "node:assert/strict"
 import { declareReport, readColumn } from "../reports.ts"
-import { defineSample } from "../sample.ts"
+import { AfterJoin, defineSample } from "../sample.ts"
 
 const { add, catchUp, layer, table, unregister } = declareReport()
 
 export const sample = defineSample({
-  layer: ({ place }) => layer(place),
+  layer: ({ place }) => Layer.provide(layer(place), AfterJoin),
   *prepare() {
     yield* Effect.andThen(add("kept", "changed", "deleted", "replaced", "replaced", "gone"), catchUp)
     yield* Effect.andThen(unregister("gone"), catchUp)
