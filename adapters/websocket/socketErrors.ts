@@ -3,13 +3,13 @@ import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import type { TransportError } from "../../src/SwormError.ts"
 import { type NetworkFailure, networkFailureOf } from "../../src/util/networkErrors.ts"
 
-type DialFailure = readonly [reason: TransportError["reason"], detail: string]
+type DialVerdict = readonly [reason: TransportError["reason"], detail: string]
 
 const UNRESOLVED_NAME = "the name does not resolve: check it, or give an IP address"
 const FAILED_LOOKUP = "the name does not resolve, because the DNS server fails or does not respond: check that server"
 
 /** The reason decides how gossip counts a dial: only after a `Timeout` may a node still be at the address. */
-const DIAL_FAILURES: { readonly [Failure in NetworkFailure]?: DialFailure } = {
+const DIAL_FAILURES: { readonly [Failure in NetworkFailure]?: DialVerdict } = {
   Refused: ["Refused", "nobody listens there: check that the node runs, and which address and port it listens on"],
   Timeout: ["Timeout", "no answer in time"],
   NoSuchName: ["Closed", UNRESOLVED_NAME],
@@ -27,21 +27,14 @@ const LISTEN_FAILURES: { readonly [Failure in NetworkFailure]?: string } = {
   LookupFailed: FAILED_LOOKUP
 }
 
-/**
- * Classifies a failed dial. `ws` gives no code to a response that is no upgrade. Before Bun 1.4.4, its `ws` gives no codes at
- * all, and has a single message for every failure to connect.
- */
+/** Classifies a failed dial. `ws` gives no code to a response that is no upgrade. */
 const failureOfDial = (error: Error): NetworkFailure =>
-  /Unexpected server response|Expected 101 status code/.test(error.message)
-    ? "WrongProtocol"
-    : error.message.endsWith("failed: Failed to connect")
-    ? "Refused"
-    : networkFailureOf(error)
+  /Unexpected server response|Expected 101 status code/.test(error.message) ? "WrongProtocol" : networkFailureOf(error)
 
 const textOf = ({ code, message }: NodeJS.ErrnoException): string => asLine(message) || code || "the connection failed"
 
 /** Returns the reason and the explanation for a failed dial. */
-export const dialFailure = (error: Error): DialFailure => {
+export const dialFailure = (error: Error): DialVerdict => {
   const failure = failureOfDial(error)
   const [reason, detail] = DIAL_FAILURES[failure] ?? ["Closed", textOf(error)]
   // The status of a response, such as a proxy's 502, helps to find out who has answered.

@@ -11,7 +11,8 @@ import { InvalidInput } from "../SwormError.ts"
  */
 export const MINIMUM_VERSIONS = {
   Deno: ["2.9"],
-  Bun: ["1.4"],
+  // TLS between nodes fails on the first releases of Bun 1.4.
+  Bun: ["1.4.4"],
   // Node 21 and the first releases of Node 22 lack `process.getBuiltinModule`.
   Node: ["20.19", "22.3"]
 } as const
@@ -41,11 +42,13 @@ export const supportedVersionsOf = (name: RuntimeName): string => {
   return `${name} ${ranges.join(", or ")}`
 }
 
+const numbersOf = (version: string): ReadonlyArray<number> => version.split(".").map((part) => parseInt(part))
+
 const isSupported = (name: RuntimeName, version: string): boolean => {
-  const [major = 0, minor = 0] = version.split(".").map(Number)
+  const [major = 0, minor = 0, patch = 0] = numbersOf(version)
   return MINIMUM_VERSIONS[name].some((minimum, index, { length }) => {
-    const [minMajor = 0, minMinor = 0] = minimum.split(".").map(Number)
-    return major === minMajor ? minor >= minMinor : major > minMajor && index === length - 1
+    const [minMajor = 0, minMinor = 0, minPatch = 0] = numbersOf(minimum)
+    return major === minMajor ? (minor - minMinor || patch - minPatch) >= 0 : major > minMajor && index === length - 1
   })
 }
 

@@ -23,7 +23,7 @@ for (const { install, name, need, version } of oldestRuntimes) {
       const isByPath = name === "node"
       writeFiles(project, [...readmeFiles].map(([file, code]) => [file, isByPath ? fromCloneInProject(code) : code]))
       folder = install(join(place, `${home}-runtime`))
-      assert.include(inProject(`${name} --version`), `${version}.`)
+      assert.match(inProject(`${name} --version`), new RegExp(`${version}\\b`))
       sh(isByPath ? project : home, `git clone --quiet --depth 1 "file://${root}" sworm`)
       inProject(isByPath ? byPathForNode : commands.install)
     }, timeout_ms)

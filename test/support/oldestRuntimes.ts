@@ -27,7 +27,9 @@ const fromNpm = (name: RuntimeName, npmPackage: string, program: string) => (ver
   need: onLinuxX64,
   install: (cwd) => {
     const flags = ["--prefix", cwd, "--ignore-scripts", "--no-audit", "--prefer-offline"]
-    execFileSync("npm", ["install", ...flags, `${npmPackage}@${version}.0`], { timeout: 240_000 })
+    execFileSync("npm", ["install", ...flags, `${npmPackage}@${`${version}.0`.split(".", 3).join(".")}`], {
+      timeout: 240_000
+    })
     return dirname(join(cwd, "node_modules", npmPackage, program))
   }
 })

@@ -11,7 +11,6 @@ const errorOf = (code: string, message = ""): Error => Object.assign(new Error(m
 describe("a dial that fails", () => {
   const cases = [
     [errorOf("ECONNREFUSED"), "Refused", /listens/],
-    [new Error("WebSocket connection to 'ws://127.0.0.1:1/' failed: Failed to connect"), "Refused", /nobody listens/],
     [errorOf("ETIMEDOUT"), "Timeout", /in time/],
     [errorOf("ENOTFOUND"), "Closed", /resolve/],
     [errorOf("", "an error without a code"), "Closed", /^an error without a code$/],
