@@ -1,7 +1,7 @@
 /** Locks the nodes of older releases out of the tables that such nodes have created. */
 import { Effect } from "effect"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
-import { requireNoOtherRelease } from "../../src/storage/snapshots/requireOneBackend.ts"
+import { requireNoOtherRelease } from "../../src/model/rows/heartbeatRenewals.ts"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { isInRealTime } from "../../src/util/pacing/scheduler.ts"
 import type { Database } from "./database.ts"

@@ -26,7 +26,7 @@ export const INCOMPLETE = 1_000_000
 
 /**
  * A key of the metadata table `about` in PostgreSQL. If the key is present, `Setup` puts the backend's tables into the
- * same schema as the stores' tables. Stores created by 0.1.3 or earlier lack the key.
+ * same schema as the stores' tables.
  */
 export const ONE_SCHEMA = "oneSchema"
 

@@ -5,12 +5,20 @@
  * epochs that prevent older snapshots from replacing newer ones.
  */
 import { Effect, Semaphore } from "effect"
+import { undefinedOnFailure } from "../../model/rows/heartbeatRenewals.ts"
 import type { Core } from "../../node/core.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { info } from "../../util/log.ts"
 import { isTestClock } from "../../util/time/clocks.ts"
-import { twoBackendsMessage, undefinedOnFailure } from "./requireOneBackend.ts"
-import { encodeHeartbeat, EXPIRY_MS, HEARTBEAT_KEY, heartbeatAge, readHeartbeat, RENEW_MS } from "./storeHeartbeat.ts"
+import { twoBackendsMessage } from "./requireOneBackend.ts"
+import {
+  encodeHeartbeat,
+  EXPIRY_MS,
+  HEARTBEAT_KEY,
+  heartbeatAge,
+  readHeartbeat,
+  RENEW_MS
+} from "../../model/rows/storeHeartbeat.ts"
 
 const MAX_RENEWALS_IN_TESTS = 120
 /** A cluster that is locked out of the store checks at most once in this interval whether the store has become free. */

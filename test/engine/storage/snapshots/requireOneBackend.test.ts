@@ -13,7 +13,7 @@ import {
   HEARTBEAT_KEY,
   readHeartbeat,
   type StoreHeartbeat
-} from "../../../../src/storage/snapshots/storeHeartbeat.ts"
+} from "../../../../src/model/rows/storeHeartbeat.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 
 type Store = SnapshotStore.SnapshotStore
