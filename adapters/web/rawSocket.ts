@@ -12,7 +12,7 @@ export interface RawSocket {
   readonly OPEN: number
   readonly readyState: number
   readonly bufferedAmount: number
-  /** A `NativeSocket` can't pause, and neither can the replacement for `ws` in older releases of Bun. */
+  /** A `NativeSocket` can't pause. */
   readonly isPaused?: boolean
   pause?(): void
   resume?(): void

@@ -1,6 +1,6 @@
 // Nightly only.
 // Each node is stopped as soon as its successor is ready, under 500 calls a second. `npm run soak -- replaced` does this
-// for clusters of one, two and three nodes, and for nodes of the last release.
+// for clusters of one, two and three nodes.
 import { afterAll, assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { needing, onNode } from "../support/needs.ts"

@@ -13,7 +13,6 @@ import { Effect, References, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
 import process from "node:process"
-import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import {

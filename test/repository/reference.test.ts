@@ -27,7 +27,7 @@ describe("the docstrings", () => {
   const MEMBER = /^(?: {2}\/\*\*(?:(?!\*\/)[^])*\*\/\n)? {2}(?:readonly )?(\w+).*\n(?: {4}.*\n)*/gm
 
   it.each([
-    ["SwormClient", "src/SwormClient.ts", ["terminate", "call"]],
+    ["SwormClient", "src/SwormClient.ts", []],
     ["ServiceClass", "src/Sworm.ts", ["receiver"]],
     ["Timers", "src/Process.ts", []],
     ["Membership", "src/Membership.ts", []],

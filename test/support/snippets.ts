@@ -15,24 +15,22 @@ export const linesOf = ({ stdout = "" }: Outcome): ReadonlyArray<string> =>
 
 /** A warning of a mistake in the setup, which no example may have. */
 const MISTAKE = /WARN.*(\boptions?\b|durable|a restart loses|two copies of the package)/i
-/** The same for examples of earlier releases, which can't say `durable: false` where they have no store. */
-export const MISTAKE_OF_RELEASED = /WARN.*(\boptions?\b|two copies of the package)/i
 
-const isAsSaid = ({ prints }: Snippet, outcome: Outcome | undefined, mistake: RegExp): boolean =>
-  outcome?.code === 0 && !mistake.test(outcome.stdout ?? "") &&
+const isAsSaid = ({ prints }: Snippet, outcome: Outcome | undefined): boolean =>
+  outcome?.code === 0 && !MISTAKE.test(outcome.stdout ?? "") &&
   (prints === undefined || JSON.stringify(linesOf(outcome)) === JSON.stringify(prints))
 
-export const verify = async (snippet: Snippet, folder: string, mistake: RegExp = MISTAKE): Promise<void> => {
+export const verify = async (snippet: Snippet, folder: string): Promise<void> => {
   const outcome = await runSnippet(snippet, folder)
   expect(outcome.code, `${snippet.where} ended with ${outcome.code}:\n${outcome.output}`).toBe(0)
-  expect(outcome.output, snippet.where).not.toMatch(mistake)
+  expect(outcome.output, snippet.where).not.toMatch(MISTAKE)
   if (snippet.prints !== undefined) expect(linesOf(outcome), snippet.where).toEqual(snippet.prints)
 }
 
 export const isOfReadme = ({ where }: Snippet): boolean => where.startsWith("README.md:")
 
 /** A test for the types of all, and one for each that runs; `purpose` names their folder. */
-export const itRuns = (snippets: ReadonlyArray<Snippet>, purpose: string, mistake: RegExp = MISTAKE): void => {
+export const itRuns = (snippets: ReadonlyArray<Snippet>, purpose: string): void => {
   const folder = writeSnippets(snippets, purpose)
   const programs = snippets.filter(({ runs }) => runs)
   let ended: ReadonlyMap<Snippet, Outcome>
@@ -47,9 +45,9 @@ export const itRuns = (snippets: ReadonlyArray<Snippet>, purpose: string, mistak
 
   for (const snippet of programs) {
     it(`run: ${snippet.where}`, async () => {
-      if (isAsSaid(snippet, ended.get(snippet), mistake)) return
+      if (isAsSaid(snippet, ended.get(snippet))) return
       // the test has failed: a run of its own only gives a clearer error
-      await verify(snippet, folder, mistake)
+      await verify(snippet, folder)
       expect.fail(`${snippet.where} passes alone, but failed in the batch:\n${ended.get(snippet)?.output ?? ""}`)
     }, runTime_ms)
   }

@@ -26,7 +26,7 @@ import { notRun } from "./notRunErrors.ts"
 type Middleware = RpcMiddleware.RpcMiddleware<unknown, unknown, unknown>
 type HandlerEffect = Effect.Effect<unknown, unknown>
 
-/** Web servers recognize this text in the errors of nodes of every release, so it must not change. */
+/** Web servers recognize this text in the `detail` of an error. */
 const DIED_BEFORE_HANDLER = "died, and the handler has not run"
 
 /** Whether the `detail` of a `Crashed` error says that a middleware has died before it admitted the message. */

@@ -1,4 +1,4 @@
-// A custom etcd client can be an object with methods, as in programs for earlier releases.
+// A custom etcd client can be an object with methods.
 import { assert, it } from "@effect/vitest"
 import type { EtcdClient } from "../../../adapters/etcd/EtcdClient.ts"
 import { storeOf } from "../../../adapters/etcd/store.ts"

@@ -1,4 +1,4 @@
-/** The receivers of the inbox tests, and their simulated nodes. This file also runs with the last release. */
+/** The receivers of the inbox tests, and their simulated nodes. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Node, Process, Sworm } from "@sworm/sworm"

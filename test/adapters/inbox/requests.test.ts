@@ -40,12 +40,6 @@ it.effect.each(
     })
 )
 
-it.effect("A request that the host lacks fails with the advice to upgrade", () =>
-  Effect.gen(function* () {
-    const error = yield* Effect.flip(run(status(responding(failure("UnknownMessage")), "a", "1")))
-    expect(error.detail).toContain("lacks status. Upgrade all nodes")
-  }))
-
 it.effect("Dead letters are read from all pages", () =>
   Effect.gen(function* () {
     const inbox = responding(

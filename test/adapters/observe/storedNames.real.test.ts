@@ -1,8 +1,6 @@
 // Names that are asleep in a store, as the endpoints, the command and the page show them. Looking at them wakes none.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
-import { createServer } from "node:http"
-import type { AddressInfo } from "node:net"
 import type { StoredResponse } from "../../../adapters/observe/responses.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { sworm } from "./inProcessCommand.ts"

@@ -72,7 +72,7 @@ describe("a node that is short of memory", () => {
     expect(await request("other", line)).toMatchObject({
       status: 503,
       headers: usualStatus === 200 ? { connection: "close" } : {},
-      text: expect.stringMatching(/MailboxFull.*memory/)
+      text: expect.stringMatching(/Overloaded.*memory/)
     })
     await useMemory(full, 50)
     expect((await request("other", line)).status).toBe(usualStatus)

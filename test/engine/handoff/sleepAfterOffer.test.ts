@@ -34,6 +34,9 @@ const start = async (isStrict: boolean, initOnTarget: Effect.Effect<void>) => {
     settings: { handoffTimeout: HANDOFF_MS }
   })
   await cluster.form("a", "b")
+  // The first sleep sends a request to "b", after which "b" would discard the delayed offer as an outdated request.
+  await cluster.get("a", (jobs) => jobs.register("first@a", Job, {}))
+  await cluster.until("the first process sleeps", () => cluster.running("a").length === 0)
   await cluster.get("a", (jobs) => jobs.register(NAME, Job, {}))
   const increment = () => cluster.get("a", (jobs) => jobs.client(Job, NAME).Increment())
   await increment()

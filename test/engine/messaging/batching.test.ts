@@ -75,7 +75,7 @@ describe("requests about many names", () => {
       assert.deepStrictEqual(valuesOf(exits), ["0", "1", "asked nobody", "3", "4", "asked nobody"])
     }))
 
-  it.effect("use the request format of earlier releases for a single name", () =>
+  it.effect("use the plain request for a single name", () =>
     Effect.gen(function* () {
       const { exits, sent } = yield* askAll(namesOf(1), echo)
       assert.deepStrictEqual(sent, [["b", ALONE, 1]])

@@ -57,7 +57,7 @@ describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
     assert.isAtMost(asked.length, 4, "each registrar is told once")
   })
 
-  it("uses the format of earlier releases if it contains only one name", async () => {
+  it("uses the plain request if it contains only one name", async () => {
     const { newlyAsked, cluster } = await clusterOf()
     const one = cluster.nameAt("b", (n) => `one ${n}@b`)
     await cluster.get("a", (things) => things.registerAll(Thing, [{ name: one, args: { start: 0 } }]))

@@ -116,7 +116,7 @@ const evidenceMs = (cluster: Cluster, { node, operation: { forMs, kind, lateMs =
 
 const failovers: Check = (cluster) => {
   const fault = loneFault(cluster)
-  if (fault === undefined || !isOneOf(DEATHS, fault) || cluster.setup.older !== undefined) return []
+  if (fault === undefined || !isOneOf(DEATHS, fault)) return []
   const limitMs = evidenceMs(cluster, fault) + FAILOVER_MS
   if (limitMs > ALONE_MS) return []
   const [before, after] = [startsWithin(cluster, 0, fault.atMs), startsWithin(cluster, fault.atMs, limitMs)]

@@ -170,11 +170,7 @@ export class Cluster {
     )
     return {
       ...store,
-      txn: (given) => {
-        const then = given.then.filter((step) =>
-          run.node !== this.setup.older || !("put" in step && step.put.startsWith(PRESENCES))
-        )
-        const transaction = { ...given, then }
+      txn: (transaction) => {
         this.#senders.set(transaction, run)
         return Effect.suspend(() => current().txn(transaction))
       },
@@ -203,7 +199,7 @@ export class Cluster {
     }
     const receive: Transport["receive"] = (channel, take) =>
       transport.receive(channel, channel === EXIT_CHANNEL ? (from, body) => take(this.senderOf(from), body) : take)
-    return { ...transport, send, receive, deathProofs: run.node === this.setup.older ? undefined : this.#proofsOf(run) }
+    return { ...transport, send, receive, deathProofs: this.#proofsOf(run) }
   })
 
   #proofsOf(run: Run): DeathProofs {

@@ -7,8 +7,6 @@ export interface Setup {
   readonly kernels: ReadonlyArray<string>
   /** The nodes that have `evictOnSuspicion`. */
   readonly suspicious?: string
-  /** A node that behaves like an earlier release: it has no presence, and evicts nobody. */
-  readonly older?: string | undefined
   /** Whether silent connections end, and nodes relay for each other. */
   readonly relays?: boolean
 }
@@ -48,8 +46,7 @@ export const ALONE_MS = 5000
 
 export const nodesOf = ({ kernels }: Setup): ReadonlyArray<string> => [...kernels.join("")]
 
-export const hasOption = ({ older, suspicious = "" }: Setup, node: string): boolean =>
-  node !== older && suspicious.includes(node)
+export const hasOption = ({ suspicious = "" }: Setup, node: string): boolean => suspicious.includes(node)
 
 export const allSuspect = (setup: Setup): boolean => nodesOf(setup).every((node) => hasOption(setup, node))
 
@@ -64,7 +61,6 @@ export const planOf = (seed: number): Plan => {
   const setup = {
     kernels,
     suspicious: pick(["", "", "abc", "abc", "ac"]),
-    older: random() < 0.1 ? pick(nodes) : undefined,
     relays: random() < 0.7
   }
   const faultOf = (kind: Fault["kind"]): Fault => ({

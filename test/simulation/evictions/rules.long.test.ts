@@ -101,12 +101,6 @@ describe("eviction by default", () => {
     await evicts("", 2000)
   })
 
-  it("a member of an older release, without a presence key, prevents all evictions", async () => {
-    const { evicts, fault } = await open({ ...NEIGHBOURS, older: "c" })
-    fault("exit")
-    await evicts("", 3000)
-  })
-
   it("a node without a lease evicts nobody", async () => {
     const { cluster, evicts, fault } = await open(NEIGHBOURS)
     cluster.intercept = () => ({ revoke: () => Effect.never })

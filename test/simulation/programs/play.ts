@@ -344,7 +344,7 @@ const unregister = (client: ActorsClient, name: string, history: History): Effec
   return Effect.catchIf(client.unregister(name), ({ _tag }) => _tag === "NotRegistered" && mayExpire, () => Effect.void)
 }
 
-const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =>
+const cleanUp = (cluster: Cluster, { names }: Program): Promise<void> =>
   eventually(cluster, "cleanup", async () => {
     const { history } = cluster
     history.finalEntries = await entriesOf(cluster)

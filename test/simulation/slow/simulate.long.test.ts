@@ -8,13 +8,13 @@ import { AIMS, play, simulate } from "./simulate.ts"
 type Seed = readonly [setup: Setup, seed: number]
 
 describe("a slow cluster", () => {
-  // On 0.6.0, the target served its prepared instance, although the source had resumed the process.
+  // The target must not serve its prepared instance, since the source has resumed the process.
   it.each(variants<Seed>([["postgres", 33], ["etcd", 7], ["majority", 6]]))(
     "loses nothing after a failed move: %s, seed %i",
     async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
   )
 
-  // On 0.6.0, the new node started processes from their args that a leaving node had already moved.
+  // The new node must not start processes from their args that a leaving node has already moved.
   it.each(variants<Seed>([["gossip", 17], ["majority", 17]]))(
     "restarts nothing while a new node merges the registry: %s, seed %i",
     async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])

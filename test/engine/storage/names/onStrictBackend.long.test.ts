@@ -160,7 +160,7 @@ describe("if sleepingNames is off", { timeout: TIMEOUT_MS }, () => {
     await cluster.ended(cluster.moving(NAME, "b", "a"))
     // "a" erases its released claim, and so doesn't end the name itself
     await cluster.pass(10_000)
-    // like a node of an earlier release, it asks no other to store the end
+    // This node asks no other node to store the deletion.
     cluster.world.network.partition(["a"], ["b"])
     cluster.begin("b", (rooms) => rooms.unregister(NAME))
     await cluster.until(

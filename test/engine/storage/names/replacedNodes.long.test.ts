@@ -41,7 +41,7 @@ describe.each(["leaves", "crashes"] as const)("a durable process whose node is r
     assert.deepStrictEqual(await linesOn(cluster, "b", name), ["1"])
   })
 
-  it("can be called from all nodes even if it falls asleep too early, as it did in an earlier release", async () => {
+  it("can be called from all nodes even if it falls asleep too early", async () => {
     vi.spyOn(Replica.prototype, "mayPeersHaveDroppedSections", "get").mockReturnValue(false)
     const { name, cluster } = await replaced(how)
     await cluster.until("it leaves memory", () => !cluster.isRegistered("a", name))

@@ -53,7 +53,7 @@ it("one send can stop a receiver, and the turn's next send with the `start` opti
 })
 
 describe("the list of waiting processes that a receipt carries to detect deadlocks", () => {
-  it("is encoded where earlier releases ignore it, and counts as a cycle if it is missing", () => {
+  it("survives its encoding, and counts as a cycle if it is missing", () => {
     const obstacle = { _tag: "Ending", wait: Rules.waitOfDeletion("receiver", []) } as const
     assert.deepStrictEqual(receiptFormat.encode({ handled: 0, obstacle }), [0, [5, [0, ["receiver"]]]])
     assert.isTrue(Rules.mayWaitForSender(undefined, "sender"))

@@ -18,7 +18,7 @@ it.effect("a leaving replica passes an orphaned snapshot to the first node that 
       parts: {
         nowMs: () => 0,
         node: { id: "self" },
-        requests: { ask, peers: { can: () => true } },
+        requests: { ask },
         members: { view: () => ({ active }) },
         directory: {
           whyNot: () => undefined,

@@ -9,8 +9,8 @@ import { OrphanedSnapshots } from "../../../../src/storage/snapshots/orphanedSna
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
 /**
- * A node that holds a snapshot of each of these sizes. The host "small" has room for snapshots below 10 bytes, "silent" doesn't
- * respond, and "old" lacks the request.
+ * A node that holds a snapshot of each of these sizes. The host "small" has room for snapshots below 10 bytes, and "silent"
+ * doesn't respond.
  */
 const replicaBeside = Effect.fnUntraced(function* (hostIds: ReadonlyArray<string>, sizes: ReadonlyArray<number> = [1]) {
   const asked: Array<string> = []
@@ -28,7 +28,7 @@ const replicaBeside = Effect.fnUntraced(function* (hostIds: ReadonlyArray<string
       ...yield* timeParts,
       node: hosts[0],
       memory: { usageRatio: () => 0 },
-      requests: { ask, peers: { can: (id: string) => id !== "old" } },
+      requests: { ask },
       directory: {
         isGone: (section: SectionId) => goneIds.has(nodeOf(section)),
         view: () => ({ claims: [{ section: holder, claim: {} }] })
@@ -43,7 +43,7 @@ const replicaBeside = Effect.fnUntraced(function* (hostIds: ReadonlyArray<string
 
 it.effect("a replica copies a snapshot after ten seconds without an instance, and again if that copy is lost", () =>
   Effect.gen(function* () {
-    const { asked, goneIds, orphaned } = yield* replicaBeside(["old", "x", "y"])
+    const { asked, goneIds, orphaned } = yield* replicaBeside(["x", "y"])
     yield* TestClock.adjust("9 seconds")
     expect(asked).toEqual([])
     yield* TestClock.adjust("1 minute")
