@@ -19,9 +19,7 @@ export const raiseVersion = Effect.fnUntraced(function* (
   store: SnapshotStore
 ): Effect.fn.Return<void, SnapshotStoreError> {
   // Other programs renew their heartbeat in real time, so a virtual clock can't wait for them.
-  if (isInRealTime(yield* Effect.context<never>())) {
-    yield* Effect.mapError(requireNoOtherRelease(store), (detail) => new SnapshotStoreError({ detail }))
-  }
+  if (isInRealTime(yield* Effect.context<never>())) yield* requireNoOtherRelease(store)
   const sql = `UPDATE ${about} SET value = '${VERSION}' ` +
     `WHERE key IN ('version', 'neededVersion') AND value = '${fromVersion}'`
   const advice =
