@@ -71,7 +71,7 @@ export const layerDispatch: Layer.Layer<Dispatch, never, Engine> = layerOf(Dispa
  * @example
  * ```ts fragment no-run layers
  * const EngineLive = Engine.layerFrom(Memory.layer)
- * export const ClusterBackend = Layer.provide(Engine.layerServices, EngineLive)
+ * export const Backend = Layer.provide(Engine.layerServices, EngineLive)
  * ```
  */
 export const layerServices: Layer.Layer<Services, never, Engine> = Layer.fresh(Layer.mergeAll(
