@@ -76,9 +76,10 @@ export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMid
   name: string,
   schema: V,
   show: (state: T["state"]["Type"]) => V["Type"],
-  { middleware = [], recheckEvery = "15 seconds", ...others }: ViewOptions<M> = {}
+  options: ViewOptions<M> = {}
 ): ViewOf<T, V, M> => {
-  checkedOptions(`view "${name}"`, Known.view, { recheckEvery, ...others }, { recheckEvery: interval() })
+  checkedOptions(`view "${name}"`, Known.view, { ...options }, { recheckEvery: interval() })
+  const { middleware = [], recheckEvery = "15 seconds" } = options
   const view = { type, name, schema, show, ...middleware.length > 0 && { middleware, recheckEvery } }
   const views = type.views as Map<string, Process.StateView>
   // A second view with the same name is rejected, because clients select views by name, and the second view could

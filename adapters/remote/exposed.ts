@@ -9,6 +9,7 @@ import type { AnyView, ViewOf } from "../../src/View.ts"
 import { NotAllowed, Unreachable } from "./errors.ts"
 import { CREATE, LIST } from "./frames.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
+import { atLeast } from "../../src/util/options/numericOptions.ts"
 
 /** The errors with which any remote call can fail, in addition to those that its message declares. */
 export type RemoteFailure = CallError | NotAllowed | Unreachable
@@ -178,7 +179,7 @@ export const expose = <
       R
     > = {}
 ): Exposed<T, Tags[number], V, C, L, R> => {
-  checkedOptions("Remote.expose", Known.expose, unknownOptions)
+  checkedOptions("Remote.expose", Known.expose, { maxBytes, views, ...unknownOptions }, { maxBytes: atLeast(1) })
   const missingTag = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
   if (missingTag !== undefined) {
     throw new InvalidInput({ what: "exposed message", detail: `"${type.name}" has no message "${missingTag}"` })

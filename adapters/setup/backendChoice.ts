@@ -58,8 +58,8 @@ const checkSignals = ({ signals }: ClusterStartOptions): InvalidInput | undefine
   )
 
 const findOptionError = (options: ClusterOptions): InvalidInput | undefined =>
-  checkSignals({ ...options }) ?? optionsError("Setup", Known.setup, options, rules) ??
-    checkListOptions({ ...options })
+  checkSignals({ ...options }) ?? checkListOptions({ ...options }) ??
+    optionsError("Setup", Known.setup, options, rules)
 
 export const chooseWithoutDatabase = (options: ClusterOptions): BackendChoice | InvalidInput =>
   "database" in Object(options)

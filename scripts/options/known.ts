@@ -93,6 +93,13 @@ const membersOf = (type: ts.Type): ReadonlyArray<ts.Type> => type.isUnion() ? ty
 const isOurs = ({ symbol }: ts.Type): boolean =>
   symbol?.declarations?.every((one) => !one.getSourceFile().fileName.includes("node_modules")) === true
 
+/** Returns what an option must be, if its type has no primitive member. */
+const kindOf = (checker: ts.TypeChecker, members: ReadonlyArray<ts.Type>): "list" | "object" | undefined => {
+  const given = members.filter(({ flags }) => !(flags & ts.TypeFlags.Undefined))
+  if (given.length === 0 || !given.every(({ flags }) => flags & ts.TypeFlags.Object)) return undefined
+  return given.every((type) => checker.isArrayType(type)) ? "list" : "object"
+}
+
 const shapeOf = (checker: ts.TypeChecker, types: ReadonlyArray<ts.Type>): OptionShape =>
   Object.fromEntries(
     types.flatMap(membersOf).flatMap((type) => checker.getPropertiesOfType(type)).map((option) => {
@@ -107,7 +114,9 @@ const shapeOf = (checker: ts.TypeChecker, types: ReadonlyArray<ts.Type>): Option
       const fields = NESTED.includes(option.name) ? shapeOf(checker, members.filter(isOurs)) : undefined
       const takesObjects = words.length > 0 && fields === undefined &&
         members.some(({ flags }) => !(flags & (ts.TypeFlags.Literal | ts.TypeFlags.Undefined)))
+      const kind = kindOf(checker, members)
       return [option.name, {
+        ...kind && { kind },
         ...words.length > 0 && { words },
         ...fields && { fields },
         ...takesObjects && { takesObjects }

@@ -4,6 +4,7 @@
  * would never apply, or a wait never end.
  */
 import { Duration, Option } from "effect"
+import { isPlainObject } from "./optionMistakes.ts"
 
 /** The rule that says which values a numeric option accepts. */
 export interface Rule {
@@ -52,15 +53,22 @@ export const interval = (maxMs: number = Infinity): Rule => ({
 
 export const timer = (): Rule => interval(LONGEST_TIMER_MS)
 
+/** `Duration` ignores every other field of an object, so that `{ minuts: 5 }` would be 0. */
+const DURATION_FIELD = /^(week|day|hour|minute|(milli|micro|nano)?second)s$/
+
 /** Converts an option to a number. Numbers bypass `Duration`, which would treat NaN as 0. */
 const valueOf = (input: unknown, { unit }: Rule): number => {
   if (typeof input === "number") return input
   if (unit === "") return typeof input === "string" && input.trim() !== "" ? Number(input) : NaN
+  if (isPlainObject(input) && !Object.keys(input).every((field) => DURATION_FIELD.test(field))) return NaN
   return Option.match(Duration.fromInput(input as Duration.Input), { onNone: () => NaN, onSome: Duration.toMillis })
 }
 
-const describeValue = (input: unknown, value: number, { unit }: Rule): string =>
-  typeof input === "string" ? JSON.stringify(input) : `${value}${Number.isNaN(value) ? "" : unit}`
+const describeValue = (input: unknown, value: number, { unit }: Rule): string => {
+  if (typeof input === "string") return JSON.stringify(input)
+  if (!Number.isNaN(value)) return `${value}${unit}`
+  return isPlainObject(input) ? `{ ${Object.keys(input).join(", ")} }` : String(input)
+}
 
 /**
  * Returns a sentence for each option that breaks its rule. For the sentences, `owner` names what the options belong to,

@@ -1,7 +1,9 @@
-/** Finds unknown options and invalid literal values. */
+/** Finds unknown options, invalid literals, and values of the wrong kind. */
 
 /** What one option accepts. */
 interface Accepted {
+  /** What the value must be, if it can't be a primitive. A function counts as an object. */
+  readonly kind?: "list" | "object"
   /** The accepted literals. */
   readonly words?: ReadonlyArray<string | boolean>
   /** The nested options. */
@@ -39,15 +41,31 @@ const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
 }
 
 /** Whether a value is an object literal, or has no prototype. An instance of a class may have members of its own. */
-const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
 
-const isAccepted = ({ fields, takesObjects, words }: Accepted, value: unknown): boolean =>
-  words === undefined || value === null || words.includes(value as string) ||
-  (Object(value) === value && (fields !== undefined || takesObjects === true))
+const isAccepted = ({ fields, kind, takesObjects, words }: Accepted, value: unknown): boolean => {
+  if (value === null) return true
+  if (kind !== undefined) return kind === "list" ? Array.isArray(value) : Object(value) === value
+  return words === undefined || words.includes(value as string) ||
+    (Object(value) === value && (fields !== undefined || takesObjects === true))
+}
 
-const describeValue = (value: unknown): string =>
-  typeof value === "string" ? `"${value}"` : Object(value) === value ? "an object or a function" : String(value)
+/** A longer string is no misspelt word, and may be a private key. */
+const MAX_SHOWN_LENGTH = 15
+
+/** Shows a string only if it may be a misspelt word. In place of an object, such as `auth`, it may be a password. */
+const describeValue = ({ words }: Accepted, value: unknown): string => {
+  if (typeof value !== "string") return Object(value) === value ? "an object or a function" : String(value)
+  return words !== undefined && value.length <= MAX_SHOWN_LENGTH ? `"${value}"` : "a string"
+}
+
+const describeAccepted = ({ fields, kind, words = [] }: Accepted): string => {
+  if (kind === "list") return "a list in square brackets, even for one entry"
+  const forms = words.map((word) => JSON.stringify(word))
+  if (fields !== undefined) forms.push(`{ ${Object.keys(fields).join(", ")} }`)
+  return forms.length === 0 ? "the object or function that its type names" : forms.join(" or ")
+}
 
 /** Returns a sentence for each mistake. `owner` names the function, or the thing that has the options. */
 export const mistakesIn = (
@@ -66,11 +84,8 @@ export const mistakesIn = (
     if (accepted === undefined) {
       mistakes.push(`Option ${parentPath}${name} of ${owner} is unknown. ${adviceFor(name, Object.keys(shape))}`)
     } else if (!isAccepted(accepted, value)) {
-      const allowed = accepted.words!.map((word) => JSON.stringify(word))
-      if (accepted.fields !== undefined) allowed.push(`{ ${Object.keys(accepted.fields).join(", ")} }`)
-      mistakes.push(
-        `Option ${parentPath}${name} of ${owner} can't be ${describeValue(value)}. Give ${allowed.join(" or ")}`
-      )
+      const [given, allowed] = [describeValue(accepted, value), describeAccepted(accepted)]
+      mistakes.push(`Option ${parentPath}${name} of ${owner} can't be ${given}. Give ${allowed}`)
     } else if (accepted.fields !== undefined && !(Symbol.iterator in Object(value))) {
       mistakes.push(...mistakesIn(owner, accepted.fields, value, `${parentPath}${name}.`))
     }

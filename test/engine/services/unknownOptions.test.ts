@@ -1,7 +1,7 @@
 // A misspelt option is an InvalidInput with the nearest valid spelling, in every declaration and layer.
 import { assert, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Schema } from "effect"
-import { Rpc } from "effect/rpc"
+import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Collection, Memory, Node, Placement, Process, Sworm, SwormError, Versions, View } from "@sworm/sworm"
 import * as Discover from "@sworm/sworm/discovery"
 import * as Etcd from "@sworm/sworm/etcd"
@@ -97,6 +97,45 @@ it("a node that a test adds rejects a misspelt setting", async () => {
       yield* cluster.add("b", { settings: { label: {} } as never })
     })
   assert.include(String(await errorOf(run)), "Option settings.label of cluster.add is unknown. Did you mean labels?")
+})
+
+class Login extends RpcMiddleware.Service<Login>()("Login") {}
+const swormWith: Attempt = (options) => Sworm.Service()("A", Object.assign({ processes: [Counter] }, options))
+
+it.each<[string, object, Attempt]>([
+  ["middleware of view", { middleware: Login }, (o) => View.of(typeWith(), "N", Schema.Int, (n) => n, o)],
+  ["restartLimit of sworm", { restartLimit: 5 }, swormWith],
+  ["backoff of sworm", { backoff: "1 second" }, swormWith],
+  [`placement of sworm "A" can't be a string`, { placement: "leastLoaded" }, swormWith],
+  [`placement of sworm "A" can't be a function`, { placement: Placement.ring }, swormWith],
+  [`idleTimeout of sworm "A" can't be { minuts }`, { idleTimeout: { minuts: 5 } }, swormWith],
+  ["labels of Setup", { database: ":memory:", labels: "zone=a" }, (o) => Setup.layer(o)],
+  ["maxBytes of Remote.expose", { maxBytes: NaN }, (o) => Remote.expose(Counter, ["Get"], o)],
+  [
+    "lookupsPerSecond of Web.layer",
+    { allow, path: "/a", lookupsPerSecond: NaN },
+    (o) => Web.layer(Counters, exposed, o)
+  ],
+  ["connectTimeout", { url: "http://127.0.0.1:1", connectTimeout: "5s" }, (o) => Remote.client(exposed, o)],
+  ["timeout", { timeout: NaN }, (o) => inSworm((client) => client.client(Counter, "a", o).Get())],
+  ["lease", { lease: "5s" }, (o) => inSworm((client) => client.register("a", Counter, {}, o))]
+])("an invalid value is an InvalidInput: %s", async (text, options, attempt) => {
+  const error = await errorOf(() => attempt(options as never))
+  assert.instanceOf(error, SwormError.InvalidInput)
+  assert.include(String(error), `ption ${text}`)
+})
+
+it("a duration can be an object of units", () => {
+  assert.doesNotThrow(() => swormWith({ idleTimeout: { hours: 1, milliseconds: 5 } } as never))
+})
+
+it.each<[object, Attempt]>([
+  [{ endpoints, auth: "root:hunter2" }, (o) => Etcd.layer(o)],
+  [{ database: ":memory:", tls: "-----BEGIN PRIVATE KEY-----hunter2" }, (o) => Setup.layer(o)]
+])("an error doesn't show a credential that was given in place of an object: %j", async (options, attempt) => {
+  const text = String(await errorOf(() => attempt(options as never)))
+  assert.include(text, "can't be a string")
+  assert.notInclude(text, "hunter2")
 })
 
 it.each<[string, () => unknown]>([

@@ -112,14 +112,14 @@ itVirtual("an invalid rate limit fails the layer, and the error names the field"
   Effect.gen(function* () {
     const { layer } = yield* startFeeds
     const cases = [
-      [20, "perSecond"],
-      [{ perSecond: 0 }, "perSecond"],
-      [{ perSecond: 1, presencePerSecond: NaN }, "presencePerSecond"],
-      [{ perSecond: 1, key: "cookie" }, "key"]
+      [20, " of Web.layer can't be 20. Give { perSecond"],
+      [{ perSecond: 0 }, ".perSecond"],
+      [{ perSecond: 1, presencePerSecond: NaN }, ".presencePerSecond"],
+      [{ perSecond: 1, key: "cookie" }, ".key"]
     ]
     for (const [rateLimit, field] of cases) {
-      const cause = yield* Effect.flip(Effect.sandbox(asking(layer({ rateLimit: rateLimit as never }))))
-      assert.include(Cause.pretty(cause), `rateLimit.${field}`)
+      const start = Effect.suspend(() => asking(layer({ rateLimit: rateLimit as never })))
+      assert.include(Cause.pretty(yield* Effect.flip(Effect.sandbox(start))), `rateLimit${field}`)
     }
   }))
 
