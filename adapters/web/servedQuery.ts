@@ -15,7 +15,7 @@ import { millisOfOption } from "../../src/util/time/durations.ts"
 import type { LiveQuery } from "../remote/query.ts"
 import type { CalledQuery } from "./calls.ts"
 import { OpenQueries } from "./openQueries.ts"
-import type { Served, ServedOptions } from "./servedTypes.ts"
+import { requireAllow, type Served, type ServedOptions } from "./servedTypes.ts"
 
 /** The options of `Web.servedQuery`. */
 export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEvery"> {
@@ -71,6 +71,7 @@ export const servedQuery = <S extends Schema.Top, R = never>(
   })
   const { allow, every = "1 second", maxBytes = 256 * 1024, maxOpen = 1000, recheckEvery, timeout = "5 seconds" } =
     options
+  requireAllow(query, allow)
   const [everyMs, timeoutMs] = [millisOfOption("every", every), millisOfOption("timeout", timeout)]
   const recheckMs = millisOfOption("recheckEvery", recheckEvery ?? 1)
   for (

@@ -91,10 +91,11 @@ export const served = <
   const rejectOption = (option: string, detail: string): never => {
     throw new InvalidInput({ what: `option ${option} for "${exposed.type.name}"`, detail })
   }
-  const { create, list } = checkedOptions("Web.served", SERVED_OPTIONS, options, {
+  const { allow, create, list } = checkedOptions("Web.served", SERVED_OPTIONS, options, {
     recheckEvery: interval(),
     timeout: time()
   })
+  requireAllow(exposed.type.name, allow)
   if (create !== undefined && !exposed.create) rejectOption("create", "give Remote.expose the option create, too")
   if (list !== undefined && !exposed.list) rejectOption("list", "give Remote.expose the option list, too")
   if (exposed.room && exposed.extension === undefined) {
@@ -104,6 +105,13 @@ export const served = <
     rejectOption("create", "it is missing, and has to make the args from the fields in Remote.expose")
   }
   return { sworm, exposed, options: options as Served<Self>["options"] }
+}
+
+/** Throws `InvalidInput` if the option `allow` is missing, with which every call would be refused. */
+export const requireAllow = (servedName: string, allow: Allow | undefined): void => {
+  if (typeof allow === "function") return
+  const detail = "give a function that decides which calls a client may make"
+  throw new InvalidInput({ what: `option allow for "${servedName}"`, detail })
 }
 
 /** The parts that the routes of a path share. */

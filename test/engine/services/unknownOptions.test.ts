@@ -104,6 +104,8 @@ const swormWith: Attempt = (options) => Sworm.Service()("A", Object.assign({ pro
 
 it.each<[string, object, Attempt]>([
   ["middleware of view", { middleware: Login }, (o) => View.of(typeWith(), "N", Schema.Int, (n) => n, o)],
+  ["middleware of the document", { middleware: [Login] }, (o) => Yjs.room("Doc", o)],
+  ['allow for "Counter"', { path: "/a" }, (o) => Web.layer(Counters, exposed, o)],
   ["restartLimit of sworm", { restartLimit: 5 }, swormWith],
   ["backoff of sworm", { backoff: "1 second" }, swormWith],
   [`placement of sworm "A" can't be a string`, { placement: "leastLoaded" }, swormWith],

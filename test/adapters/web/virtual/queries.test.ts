@@ -234,7 +234,7 @@ describe("a live query", () => {
       })
   )
 
-  it.each([{ every: 0 }, { timeout: "soon" }, { maxOpen: 0 }, { maxBytes: NaN }, { evry: 5 }])(
+  it.each([{ every: 0 }, { timeout: "soon" }, { maxOpen: 0 }, { maxBytes: NaN }, { evry: 5 }, { allow: undefined }])(
     "rejects the option %j",
     (options) => {
       const allow = () => Effect.succeed(true)
