@@ -38,7 +38,6 @@ export const UNSHARED_STATE: NamesByReason = {
   ],
   "It only prevents a repeated warning, so each copy may warn once.": [
     "adapters/postgres/driverInternals.ts reportedNames",
-    "adapters/remote/optionWarnings.ts printedWarnings",
     "adapters/web/logDefects.ts loggedRequests",
     "adapters/workflow/internalsProbes.ts loggedWarnings",
     "src/messaging/calls/clientMiddleware.ts warnedMessages",
@@ -115,7 +114,6 @@ export const UNSHARED_CLASSES: NamesByReason = {
     "ErrorResponse",
     "FailedHttpAttempt",
     "InvalidEntryError",
-    "MemoryPeak",
     "PackedEntries",
     "UnreadableAddress"
   ]

@@ -379,19 +379,11 @@ it.each([false, true])(
   }
 )
 
-it.each([["1 second", 1], ["call", 0]] as const)(
-  "groupCommit logs a warning if the snapshot setting makes it useless (every: %s, warnings: %d)",
-  async (every, count) => {
+it("groupCommit is a mistake if no call waits for a write", () => {
+  const declare = (every: "1 second" | "call") => () => {
     const Type = Process.make("Type", { state: Schema.Int, snapshot: { every, groupCommit: true }, protocol: [] })
-    class Types extends Sworm.Service<Types>()("Types", { processes: [Type] }) {}
-    const cluster = new EngineCluster({
-      service: Types,
-      layer: Layer.provide(Types.layer, Types.toLayer(Type, { init: () => Effect.succeed(0), handlers: {} }))
-    })
-    await cluster.form("a")
-    assert.lengthOf(
-      cluster.world.nodes.get("a")!.machine.warnings.filter((text) => /groupCommit of .* has no effect/.test(text)),
-      count
-    )
+    return Sworm.Service<never>()("Types", { processes: [Type] })
   }
-)
+  assert.throws(declare("1 second"), /groupCommit of .* has no effect/)
+  assert.doesNotThrow(declare("call"))
+})

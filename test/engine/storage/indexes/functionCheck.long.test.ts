@@ -38,14 +38,16 @@ it.each([["index", 20], ["index", 200], ["projection", 200]] as const)(
       const reports = () => cluster.warnings.filter((line) => line.includes('"listing/1"')).length
       const program = shopOf(kind, true).Live
       yield* cluster.restart("a", { program })
-      yield* cluster.eventually(Effect.sync(reports), (found) => found === 1)
+      yield* cluster.eventually(Effect.sync(reports), (found) => found > 0)
 
       let pageCount = 0
       cluster.world.stores.observe(({ args, method }) => {
         if (method === "range" && (args[0] as { readonly from: string }).from.startsWith("customer/")) pageCount++
       })
       yield* cluster.restart("a", { program })
-      yield* cluster.eventually(Effect.sync(reports), (found) => found === 2)
+      // Each check repeats the report.
+      const earlierCount = reports()
+      yield* cluster.eventually(Effect.sync(reports), (found) => found > earlierCount)
       expect(pageCount).toBe(0)
     })
   },

@@ -147,7 +147,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     ["MailboxFull"],
     [
       "cluster-reference",
-      "a node rejects new streams, followers of views and WebSockets of Web.layer with MailboxFull"
+      "a node rejects new streams, followers of views and WebSockets of Web.layer with Overloaded"
     ],
     (request, { faults }) =>
       is(request, "stream") &&
