@@ -10,6 +10,7 @@
  * export const node = WebSocketTransport.layer({
  *   listen: "0.0.0.0:4100",
  *   secret: process.env["SWORM_SECRET"],
+ *   tls: false, // on a network that you trust
  *   discovery: Discover.from(
  *     Discover.dns("nodes.example"),
  *     Discover.file("peers.txt")

@@ -94,7 +94,8 @@ export const layer = (
  * })
  * const node = WebSocketTransport.layer({
  *   listen: "0.0.0.0:4100",
- *   secret: process.env["SWORM_SECRET"]
+ *   secret: process.env["SWORM_SECRET"],
+ *   tls: false // on a network that you trust
  * })
  * export const backend = Etcd.layerClient().pipe(
  *   Layer.provide(node),

@@ -141,8 +141,8 @@ needing(onNode).describe("[U6] the packed package", () => {
     )
     const others = ["effect", "effect/*", "ws"].map((name) => `--external:${name}`).join(" ")
     sh("package", `${esbuild} ${others} type.ts --outfile=../bundle/type.mjs`)
-    // the limit has room for `Process.make` and its check of options, but not for the engine
-    assert.isBelow(statSync(join(place, "bundle/type.mjs")).size, 7000)
+    // The limit has room for `Process.make`, its check of options and the errors, but not for the engine.
+    assert.isBelow(statSync(join(place, "bundle/type.mjs")).size, 20_000)
   }, timeout_ms)
 
   describe("the typed client in a page", () => {

@@ -54,7 +54,7 @@ needing(withPostgres).describe("single statements in PostgreSQL", () => {
 
   logging("accept and reject the same random commits and records as transactions do", () =>
     Effect.gen(function* () {
-      const client = Context.get(yield* Layer.build(ownClient(yield* aDatabase())), SqlClient.SqlClient)
+      const client = Context.get(yield* Layer.build(ownClient({ url: (yield* aDatabase()).url })), SqlClient.SqlClient)
       const { send, ...transacting } = yield* fromClient(client)
       let sent = 0
       const counted: Database["send"] = (statement) => Effect.tap(send!(statement), Effect.sync(() => sent++))
