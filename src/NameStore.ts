@@ -6,13 +6,9 @@
  *
  * @module
  */
-import { Context, Effect, Layer } from "effect"
-import { SortedKeys } from "./model/rows/sortedKeys.ts"
-import { storageKey } from "./model/rows/storageKey.ts"
-import { markInMemory } from "./model/rows/storesInMemory.ts"
+import { Context, type Effect, Layer } from "effect"
+import { MemoryNames } from "./model/rows/memoryNames.ts"
 import type { SnapshotStoreError } from "./SwormError.ts"
-import { compareUtf8 } from "./util/compareUtf8.ts"
-import { getOrInsert } from "./util/getOrInsert.ts"
 
 /** The record of one name. Names, aliases and groups are well-formed Unicode of at most 512 bytes, and may contain NUL. */
 export interface StoredName {
@@ -105,66 +101,7 @@ export interface NameStore {
 export const NameStore: Context.Service<NameStore, NameStore> = Context.Service<NameStore>("sworm/NameStore")
 
 /** Stores names in memory: for tests, and for clusters within one program. */
-export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
-  const records = new Map<string, StoredName>()
-  /** The sorted names of each sworm and of each group, without deleted processes, so that a page needs no scan. */
-  const orders = new Map<string, SortedKeys>()
-  const reorder = (before: StoredName | undefined, after: StoredName): void => {
-    for (const key of sortedListKeysOf(before)) {
-      orders.get(key)?.delete(after.name)
-      if (orders.get(key)?.isEmpty === true) orders.delete(key)
-    }
-    for (const key of sortedListKeysOf(after)) getOrInsert(orders, key, () => new SortedKeys()).add(after.name)
-  }
-  const liveRecords = (sworm: string): Array<StoredName> =>
-    [...records.values()].filter((entry) => entry.sworm === sworm && entry.endedMs === undefined)
-  return markInMemory<NameStore>({
-    id,
-    read: (sworm, names) => Effect.sync(() => names.map((name) => records.get(storageKey(sworm, name)))),
-    withAlias: (sworm, alias) => Effect.sync(() => liveRecords(sworm).find(({ aliases }) => aliases.includes(alias))),
-    write: (written) =>
-      Effect.sync(() =>
-        written.map(({ hasSameKeys: _, ...record }) => {
-          const key = storageKey(record.sworm, record.name)
-          if (record.revision !== (records.get(key)?.revision ?? 0) + 1) return false
-          reorder(records.get(key), record)
-          records.set(key, { ...record, data: record.data.slice() })
-          return true
-        })
-      ),
-    list: (sworm, query) =>
-      Effect.sync(() => {
-        const names = orders.get(sortedListKey(sworm, query.group))?.page(query) ?? []
-        return names.map((name) => records.get(storageKey(sworm, name))!)
-      }),
-    due: (sworm, { after, limit, untilMs }) =>
-      Effect.sync(() =>
-        liveRecords(sworm)
-          .filter((entry) => entry.dueMs !== undefined && entry.dueMs <= untilMs && compareDue(entry, after) > 0)
-          .sort(compareDue)
-          .slice(0, limit)
-      ),
-    forget: (beforeMs) =>
-      Effect.sync(() => {
-        for (const [key, { endedMs = Infinity }] of records) if (endedMs < beforeMs) records.delete(key)
-      })
-  })
-}
-
-/**
- * Returns the key of the sorted list that holds the names of a group, or of a whole sworm if `group` is `undefined`.
- */
-const sortedListKey = (sworm: string, group: string | undefined): string => JSON.stringify([sworm, group])
-
-const sortedListKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
-  record === undefined || record.endedMs !== undefined
-    ? []
-    : [undefined, ...record.groups].map((group) => sortedListKey(record.sworm, group))
-
-const compareDue = (
-  a: Pick<StoredName, "dueMs" | "name">,
-  b: Pick<StoredName, "dueMs" | "name">
-): number => a.dueMs! - b.dueMs! || compareUtf8(a.name, b.name)
+export const makeMemory = (id: string = crypto.randomUUID()): NameStore => new MemoryNames(id).store
 
 /** Stores names in memory. */
 export const layerMemory: Layer.Layer<NameStore> = Layer.sync(NameStore)(() => makeMemory())

@@ -51,7 +51,7 @@ interface State extends Setup {
 
 type Steps = Generator<readonly [label: string, State]>
 
-const table = new MemoryRows()
+const table = new MemoryRows("model")
 const depositsIn = (row?: Rows.ProcessRow) => row === undefined || Rows.isEmptyRow(row) ? [] : [...row.state]
 const fenced = (s: State, epoch: number): State => epoch > (s.fence.epoch ?? -1) ? { ...s, fence: { epoch } } : s
 

@@ -5,6 +5,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { NameStore, SnapshotStore, type SwormError } from "@sworm/sworm"
+import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { diceOf } from "../../linearizability/support.ts"
 import type { Dice } from "../../support/faultScripts.ts"
 
@@ -30,7 +31,10 @@ export const openLayer = (layer: StoreLayer): Open =>
     snapshots: Context.get(context, SnapshotStore.SnapshotStore)
   }))
 
-export const inMemory = (): Stores => ({ names: NameStore.makeMemory(), snapshots: SnapshotStore.makeMemory() })
+export const inMemory = (): Stores => {
+  const snapshots = SnapshotStore.makeMemory()
+  return { names: transactionsOf(snapshots)!.names, snapshots }
+}
 
 /** Names that databases may mix up or put in another order. */
 const NAMES = [

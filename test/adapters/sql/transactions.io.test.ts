@@ -5,7 +5,7 @@ import * as Sql from "@sworm/sworm/sql"
 import { inMemory, openLayer, temporary } from "./suite.ts"
 import { transactionSuite } from "./transactions.ts"
 
-transactionSuite("in memory", Effect.sync(() => Effect.succeed(inMemory())))
+transactionSuite("in memory", Effect.sync(() => Effect.succeed(inMemory())), false)
 transactionSuite(
   "in a SQLite file",
   Effect.map(temporary, (folder) => openLayer(Sql.layerSqlite({ file: join(folder, "store.db") })))

@@ -33,40 +33,40 @@ export const commitOf = (version: number, more: Partial<RowCommit> = {}): RowCom
 const itemsOf = (keys: ReadonlyArray<string>): Array<ItemWrite> => keys.map((key) => [key, bytesOf(key)])
 const ALL = { sworm: ITEMS, from: "", to: undefined, limit: 5000 }
 
-type Program = Omit<Transactions, "names"> & Stores & { readonly hasRecords: boolean }
+type Program = Omit<Transactions, "names"> & Stores
 
 /** A commit that writes its id everywhere: to the row, a shared item, an item of its own, and the record with its alias. */
-const whole = ({ hasRecords }: Program, version: number, more: Partial<RowCommit> = {}): RowCommit => {
+const whole = (version: number, more: Partial<RowCommit> = {}): RowCommit => {
   const { data, id, over } = commitOf(version, more)
   const items: Array<ItemWrite> = [["shared", data], [id, data], [over ?? "none", undefined]]
   return commitOf(version, {
     items,
-    record: hasRecords ? nameOf("a", version + 1, { data, aliases: [id] }) : undefined,
+    record: nameOf("a", version + 1, { data, aliases: [id] }),
     ...more
   })
 }
 
 const assertWhole = Effect.fnUntraced(function* (program: Program, id: string, losers: ReadonlyArray<string> = []) {
-  const { hasRecords, names, range, snapshots } = program
+  const { names, range, snapshots } = program
   assert.strictEqual(textOf(yield* snapshots.get("S", "a")), id)
   assert.deepStrictEqual((yield* range(ALL)).map(([key, data]) => [key, textOf(data)]), [["shared", id], [id, id]])
-  if (!hasRecords) return
   assert.strictEqual(textOf((yield* names.withAlias("S", id))?.data), id)
   for (const loser of losers) assert.isUndefined(yield* names.withAlias("S", loser))
 })
 
-/** `make` is as for the suite of stores. */
-export const transactionSuite = (where: string, make: Effect.Effect<Open, unknown, Scope.Scope>): void => {
+/** `make` is as for the suite of stores. `batchesLookups` says whether concurrent look-ups share a request. */
+export const transactionSuite = (
+  where: string,
+  make: Effect.Effect<Open, unknown, Scope.Scope>,
+  batchesLookups = true
+): void => {
   const given = (
     text: string,
     run: (one: Program, two: Program) => Generator<Effect.Effect<unknown, unknown>, void, never>
   ) =>
     it.live(text, () =>
       Effect.scoped(Effect.gen(function* () {
-        const open = Effect.map(yield* make, (stores): Program => {
-          const transactions = transactionsOf(stores.snapshots)!
-          return { ...transactions, ...stores, hasRecords: transactions.names !== undefined }
-        })
+        const open = Effect.map(yield* make, (stores): Program => ({ ...transactionsOf(stores.snapshots)!, ...stores }))
         const [one, two] = [yield* open, yield* open]
         yield* one.names.write([nameOf("a")])
         yield* Effect.gen(() => run(one, two))
@@ -74,24 +74,23 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
 
   describe(`transactions ${where}`, () => {
     given("write the row, its items and its record, or nothing", function* (one, two) {
-      for (const version of [1, 2]) assert.isTrue(yield* one.commit(whole(one, version)))
+      for (const version of [1, 2]) assert.isTrue(yield* one.commit(whole(version)))
       const refused = [
         { over: "w.1" },
         { over: undefined, version: 2 },
-        ...one.hasRecords ? [{ record: nameOf("a", 3) }] : []
+        { record: nameOf("a", 3) }
       ]
-      for (const more of refused) assert.isFalse(yield* two.commit(whole(two, 3, more)))
+      for (const more of refused) assert.isFalse(yield* two.commit(whole(3, more)))
       yield* assertWhole(two, "w.2", ["w.1", "w.3"])
     })
 
-    given("look up the same data as single reads", function* ({ hasRecords, lookUp, names, snapshots }) {
-      if (!hasRecords) return assert.isUndefined(lookUp)
+    given("look up the same data as single reads", function* ({ lookUp, names, snapshots }) {
       const aliases = ["a", "ü\0"]
       yield* names.write([nameOf("c", 1, { aliases }), nameOf("b", 1, { aliases, groups: ["group"], dueMs: 7 })])
       yield* names.write([nameOf("ended", 1, { aliases: ["gone"], endedMs: 1 })])
       for (const name of ["a", "row"]) yield* snapshots.put("S", name, bytesOf(name))
       const compare = Effect.fnUntraced(function* (sworm: string, name: string, withRow: boolean) {
-        assert.deepStrictEqual(yield* lookUp!(sworm, name, withRow), {
+        assert.deepStrictEqual(yield* lookUp(sworm, name, withRow), {
           own: (yield* names.read(sworm, [name]))[0],
           aliased: yield* names.withAlias(sworm, name),
           row: withRow ? { data: yield* snapshots.get(sworm, name) } : undefined
@@ -103,19 +102,20 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       for (const concurrency of [1, all.length]) yield* Effect.all(all, { concurrency })
     })
 
-    given("leave out the rows that would make a look-up too large", function* ({ hasRecords, lookUp, snapshots }) {
-      if (!hasRecords) return
-      const data = new Uint8Array(MAX_REQUEST_BYTES / 8)
-      yield* snapshots.put("S", "a", data)
-      const many = yield* Effect.replicateEffect(lookUp!("S", "a", true), 9, { concurrency: "unbounded" })
-      for (const { own, row } of many) assert.deepStrictEqual([own?.name, row === undefined], ["a", true])
-      assert.strictEqual((yield* lookUp!("S", "a", true)).row?.data?.length, data.length)
-    })
+    if (batchesLookups) {
+      given("leave out the rows that would make a look-up too large", function* ({ lookUp, snapshots }) {
+        const data = new Uint8Array(MAX_REQUEST_BYTES / 8)
+        yield* snapshots.put("S", "a", data)
+        const many = yield* Effect.replicateEffect(lookUp("S", "a", true), 9, { concurrency: "unbounded" })
+        for (const { own, row } of many) assert.deepStrictEqual([own?.name, row === undefined], ["a", true])
+        assert.strictEqual((yield* lookUp("S", "a", true)).row?.data?.length, data.length)
+      })
+    }
 
     given("let one of several racing writers win", function* (one, two) {
       for (let version = 1, over: string | undefined; version <= 10; version++) {
         const ids = [..."wxyz"].map((writer) => `${writer}.${version}`)
-        const race = ids.map((id, at) => [one, two][(at + version) % 2]!.commit(whole(one, version, { id, over })))
+        const race = ids.map((id, at) => [one, two][(at + version) % 2]!.commit(whole(version, { id, over })))
         const won: Array<boolean> = yield* Effect.all(race, { concurrency: "unbounded" })
         assert.lengthOf(won.filter(Boolean), 1)
         over = ids[won.indexOf(true)]!
@@ -124,7 +124,6 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
     })
 
     given("write a first record with its row, or neither", function* (one, two) {
-      if (!one.hasRecords) return assert.isUndefined(transactionsOf(one.snapshots)!.names)
       const first = commitOf(1, { name: "b", record: nameOf("b") })
       assert.isFalse(yield* one.commit({ ...first, over: "w.0" }))
       assert.deepStrictEqual(yield* two.names.read("S", ["b"]), [undefined])
@@ -163,12 +162,12 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
     })
 
     given("are unaffected by a duplicate commit, however late", function* (one) {
-      for (const version of [1, 1, 2, 2]) yield* one.commit(whole(one, version))
-      assert.isTrue(yield* one.commit(whole(one, 2, { record: undefined })))
+      for (const version of [1, 1, 2, 2]) yield* one.commit(whole(version))
+      assert.isTrue(yield* one.commit(whole(2, { record: undefined })))
       assert.isTrue(yield* one.commit(commitOf(2)))
       yield* assertWhole(one, "w.2")
-      assert.isTrue(yield* one.commit(whole(one, 3)))
-      for (const late of [whole(one, 1), whole(one, 2), commitOf(1), commitOf(2)]) {
+      assert.isTrue(yield* one.commit(whole(3)))
+      for (const late of [whole(1), whole(2), commitOf(1), commitOf(2)]) {
         assert.isFalse(yield* one.commit(late))
       }
       yield* assertWhole(one, "w.3", ["w.1", "w.2"])
@@ -187,14 +186,14 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
     )
 
     given("find the first sworm that has a row or a registered name", function* (program) {
-      const { commit, firstSworm, hasRecords, snapshots } = program
+      const { commit, firstSworm, snapshots } = program
       for (const sworm of ["é", "B", "removed"]) yield* commit(commitOf(1, { sworm }))
       yield* snapshots.remove("removed", "a")
       yield* snapshots.fenced!.fence("fenced", "a", 1)
       // Each test begins with a registered name of "S", which has no row.
       assert.deepStrictEqual(
         yield* Effect.forEach(["\0", "B", "B\0", "t", "é\0"], (from) => firstSworm(from)),
-        ["B", "B", hasRecords ? "S" : "é", "é", undefined]
+        ["B", "B", "S", "é", undefined]
       )
     })
 

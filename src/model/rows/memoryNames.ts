@@ -1,0 +1,101 @@
+/** Implements the in-memory name store. */
+import { Effect } from "effect"
+import type { DueQuery, NameStore, StoredName, WrittenName } from "../../NameStore.ts"
+import { compareUtf8 } from "../../util/compareUtf8.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
+import { SortedKeys } from "./sortedKeys.ts"
+import { storageKey } from "./storageKey.ts"
+import { markInMemory } from "./storesInMemory.ts"
+
+/** Returns the key of the sorted list that holds the names of a group, or of a whole sworm if `group` is `undefined`. */
+const sortedListKey = (sworm: string, group: string | undefined): string => JSON.stringify([sworm, group])
+
+const sortedListKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
+  record === undefined || record.endedMs !== undefined
+    ? []
+    : [undefined, ...record.groups].map((group) => sortedListKey(record.sworm, group))
+
+const aliasKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
+  record === undefined || record.endedMs !== undefined
+    ? []
+    : record.aliases.map((alias) => storageKey(record.sworm, alias))
+
+const compareDue = (a: Pick<StoredName, "dueMs" | "name">, b: Pick<StoredName, "dueMs" | "name">): number =>
+  a.dueMs! - b.dueMs! || compareUtf8(a.name, b.name)
+
+/** The records of names. The methods are synchronous, so that a commit can write a record together with its row. */
+export class MemoryNames {
+  readonly #records = new Map<string, StoredName>()
+  /** The sorted names of each sworm and of each group, without deleted processes, so that a page needs no scan. */
+  readonly #sortedLists = new Map<string, SortedKeys>()
+  /** The names that have each alias, without deleted processes, because every start of a process looks up an alias. */
+  readonly #namesByAlias = new Map<string, Set<string>>()
+  readonly store: NameStore
+
+  constructor(id: string) {
+    this.store = markInMemory<NameStore>({
+      id,
+      read: (sworm, names) => Effect.sync(() => names.map((name) => this.get(sworm, name))),
+      withAlias: (sworm, alias) => Effect.sync(() => this.withAlias(sworm, alias)),
+      write: (records) => Effect.sync(() => records.map((record) => this.write(record))),
+      list: (sworm, query) =>
+        Effect.sync(() => {
+          const names = this.#sortedLists.get(sortedListKey(sworm, query.group))?.page(query) ?? []
+          return names.map((name) => this.get(sworm, name)!)
+        }),
+      due: (sworm, query) => Effect.sync(() => this.#due(sworm, query)),
+      forget: (beforeMs) =>
+        Effect.sync(() => {
+          for (const [key, { endedMs = Infinity }] of this.#records) if (endedMs < beforeMs) this.#records.delete(key)
+        })
+    })
+  }
+
+  get(sworm: string, name: string): StoredName | undefined {
+    return this.#records.get(storageKey(sworm, name))
+  }
+
+  /** Returns the first record, by name, that has this alias. */
+  withAlias(sworm: string, alias: string): StoredName | undefined {
+    const [name] = [...this.#namesByAlias.get(storageKey(sworm, alias)) ?? []].sort(compareUtf8)
+    return name === undefined ? undefined : this.get(sworm, name)
+  }
+
+  /** The sworms that have a registered name. */
+  get sworms(): ReadonlySet<string> {
+    return new Set(this.#liveRecords().map(({ sworm }) => sworm))
+  }
+
+  /** Whether the record has the revision that follows the stored one. */
+  accepts({ name, revision, sworm }: WrittenName): boolean {
+    return revision === (this.get(sworm, name)?.revision ?? 0) + 1
+  }
+
+  write({ hasSameKeys: _, ...record }: WrittenName): boolean {
+    if (!this.accepts(record)) return false
+    const { name, sworm } = record
+    const before = this.get(sworm, name)
+    for (const key of sortedListKeysOf(before)) {
+      this.#sortedLists.get(key)?.delete(name)
+      if (this.#sortedLists.get(key)?.isEmpty === true) this.#sortedLists.delete(key)
+    }
+    for (const key of aliasKeysOf(before)) {
+      this.#namesByAlias.get(key)?.delete(name)
+      if (this.#namesByAlias.get(key)?.size === 0) this.#namesByAlias.delete(key)
+    }
+    for (const key of sortedListKeysOf(record)) getOrInsert(this.#sortedLists, key, () => new SortedKeys()).add(name)
+    for (const key of aliasKeysOf(record)) getOrInsert(this.#namesByAlias, key, () => new Set()).add(name)
+    this.#records.set(storageKey(sworm, name), { ...record, data: record.data.slice() })
+    return true
+  }
+
+  #liveRecords(): Array<StoredName> {
+    return [...this.#records.values()].filter(({ endedMs }) => endedMs === undefined)
+  }
+
+  #due(sworm: string, { after, limit, untilMs }: DueQuery): ReadonlyArray<StoredName> {
+    const isDue = (record: StoredName): boolean =>
+      record.sworm === sworm && record.dueMs !== undefined && record.dueMs <= untilMs && compareDue(record, after) > 0
+    return this.#liveRecords().filter(isDue).sort(compareDue).slice(0, limit)
+  }
+}
