@@ -11,9 +11,8 @@
  * Advance the virtual time with `timeline.pass(untilMs, isDone?)`. After `leave`, advance the time until its result has
  * an `exit` before you start the node again. An earlier `start` kills the node that is still leaving.
  *
- * `stores.layer` provides a snapshot store and a name store, and `stores.unfencedSnapshots` is the snapshot store
- * without conditional writes. Pass `transactions: true` to the `World` to make the stores behave like the `Sql` stores,
- * as a test cluster does. Collections require this option.
+ * `stores.layer` provides a snapshot store and a name store with the transactions of the `Sql` stores.
+ * `stores.unfencedSnapshots` is the snapshot store without conditional writes.
  *
  * @module
  */

@@ -113,7 +113,7 @@ export interface Setup {
   readonly merges: boolean
   /** Whether accounts send, which they can't with a `resolveConflict`. */
   readonly sends: boolean
-  /** Whether the stores have transactions, as those in SQL have. */
+  /** Whether the stores have transactions, as those in SQL have. Only `--without` turns them off. */
   readonly transactions: boolean
   readonly groupCommit: boolean
   /** Whether accounts also keep their entries in a collection. */
@@ -174,7 +174,7 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
   const laterDice = diceOf(seed, 3)
   for (const feature of ["transfers", "tills"] as const) if (laterDice.chance(0.85)) chosen.add(feature)
   if (laterDice.chance(0.25)) chosen.add("rivals")
-  if (laterDice.chance(0.5)) chosen.add("transactions")
+  if (laterDice.chance(1)) chosen.add("transactions")
   if (laterDice.chance(0.5)) chosen.add("groupCommit")
   if (laterDice.chance(0.85)) chosen.add("streams")
   const isAllowed: Has = (feature) => !without.includes(feature)

@@ -65,8 +65,7 @@ class History implements Hooks {
     this.world = new Simulation.World({
       seed: plan.seed,
       node: nodesOf(plan, this),
-      promises: false,
-      transactions: plan.seed % 4 >= 2
+      promises: false
     })
     this.world.trace.isVerbose = verbose
     if (verbose) {
