@@ -42,7 +42,7 @@ export class Cluster {
   readonly #ids = new Set<string>()
 
   constructor(programOf: (id: string, machine: Simulation.Machine) => Program, options: ClusterOptions = {}) {
-    const { backend = "gossip", libraryOf, parksAll = false, seed = 1, transactions = true, ...own } = options
+    const { backend = "gossip", libraryOf, parksAll = false, seed = 1, transactions = false, ...own } = options
     const addresses = Effect.sync(() => [...this.#ids].map(VirtualNetwork.addressOf))
     this.world = new Simulation.World<Services, unknown>({
       seed,
