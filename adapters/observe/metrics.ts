@@ -372,7 +372,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Backend | Ha
         Effect.forever(Effect.andThen(Effect.sleep(PEER_REPORTS_EVERY_MS), updatePeerMetrics(requestReports)))
       )
     }
-    yield* Effect.forkScoped(Stream.runForEach((yield* Supervisor).events, countEvent))
+    yield* Effect.forkScoped(Stream.runForEach((yield* Supervisor).events, countEvent), { startImmediately: true })
     yield* Effect.forkScoped(
       Stream.runForEach(
         (yield* Handoff).moves,
