@@ -81,7 +81,7 @@ for (const wrong of [{ peers: {} }, { peers: [1] }, { etcd: "a" }, { etcd: [] },
   it.live(`Setup rejects ${JSON.stringify(wrong)}`, () =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(startWith({ database: yield* newFile, ...wrong } as never))
-      expect(error).toMatchObject({ _tag: "InvalidInput", what: `option ${Object.keys(wrong)} of Setup` })
+      expect(`${error}`).toMatch(new RegExp(`^InvalidInput.*option ${Object.keys(wrong)} of Setup`, "i"))
     }))
 }
 

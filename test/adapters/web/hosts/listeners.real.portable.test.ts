@@ -338,6 +338,6 @@ it.live.each(["silenceTimeout", "maxConnections", "maxMessageBytes", "maxUnsentB
   (name) =>
     Effect.map(
       Effect.catchDefect(Web.handlers(Routes, { [name]: 0 }), Effect.succeed),
-      (defect) => assert.include(String(defect), `option ${name} of Web.handlers`)
+      (defect) => assert.match(String(defect), new RegExp(`InvalidInput.*option ${name} of Web.handlers`, "i"))
     )
 )
