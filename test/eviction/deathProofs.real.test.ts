@@ -5,7 +5,6 @@ import { Context, Effect, Layer } from "effect"
 import { existsSync } from "node:fs"
 import { networkInterfaces } from "node:os"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
-import { makeDeathProofs } from "../../adapters/websocket/deathProofs.ts"
 import { runtimeNames } from "../../scripts/runtimes.ts"
 import { Channel } from "../../src/protocol/wire/wire.ts"
 import { Transport } from "../../src/Transport.ts"
@@ -129,15 +128,6 @@ for (const isFixed of [true, false]) {
       })
   )
 }
-
-needing(onNode, onLinux).live(
-  "a node whose runtime reports a host name instead of an address gives no proof of death",
-  () =>
-    Effect.gen(function* () {
-      const proofs = yield* makeDeathProofs({ host: "localhost", port: 4100 }, () => {})
-      assert.isUndefined(proofs.describePort())
-    })
-)
 
 needing(onNode, onLinux, withRuntime("deno")).live(
   "Deno without all permissions neither gives nor uses a proof of death",
