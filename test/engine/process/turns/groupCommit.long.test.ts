@@ -1,10 +1,9 @@
 // With `groupCommit`, turns run while a write is under way, and nothing of Sworm's shows their changes before those are stored.
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Layer, Ref, Schedule, Schema, Stream } from "effect"
+import { Deferred, Effect, Ref, Schedule, Schema, Stream } from "effect"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import { slowCalls } from "../../../../adapters/observe/slowCalls.ts"
 import { nodeInternalsOf } from "../../../../src/services/inspection/nodeInternals.ts"
-import { EngineCluster } from "../../engineCluster.ts"
 import {
   add,
   addInPlace,
