@@ -1,6 +1,7 @@
 // Nightly only.
 // An outdated copy or write undoes nothing that is stored, and an end leaves no log.
 import { assert, it } from "@effect/vitest"
+import { inParts } from "../../../simulation/bank/arrivals.ts"
 import { startBank } from "./accounts.ts"
 
 for (const side of ["other", "holder"] as const) {
@@ -39,11 +40,11 @@ it("idempotency keys survive an instance that takes over and dies while storing 
   await cutOff(holder)
   await deposit(other, 1)
   let isKilled = false
-  world.stores.observe(({ args, method, node }) => {
+  world.stores.observe(inParts(({ args, method, node }) => {
     if (isKilled || node !== holder || method !== "put") return
     isKilled = String(args[1]).startsWith("answers")
     if (isKilled) world.crash(holder)
-  })
+  }))
   for (let tries = 0; tries < 20 && !isKilled; tries++) await deposit(holder, 0).catch(() => pass(3000))
   assert.isTrue(isKilled)
   await restart()
@@ -110,10 +111,10 @@ it("a delayed write doesn't overwrite a newer one", async () => {
 it("deleting a process deletes its stored log", async () => {
   const { Account, on, open, pass, world } = await startBank()
   const parts = new Set<unknown>()
-  world.stores.observe(({ args: [, key], method }) => {
+  world.stores.observe(inParts(({ args: [, key], method }) => {
     if (method === "put" && String(key).startsWith("log ")) parts.add(key)
     if (method === "remove") parts.delete(key)
-  })
+  }))
   const { holder } = await open()
   for (let n = 0; n < 30; n++) await on(holder, (bank) => bank.client(Account, "ada").Note({ text: "x".repeat(1000) }))
   assert.isAbove(parts.size, 0)
