@@ -32,7 +32,7 @@ export const NAMES: ReadonlyArray<string> = [
   "n".repeat(512)
 ]
 
-/** What a sample knows about its node, and the means to stop a handler halfway. */
+/** The facts that a sample knows about its node, and the means to stop a handler halfway. */
 export class Scene {
   readonly node: NodeId
   readonly place: Place

@@ -46,7 +46,7 @@ export const readPems = Effect.fnUntraced(function* (paths: PemParts): Effect.fn
   return pems
 })
 
-/** Parses the certificates in a text, or explains why it can't. An absent text has no certificates. */
+/** Parses the certificates in a string, or explains why it can't. An absent string has no certificates. */
 const parseCertificates = (
   label: string,
   text: string | undefined
@@ -111,7 +111,7 @@ export const loadPems = (
 
 /** Describes how to keep the certificates for one kind of peer current. */
 export interface CertificateReloading<A> {
-  /** Who the certificates are for, such as `etcd`. */
+  /** The party that the certificates are for, such as `etcd`. */
   readonly peer: string
   /** The certificates that are in use at the start, as plain data. */
   readonly initial: A

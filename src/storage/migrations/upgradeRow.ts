@@ -12,7 +12,7 @@ import { type RegistrationId, registrationId } from "../../protocol/rules/ids.ts
 import { commitId, isEmptyRow, type ProcessRow, type RowHead } from "../../protocol/rules/rows.ts"
 import { withDirectory } from "../../protocol/wire/rows.ts"
 
-/** What the stores have about a process besides its row. */
+/** The data that the stores have about a process besides its row. */
 export interface RowSurroundings {
   /** The item that lists the process's collections. */
   readonly directory: Uint8Array | undefined

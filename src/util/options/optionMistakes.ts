@@ -1,8 +1,8 @@
 /** Finds unknown options, invalid literals, and values of the wrong kind. */
 
-/** What one option accepts. */
+/** The values that one option accepts. */
 interface Accepted {
-  /** What the value must be, if it can't be a primitive. A function counts as an object. */
+  /** The kind of the value, if it can't be a primitive. A function counts as an object. */
   readonly kind?: "list" | "object"
   /** The accepted literals. */
   readonly words?: ReadonlyArray<string | boolean>
