@@ -1,8 +1,8 @@
 /** Implements the in-memory name store. */
 import { Effect } from "effect"
-import type { DueQuery, NameStore, StoredName, WrittenName } from "../../NameStore.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
+import type { DueQuery, NameQuery, StoredName, WrittenName } from "./nameRecords.ts"
 import { SortedKeys } from "./sortedKeys.ts"
 import { storageKey } from "./storageKey.ts"
 import { markInMemory } from "./storesInMemory.ts"
@@ -23,6 +23,17 @@ const aliasKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
 const compareDue = (a: Pick<StoredName, "dueMs" | "name">, b: Pick<StoredName, "dueMs" | "name">): number =>
   a.dueMs! - b.dueMs! || compareUtf8(a.name, b.name)
 
+/** A `NameStore` whose operations can't fail. */
+export interface MemoryNameStore {
+  readonly id: string
+  readonly read: (sworm: string, names: ReadonlyArray<string>) => Effect.Effect<ReadonlyArray<StoredName | undefined>>
+  readonly withAlias: (sworm: string, alias: string) => Effect.Effect<StoredName | undefined>
+  readonly write: (records: ReadonlyArray<WrittenName>) => Effect.Effect<ReadonlyArray<boolean>>
+  readonly list: (sworm: string, query: NameQuery) => Effect.Effect<ReadonlyArray<StoredName>>
+  readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>>
+  readonly forget: (beforeMs: number) => Effect.Effect<void>
+}
+
 /** The records of names. The methods are synchronous, so that a commit can write a record together with its row. */
 export class MemoryNames {
   readonly #records = new Map<string, StoredName>()
@@ -30,10 +41,10 @@ export class MemoryNames {
   readonly #sortedLists = new Map<string, SortedKeys>()
   /** The names that have each alias, without deleted processes, because every start of a process looks up an alias. */
   readonly #namesByAlias = new Map<string, Set<string>>()
-  readonly store: NameStore
+  readonly store: MemoryNameStore
 
   constructor(id: string) {
-    this.store = markInMemory<NameStore>({
+    this.store = markInMemory<MemoryNameStore>({
       id,
       read: (sworm, names) => Effect.sync(() => names.map((name) => this.get(sworm, name))),
       withAlias: (sworm, alias) => Effect.sync(() => this.withAlias(sworm, alias)),
