@@ -16,7 +16,7 @@ import { query } from "./report.ts"
 /** The stored values, as SQL text. */
 type Stored = Partial<Record<Sample, string | null>>
 
-/** What the tables of users already contain, by database and type of column. Their queries rely on these forms. */
+/** The values that users' tables already contain, by database and type of column. Their queries rely on these forms. */
 const RELEASED = JSON.parse(readFileSync(new URL("storedValues.json", import.meta.url), "utf8")) as Record<
   string,
   Expectations

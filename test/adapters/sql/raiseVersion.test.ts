@@ -9,7 +9,7 @@ import { itVirtual } from "../../support/virtualTime.ts"
 const OTHER_RELEASE = /"old" runs a release of Sworm that can't be in one cluster/
 const outage = Effect.fail(new SwormError.SnapshotStoreError({ detail: "no connection" }))
 
-/** What happens before the third read of the heartbeat, and the error that keeps the tables as they are. */
+/** The fault before the third read of the heartbeat, and the error that keeps the tables as they are. */
 const cases: Record<string, readonly [Effect.Effect<void, SwormError.SnapshotStoreError>, RegExp]> = {
   "responds at once": [Effect.void, OTHER_RELEASE],
   "responds slowly": [Effect.sleep("3 seconds"), OTHER_RELEASE],

@@ -1,4 +1,4 @@
-/** What a strict backend keeps of a sworm that isn't durable: names, args, metadata, groups, aliases, timers and values. */
+/** The data that a strict backend keeps of a sworm that isn't durable: names, args, metadata, groups, aliases, timers and values. */
 import { Effect, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"

@@ -11,7 +11,7 @@ const user = Schema.String
 const Lines = Schema.Array(Schema.String)
 const ids = Schema.optionalKey(Schema.Array(Schema.Int))
 const Connection = Schema.Struct({ user })
-/** What a web client remembers of its connection. The room's state keeps that here, since no client outlives the writer. */
+/** A web client's memory of its connection. The room's state keeps that here, since no client outlives the writer. */
 const Seats = Schema.Record(user, Schema.Struct({ id: Schema.Int, after: Schema.Int }))
 
 const Chat = Room.from(
