@@ -41,7 +41,6 @@ const worldWithLock = (lockMs: number, counts: Counts): Simulation.World<Users, 
   const world: Simulation.World<Users, unknown> = new Simulation.World({
     seed: 1,
     promises: false,
-    transactions: true,
     weather: { delay: { minMs: 0.2, maxMs: 0.3 } },
     node: (id, _, machine, { layer, strict }) => {
       const turn = Effect.callback<void>((resume) => {
@@ -54,7 +53,7 @@ const worldWithLock = (lockMs: number, counts: Counts): Simulation.World<Users, 
           Effect.andThen(strict.txn(change)),
           Effect.tap(({ succeeded }) => Effect.sync(() => succeeded || counts.refused++))
         )
-      const options = { sleepingNames: true, leaseTtl: "10 seconds", callTimeout: "20 seconds" } as const
+      const options = { leaseTtl: "10 seconds", callTimeout: "20 seconds" } as const
       return Users.layer.pipe(
         Layer.provide(code),
         Layer.provide(Engine.layerOnStore({ ...strict, txn }, options)),

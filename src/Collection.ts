@@ -52,10 +52,10 @@ import {
   type EntryScan
 } from "./model/hosted/declaredCollections.ts"
 import { internalsOf } from "./model/hosted/selfInternals.ts"
-import { EntryCoder, InvalidEntryError } from "./model/schemas/entryCoder.ts"
+import { EntryCoder, InvalidEntryError } from "./durable/collections/entryCoder.ts"
 import { versionedCodec } from "./model/schemas/versionedCodec.ts"
 import type * as Process from "./Process.ts"
-import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
+import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./durable/collections/rules.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/options/knownOptions.ts"
 import { checkedOptions, optionsError } from "./util/options/checks.ts"

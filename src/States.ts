@@ -33,8 +33,8 @@ import type { HostedType } from "./model/hosted/hostedSworm.ts"
 import { SnapshotStore } from "./SnapshotStore.ts"
 import type { Collection, CollectionEntry } from "./Collection.ts"
 import { InvalidInput, SnapshotStoreError } from "./SwormError.ts"
-import { decodeKey } from "./protocol/rules/collections.ts"
-import { EntryCoder } from "./model/schemas/entryCoder.ts"
+import { decodeKey } from "./durable/collections/rules.ts"
+import { EntryCoder } from "./durable/collections/entryCoder.ts"
 import { unreadableInRecords, unreadableInRow } from "./services/inspection/undecodableData.ts"
 import {
   collectionNamesInRow,
@@ -44,7 +44,7 @@ import {
   scanRows,
   scanSworms,
   stateIn
-} from "./storage/snapshots/storeScan.ts"
+} from "./durable/store/storeScan.ts"
 import { logWarning } from "./util/log.ts"
 import { checkedOptions } from "./util/options/checks.ts"
 

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { MAX_COUNTED_MARKERS, type ProjectionStatus } from "../../src/model/hosted/projections.ts"
-import { describeProjection, type ProjectionId } from "../../src/protocol/rules/projections.ts"
+import { describeProjection, type ProjectionId } from "../../src/durable/projections/rules.ts"
 import { CommandError, ExitCode, get, post, type Target } from "./httpClient.ts"
 import { commonFlags, printingOutput } from "./options.ts"
 import { green, table } from "./output.ts"

@@ -3,7 +3,7 @@
  * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and an entry in troubleshooting.
  */
 import { LOST_QUORUM_ADVICE } from "../../src/protocol/rules/lostQuorum.ts"
-import { SHARED_TABLE_ADVICE, UNKNOWN_ROWS_ADVICE } from "../../src/protocol/rules/projections.ts"
+import { SHARED_TABLE_ADVICE, UNKNOWN_ROWS_ADVICE } from "../../src/durable/projections/rules.ts"
 import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
 import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"
 import type { Finding } from "./doctorFinding.ts"

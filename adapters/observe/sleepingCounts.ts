@@ -2,7 +2,7 @@
  * Counts sleeping processes in the background. A store may have millions, so they are counted in batches, with pauses.
  */
 import { Clock, Effect, Fiber, type Scope } from "effect"
-import type { NameCount } from "../../src/NameStore.ts"
+import type { NameCount } from "../../src/model/rows/nameRecords.ts"
 import type { StoredNames } from "../../src/Registry.ts"
 import type { NodeInternals } from "../../src/services/inspection/nodeInternals.ts"
 import { monotonicMs } from "../../src/util/time/clocks.ts"

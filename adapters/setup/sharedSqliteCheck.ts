@@ -5,7 +5,7 @@
  */
 import { Effect, Layer, type Scope } from "effect"
 import { realpathSync, statSync } from "node:fs"
-import type { NameStore } from "../../src/NameStore.ts"
+import type { NameRecords } from "../../src/model/rows/nameRecords.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { InvalidInput, type SnapshotStoreError } from "../../src/SwormError.ts"
 import { info, warn } from "../../src/util/log.ts"
@@ -56,7 +56,7 @@ const secondProgramWarning = (file: string): string =>
 export const layerSqliteOfNode = (
   file: string,
   isStandalone: boolean
-): Layer.Layer<SnapshotStore | NameStore, InvalidInput | SnapshotStoreError> =>
+): Layer.Layer<SnapshotStore, InvalidInput | SnapshotStoreError> =>
   Layer.effectContext(Effect.gen(function* () {
     const database = yield* openSqlite(file)
     const stores = yield* makeStores(database)

@@ -3,7 +3,7 @@
  * their statements share.
  */
 import type { RowCommit } from "../../src/model/rows/transactions.ts"
-import type { StoredName, WrittenName } from "../../src/NameStore.ts"
+import type { StoredName, WrittenName } from "../../src/model/rows/nameRecords.ts"
 import { toAsciiJson } from "./nameEncoding.ts"
 import type { Tables } from "./tables.ts"
 

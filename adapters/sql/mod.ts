@@ -16,7 +16,7 @@
  */
 import { Effect, Layer } from "effect"
 import { SqlClient } from "effect/sql"
-import type { NameStore } from "../../src/NameStore.ts"
+import type { NameRecords } from "../../src/model/rows/nameRecords.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
@@ -48,7 +48,7 @@ export interface SqliteOptions {
  * export const Backend = Layer.provide(Memory.layer, Stores)
  * ```
  */
-export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError> =>
+export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore, SnapshotStoreError> =>
   Layer.effectContext(Effect.gen(function* () {
     const { file } = checkedOptions("Sql.layerSqlite", Known.sqlite, options)
     return yield* makeStores(yield* openSqlite(file))
@@ -88,7 +88,7 @@ export interface SqlOptions {
  */
 export const layer = (
   options: SqlOptions = {}
-): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError, SqlClient.SqlClient> =>
+): Layer.Layer<SnapshotStore, SnapshotStoreError, SqlClient.SqlClient> =>
   Layer.effectContext(Effect.gen(function* () {
     const { prefix = DEFAULT_PREFIX, schema } = checkedOptions("Sql.layer", Known.sql, options)
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(prefix)) {

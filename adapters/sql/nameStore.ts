@@ -1,6 +1,6 @@
-/** The `NameStore` in SQL. */
+/** The `NameRecords` in SQL. */
 import { Effect } from "effect"
-import type { NameStore, StoredName, WrittenName } from "../../src/NameStore.ts"
+import type { NameRecords, StoredName, WrittenName } from "../../src/model/rows/nameRecords.ts"
 import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 import {
   BYTES,
@@ -42,7 +42,7 @@ export const ownerOfAlias = (keys: string, dialect: Dialect, sworm: string, key:
   return dialect === "pg" ? `(${owners} FETCH FIRST ROW ONLY)` : `(${owners})`
 }
 
-export const makeNames = (database: Database, queue: GroupCommit, tables: Tables, id: string): NameStore => {
+export const makeNames = (database: Database, queue: GroupCommit, tables: Tables, id: string): NameRecords => {
   const { keys, names } = tables
   const nameWrites = writeNames(tables, database)
   const select = (sworm: string, fromClause: string, ...params: Statement["params"]) =>
@@ -144,7 +144,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       const sql = `DELETE FROM ${names} WHERE ${chunkCondition} RETURNING ended`
       // Each chunk begins where the previous one ended, because deleted rows stay in the index while a long transaction
       // is open.
-      const forgetFrom = (fromMs: number): ReturnType<NameStore["forget"]> =>
+      const forgetFrom = (fromMs: number): ReturnType<NameRecords["forget"]> =>
         Effect.flatMap(
           database.write([{ sql, params: [fromMs, integer(beforeMs)] }]),
           ([deletedRows]) =>

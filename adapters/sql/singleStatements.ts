@@ -4,7 +4,7 @@
  * statement fails, is written by a transaction (`commits.ts`, `nameStore.ts`), which has the same conditions.
  */
 import { Effect } from "effect"
-import type { WrittenName } from "../../src/NameStore.ts"
+import type { WrittenName } from "../../src/model/rows/nameRecords.ts"
 import { getOrInsert } from "../../src/util/getOrInsert.ts"
 import { type Database, SHARED_LOCK_MS, type Statement } from "./database.ts"
 import {

@@ -3,9 +3,10 @@
  * name store and its row in the snapshot store. If another process uses the name as an alias, the statement also
  * returns that process's record.
  */
+import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { Effect } from "effect"
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
-import type { StartLookup, StoredParts } from "../../src/model/rows/transactions.ts"
+import type { StoredParts } from "../../src/model/rows/transactions.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BYTES, type Database, type Dialect, padToPowerOfTwo, rowsOf, type SqlRows } from "./database.ts"
 import { isRowError } from "./errors.ts"
@@ -29,7 +30,7 @@ const COLUMNS = ["asked", "part", "name", "revision", "keys", "due", "ended"]
  */
 const PADDING_NAME = Uint8Array.of(0xff)
 
-export const makeStartLookup = (database: Database, tables: Tables): StartLookup => {
+export const makeStartLookup = (database: Database, tables: Tables): SnapshotStore["lookUp"] => {
   const readAll = (
     requests: ReadonlyArray<LookUpRequest>
   ): Effect.Effect<ReadonlyArray<StoredParts>, SnapshotStoreError> => {

@@ -1,6 +1,6 @@
 /** Builds the snapshot store and the name store on an open database. */
 import { Context, Effect, type Scope } from "effect"
-import { NameStore } from "../../src/NameStore.ts"
+import type { NameRecords } from "../../src/model/rows/nameRecords.ts"
 import { SnapshotStore } from "../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database } from "./database.ts"
@@ -16,7 +16,7 @@ export const makeStores = (
   database: Database,
   prefix: string = DEFAULT_PREFIX,
   schema?: string
-): Effect.Effect<Context.Context<SnapshotStore | NameStore>, SnapshotStoreError, Scope.Scope> =>
+): Effect.Effect<Context.Context<SnapshotStore>, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
     const tables = tablesOf(prefix, schema)
     const { id, neededVersion } = yield* prepareTables(database, tables)
@@ -25,5 +25,5 @@ export const makeStores = (
     const names = makeNames(database, queue, tables, id)
     const snapshots = makeSnapshots(database, queue, tables, names)
     if (neededVersion < VERSION && !(yield* MustExist)) yield* raiseVersion(database, tables, neededVersion, snapshots)
-    return Context.add(Context.make(SnapshotStore, snapshots), NameStore, names)
+    return Context.make(SnapshotStore, snapshots)
   })

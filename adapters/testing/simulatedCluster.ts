@@ -1,7 +1,6 @@
 /** Implements the `Cluster` of a test on a `World`. */
 import { Cause, Context, Duration, Effect, Layer, Logger, Option, Scheduler, Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
-import { makeMemory } from "../../src/NameStore.ts"
 import type { ProcessRef } from "../../src/SwormError.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { NodeStores } from "../../src/testing/simulation/Stores.ts"
@@ -47,7 +46,6 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   readonly #startOptions = new Map<string, TestNodeOptions>()
   /** Every run of every node, including the runs that a restart has replaced. */
   readonly #allRuns: Array<NodeUnderTest<Services | TestNodeServices>> = []
-  readonly #memoryNames = makeMemory()
   /** The kinds of messages for which a value that is too large has been reported. */
   readonly #tooLargeKinds = new Set<string>()
   readonly #release = new ClusterRelease()
@@ -58,7 +56,6 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     this.#plan = plan
     this.world = new World({
       seed: plan.seed,
-      transactions: true,
       silenceTimeoutMs: timeoutsOf(plan.settings).silenceTimeout,
       node: (name, _seeds, machine, stores) => this.#layerOf(name, machine, stores)
     })
@@ -92,7 +89,6 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       stores,
       etcd: this.#etcd,
       isOnlyNode: this.#plan.nodes.length === 1,
-      memoryNames: this.#plan.hasDatabase ? undefined : this.#memoryNames,
       // A program that is tested on a single node may rely on values that can't be sent, so it only gets warnings.
       sendableChecks: this.#plan.nodes.length > 1
         ? { onTooLarge: (...report) => this.#warnOfSize(...report) }

@@ -84,7 +84,7 @@ export interface QueueSworm {
 
 export const Queues: Sworm.ServiceClass<QueueSworm, "workflow-queues", typeof Item, string, ItemListed> = Sworm.Service<
   QueueSworm
->()("workflow-queues", { processes: [Item], metadata: ItemListed, names: "durable", maxChildren: MAX_ITEMS })
+>()("workflow-queues", { processes: [Item], metadata: ItemListed, durable: true, maxChildren: MAX_ITEMS })
 
 type ItemSelf = Process.Self<ItemState, typeof Item.protocol[number], unknown, Latch.Latch>
 

@@ -28,7 +28,7 @@ export const swormOf = (
   Sworm.Service<WorkflowSworm>()(SWORM_PREFIX + workflow, {
     processes: [Execution],
     metadata: ListedExecution,
-    names: "durable",
+    durable: true,
     placement,
     // Rebalancing moves only passive executions, since a move would interrupt the running activities.
     redistribution: "passive"

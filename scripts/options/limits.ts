@@ -42,9 +42,9 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ],
   [
     "hosts that a node with `layerClient` asks for one page of `list`, or for `exists`",
-    count("src/storage/names/storeHosts.ts", "MAX_ASKED_HOSTS")
+    count("src/durable/names/storeHosts.ts", "MAX_ASKED_HOSTS")
   ],
-  ["cron jobs of a sworm that a node wakes after a deploy", count("src/storage/names/cronJobs.ts", "MAX_CRON_JOBS")],
+  ["cron jobs of a sworm that a node wakes after a deploy", count("src/durable/names/cronJobs.ts", "MAX_CRON_JOBS")],
   [
     "casts from `init` and hooks that are queued in the background",
     `${
@@ -127,30 +127,30 @@ const ofInboxes = (): ReadonlyArray<Limit> => [
 const ofSends = (): ReadonlyArray<Limit> => [
   [
     "pending sends of a process",
-    `${count("src/protocol/rules/sends.ts", "MAX_PENDING_SENDS")}, with ` +
-    `${bytes("src/protocol/rules/sends.ts", "MAX_PENDING_BYTES")} of payloads and args; then \`Overloaded\``
+    `${count("src/durable/sends/rules.ts", "MAX_PENDING_SENDS")}, with ` +
+    `${bytes("src/durable/sends/rules.ts", "MAX_PENDING_BYTES")} of payloads and args; then \`Overloaded\``
   ],
-  ["payload and args of one send", bytes("src/protocol/rules/sends.ts", "MAX_SEND_BYTES")],
+  ["payload and args of one send", bytes("src/durable/sends/rules.ts", "MAX_SEND_BYTES")],
   [
     "the error of a send's handler",
-    `${bytes("src/storage/sends/receiving.ts", "MAX_ERROR_BYTES")}; a larger error counts as a defect in the handler`
+    `${bytes("src/durable/sends/receiving.ts", "MAX_ERROR_BYTES")}; a larger error counts as a defect in the handler`
   ],
   [
     "defects in a send's handler, or failed starts of its receiver",
-    `${count("src/storage/sends/defectCounts.ts", "MAX_TRIES")}; then the send is returned`
+    `${count("src/durable/sends/defectCounts.ts", "MAX_TRIES")}; then the send is returned`
   ],
   [
     "a chain of processes with full outboxes, where A waits for B, B for C, and so on",
-    `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send is returned`
+    `${count("src/durable/sends/rules.ts", "MAX_WAITING_OUTBOXES")}; then the send is returned`
   ],
   [
     "recent senders that a receiver tracks",
-    `${count("src/protocol/rules/sends.ts", "MAX_SENDERS")}; additional senders wait`
+    `${count("src/durable/sends/rules.ts", "MAX_SENDERS")}; additional senders wait`
   ]
 ]
 
 const PATIENCE = "src/node/adaptiveTimeout.ts"
-const COLLECTIONS = "src/protocol/rules/collections.ts"
+const COLLECTIONS = "src/durable/collections/rules.ts"
 
 const ofStores = (): ReadonlyArray<Limit> => [
   [
@@ -168,7 +168,7 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ],
   [
     "the timeout of a request to the snapshot store",
-    `${time("src/storage/snapshots/storeRequests.ts", "TIMEOUT_MS")}, growing to ` +
+    `${time("src/durable/store/storeRequests.ts", "TIMEOUT_MS")}, growing to ` +
     `${time(PATIENCE, "MAX_TIMEOUT_MS")} while the store is slow`
   ],
   [
@@ -184,7 +184,7 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ],
   [
     "processes that a node wakes for timers and groups",
-    `${count("src/storage/names/wakeLimiter.ts", "MAX_CONCURRENT_WAKES")} at a time`
+    `${count("src/durable/names/wakeLimiter.ts", "MAX_CONCURRENT_WAKES")} at a time`
   ],
   ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
 ]

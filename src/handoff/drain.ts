@@ -2,7 +2,7 @@
 import { Deferred, Effect } from "effect"
 import type { DrainProgress, Stay } from "../Handoff.ts"
 import type { Core } from "../node/core.ts"
-import { whyHostsDropSends } from "../node/placement/sendSupport.ts"
+import { whyNoHostIsDurable } from "../node/placement/durableHosts.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { later } from "../util/time/alarms.ts"
 import { forEachBatch, MOVE_BATCH_SIZE, moveInBatches } from "./moveBatches.ts"
@@ -147,7 +147,7 @@ export class Drainer {
     if (to === undefined) {
       const { hosts, parts: { directory, node } } = this.#core
       const why = rejectedOffers.permanentReason(process) ??
-        whyHostsDropSends(hosts, directory, process.sworm, name, node.id)
+        whyNoHostIsDurable(hosts, directory, process.sworm, name, node.id)
       drain.failures.set(process, why ?? "placement accepts no other node for it")
       return undefined
     }

@@ -1,22 +1,18 @@
 /** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
 import { Effect } from "effect"
+import type { Kinds } from "../kinds/kind.ts"
 import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
 import { type Hosted, labelOf } from "../model/hosted/hostedSworm.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
-import { awaitReplicaHandoff } from "../storage/snapshots/awaitReplicaHandoff.ts"
-import { backupOf } from "../storage/snapshots/stateLoss.ts"
 import { awaitCastsToOtherHosts } from "./awaitQueuedCasts.ts"
-import type { Mover } from "./source.ts"
-import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { MIN_STEP_MS, type WithinLeaveBudget } from "./leaveBudget.ts"
-import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import { DECLINED, reportLosses, warnOfUnencodableState } from "./lossReports.ts"
 import type { MoveOptions } from "./moveConcurrency.ts"
 import { declinedDuringRun, declinedMove, forcedToLeave } from "./rejectedOffers.ts"
+import type { Mover } from "./source.ts"
 import { closeInOrder, RECHECK_INTERVAL_MS } from "./stopProcesses.ts"
-import { replicateFinalStates } from "./undecodableStates.ts"
 
 /**
  * The number of concurrent moves while a node leaves. More moves would freeze each process for longer, and would hardly
@@ -30,6 +26,8 @@ const CONCURRENT_MOVES = 64
  */
 const LATE_TIME_FRACTION = 0.25
 const LATE_CONCURRENT_MOVES = 1024
+/** The number of states that no other node can decode, and that are saved concurrently. */
+const CONCURRENT_ENTRUSTS = 16
 /**
  * The fraction of the memory limit above which the concurrency doesn't rise to `LATE_CONCURRENT_MOVES`, because a
  * moving process has its state in memory twice.
@@ -78,7 +76,7 @@ const describeProcesses = (processes: ReadonlyArray<LocalProcess>): string => {
 export type HandOffAll = (sworm?: string) => Effect.Effect<void>
 
 interface HandoffDependencies {
-  readonly finalStates: FinalStates
+  readonly kinds: Kinds
   /** Sworms that are being handed off. */
   readonly swormsInHandoff: Set<string>
   readonly moveAll: (moving: ReadonlyArray<LocalProcess>, how: MoveOptions) => Effect.Effect<number>
@@ -102,11 +100,13 @@ export const makeHandOffAll = (
   withinBudget: WithinLeaveBudget,
   dependencies: HandoffDependencies
 ): HandOffAll => {
-  const { finalStates, swormsInHandoff, moveAll, nextTarget } = dependencies
+  const { kinds, swormsInHandoff, moveAll, nextTarget } = dependencies
   /** Whether the state of the process would be lost unless the process moves, because the state has no backup. */
   const wouldLoseState = (process: LocalProcess): boolean =>
-    process.options.handoff && backupOf(core, process) === "none"
+    process.options.handoff && kinds.of(process.hosted).exit.backupOf(process) === "none"
   const { memory, nowMs, options, processes } = core.parts
+  const entrust = (process: LocalProcess): Effect.Effect<unknown> =>
+    Effect.timeoutOption(kinds.of(process.hosted).exit.entrust(process), options.handoffTimeoutMs)
   return Effect.fnUntraced(function* (sworm?: string) {
     const unmovable = new Map<LocalProcess, string>()
     /**
@@ -126,7 +126,7 @@ export const makeHandOffAll = (
     const swormsWithParkedStates = (): Array<Hosted> =>
       [...processes.sworms()].filter((hosted) =>
         (sworm ?? hosted.id) === hosted.id && core.parts.authority?.holds() !== false &&
-        core.quorum.doLiveMembersFormQuorum(hosted) && finalStates.hasUnclaimedStates(hosted.id)
+        core.quorum.doLiveMembersFormQuorum(hosted) && kinds.of(hosted).exit.hasUnclaimedStates(hosted.id)
       )
     /** Whether another host is about to start a process, and to fetch the parked state of that process from this node. */
     const awaitsFetch = (): boolean => swormsWithParkedStates().some(({ id }) => core.hosts.of(id).length > 0)
@@ -230,10 +230,10 @@ export const makeHandOffAll = (
     yield* isLastNode
       ? warnOfUnencodableState(core, willingProcesses)
       : withinBudget(() => "replicas to take the states that no other node can decode", () =>
-        replicateFinalStates(core, undecodableProcesses))
+        Effect.forEach(undecodableProcesses, entrust, { concurrency: CONCURRENT_ENTRUSTS, discard: true }))
     // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
     const closed = Effect.andThen(
-      closeInOrder(core, finalStates, unmovedProcesses),
+      closeInOrder(core, kinds.exits, unmovedProcesses),
       core.closingProcesses.awaitAllClosed(sworm)
     )
     const describeClosing = (): string =>
@@ -241,7 +241,8 @@ export const makeHandOffAll = (
       (unmovedProcesses.length === 0 ? "" : ` of ${describeProcesses(unmovedProcesses)}`)
     yield* withinBudget(describeClosing, () => Effect.timeoutOption(closed, options.standstillMs))
     const count = unmovedProcesses.filter((process) => isLastNode || !obstacles.has(process.key)).length
-    yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast: isLastNode, obstacles })
+    const losses = kinds.all.flatMap(({ exit }) => exit.abandon(sworm))
+    yield* reportLosses(core, losses, { count, isLast: isLastNode, obstacles })
   })
 }
 
@@ -253,7 +254,7 @@ export const makeLeave = (
   core: Core,
   handOffAll: HandOffAll,
   withinBudget: WithinLeaveBudget,
-  heldSnapshots: SnapshotTable
+  kinds: Kinds
 ): Effect.Effect<void> => {
   const { members, sections } = core.parts
   const awaitLastWrites = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
@@ -267,7 +268,7 @@ export const makeLeave = (
     yield* handOffAll()
     yield* withinBudget(
       () => "other nodes to take the snapshots and the last writes of this node",
-      () => Effect.andThen(awaitReplicaHandoff(core, heldSnapshots), awaitLastWrites)
+      () => Effect.andThen(Effect.forEach(kinds.all, ({ exit }) => exit.passOn), awaitLastWrites)
     )
     yield* awaitCastsToOtherHosts(core, withinBudget)
     members.announce({ status: "left" })

@@ -4,11 +4,11 @@
  * in place (`stopProcesses.ts`).
  */
 import { Effect, Latch, type Scope } from "effect"
+import type { Kinds } from "../kinds/kind.ts"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { remainingStayMs } from "../protocol/rules/quarantine.ts"
-import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import type { HandoffFailure } from "../SwormError.ts"
 import { debug, warn, withLogSubject } from "../util/log.ts"
 import { inGroups, inSlices } from "../util/pacing/timeSlicing.ts"
@@ -61,7 +61,7 @@ export const makeRebalancer = (
   mover: Mover,
   budget: RebalancingBudget,
   withinBudget: WithinLeaveBudget,
-  finalStates: FinalStates
+  kinds: Kinds
 ): Rebalancer => {
   const { members, node, options, processes } = core.parts
   const roundRequestLatch = Latch.makeUnsafe(false)
@@ -290,7 +290,7 @@ export const makeRebalancer = (
     return moved
   })
 
-  const { closeReassigned, abandonLastCommits, stopMinority } = minorityOf(core, finalStates)
+  const { closeReassigned, abandonLastCommits, stopMinority } = minorityOf(core, kinds.exits)
 
   let failures = 0
   const clusterChanged = (): void => {
@@ -376,7 +376,7 @@ export const makeRebalancer = (
 
   const runRounds = Effect.forEach([rebalanceOnRequest, stopWithoutQuorum], forkLoop, { discard: true })
   const handOffAll = makeHandOffAll(core, mover, withinBudget, {
-    finalStates,
+    kinds,
     swormsInHandoff,
     moveAll,
     nextTarget

@@ -1,7 +1,7 @@
 /** Builds the parts that move processes. */
 import type { Effect } from "effect"
+import type { Kinds } from "../kinds/kind.ts"
 import type { Core } from "../node/core.ts"
-import type { SnapshotParts } from "../storage/snapshots/wiring.ts"
 import { awaitCastsAsLastHost } from "./awaitQueuedCasts.ts"
 import { Drainer } from "./drain.ts"
 import { makeLeave } from "./gracefulLeave.ts"
@@ -22,21 +22,21 @@ export interface HandoffParts {
   readonly leave: Effect.Effect<void>
 }
 
-export const makeHandoff = (core: Core, { finalStates, heldReplicas }: SnapshotParts): HandoffParts => {
+export const makeHandoff = (core: Core, kinds: Kinds): HandoffParts => {
   const { authority } = core.parts
-  const backend = authority === undefined ? moveOnGossip : moveOnStrictBackend(core, authority)
-  const mover = new Mover(core, backend, finalStates)
+  const backend = authority === undefined ? moveOnGossip : moveOnStrictBackend(core, authority, kinds)
+  const mover = new Mover(core, backend, kinds.exits)
   // The target registers its request handlers in its constructor, and nothing else refers to it.
   new MoveTarget(core, backend, mover.rejectedOffers)
   const budget = new RebalancingBudget(core)
   const withinBudget = makeLeaveBudget(core)
-  const rebalancer = makeRebalancer(core, mover, budget, withinBudget, finalStates)
+  const rebalancer = makeRebalancer(core, mover, budget, withinBudget, kinds)
   return {
     mover,
     budget,
     rebalancer,
     draining: new Drainer(core, mover),
     awaitCastsAsLastHost: (sworm) => awaitCastsAsLastHost(core, withinBudget, sworm),
-    leave: makeLeave(core, rebalancer.handOffAll, withinBudget, heldReplicas.table)
+    leave: makeLeave(core, rebalancer.handOffAll, withinBudget, kinds)
   }
 }

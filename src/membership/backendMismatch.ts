@@ -3,7 +3,7 @@
  * are in separate clusters, and no process moves between them.
  *
  * The strict node notices gossip frames for which it has no receiver. It replies with the name of its backend, so that both
- * nodes log the mistake. Nodes of two strict backends never dial each other: `storage/snapshots/requireOneBackend.ts`
+ * nodes log the mistake. Nodes of two strict backends never dial each other: `durable/store/requireOneBackend.ts`
  * detects those.
  */
 import { Clock, Effect, type Scope } from "effect"

@@ -28,8 +28,7 @@ const strictOnlyOptions: ForeignOptions = {
   leaseTtl: "nodes have no leases, and the preset decides when one counts as dead",
   evictOnSuspicion: "nodes have no leases, and a node whose port refuses connections is declared dead anyway",
   maxKeptBytes: "no store keeps a state while it moves, and maxStateBytes limits it",
-  prefix: "the option cluster of the node keeps clusters apart",
-  sleepingNames: "idle durable names always leave memory"
+  prefix: "the option cluster of the node keeps clusters apart"
 }
 
 const makeOptionWarner = (ignoredOptions: ForeignOptions, backend: string) => (options: object): Effect.Effect<void> =>

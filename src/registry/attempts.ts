@@ -20,7 +20,7 @@ import { LostResponses } from "./lostResponses.ts"
 import type { Registrar } from "./registrar.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { mayBeOutdated, requestWithCatchUp } from "./requestWithCatchUp.ts"
-import type { StartAttempt } from "./startCommand.ts"
+import type { StartAttempt } from "../kinds/startCommand.ts"
 
 /** A registration in progress. All attempts have the same id, so that the registration is made only once. */
 export interface PendingRegistration {

@@ -18,12 +18,10 @@ import {
 import { CurrentProcess } from "../process/currentProcess.ts"
 import { deletesProcess } from "../process/lifecycle/status.ts"
 import { outputGate } from "../process/messages/outputGate.ts"
-import { CLAIM_CHANGE_TIMEOUT_MS } from "../process/state/processSnapshots.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { highestLifeNumber } from "../protocol/rules/lives.ts"
 import { includesChange, isPendingChange, type PendingChange } from "../protocol/rules/rows.ts"
-import type { DurableNames } from "../storage/names/durableNames.ts"
 import { type InvalidInput, NotOwner, NotRegistered, Unavailable } from "../SwormError.ts"
 import type { Leases } from "./leases.ts"
 import type { Lookups } from "./lookups.ts"
@@ -64,11 +62,9 @@ export class RegistrationChanges {
   readonly #core: Core
   readonly #lookups: Lookups
   readonly #leases: Leases
-  readonly #durable: DurableNames
 
-  constructor(core: Core, lookups: Lookups, leases: Leases, durable: DurableNames) {
+  constructor(core: Core, lookups: Lookups, leases: Leases) {
     this.starts = new StartDeadlocks(core)
-    this.#durable = durable
     this.#core = core
     this.#lookups = lookups
     this.#leases = leases
@@ -207,29 +203,21 @@ export class RegistrationChanges {
   }
 
   /**
-   * Waits for a limited time until a change of metadata, groups or aliases is in both the snapshot store and the name
-   * store, which `list` reads. Returns `false` if the process has closed or lost its quorum without storing the
-   * change.
+   * Waits for a limited time until a change of a durable process's metadata, groups or aliases is in the store. Returns
+   * `false` if the process has closed or lost its quorum without storing the change.
    */
   #awaitStored(sworm: string, name: string, change: PendingChange): Effect.Effect<boolean> {
-    const { nowMs, processes } = this.#core.parts
-    const process = processes.get(sworm, name)
-    const awaitSnapshotStore = process?.snapshots?.commitClaimChange(change) ?? Exit.void
+    const process = this.#core.parts.processes.get(sworm, name)
+    const snapshots = process?.snapshots
+    if (process === undefined || snapshots === undefined) return Exit.succeed(true)
     // The change is lost unless this instance commits it, since the next instance takes its groups, aliases and
-    // metadata from the snapshot store.
-    const mayBeStored = (): boolean => {
-      if (process?.snapshots === undefined || !includesChange(process.snapshots.row.pendingChanges, change)) return true
+    // metadata from the row.
+    return Effect.mapEager(snapshots.commitClaimChange(change), () => {
+      if (!includesChange(snapshots.pendingChanges, change)) return true
       return process.status === "closed"
         ? deletesProcess(process.lifecycle.stopReason)
-        : process.snapshots.storage.mayCommit(process)
-    }
-    if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(awaitSnapshotStore, mayBeStored)
-    const untilMs = nowMs() + CLAIM_CHANGE_TIMEOUT_MS
-    const awaitNameStore = this.#durable.settled(sworm, name, "store")
-    return Effect.map(
-      Effect.andThen(awaitSnapshotStore, () => Effect.ignore(Effect.timeout(awaitNameStore, untilMs - nowMs()))),
-      mayBeStored
-    )
+        : snapshots.committer.mayCommit(process)
+    })
   }
 
   /** Locates the node that runs a process, or returns `RETRY` while the process is moving. */
@@ -267,7 +255,7 @@ export class RegistrationChanges {
       if (this.#isLockedOrArriving(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return tryAgain
       // The change is retried later if the process's deletion for an expired lease may be on its way to the store,
       // since that deletion would succeed despite a renewal.
-      if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayBeDeleted === true) return tryAgain
+      if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row?.status === "deleting") return tryAgain
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
       // The change is retried if the process has left this node since it was located.
       if (version === undefined) return tryAgain

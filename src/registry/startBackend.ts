@@ -3,7 +3,7 @@ import type { Effect } from "effect"
 import type { LeaseCountdown } from "../membership/backend.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { Alarms } from "../util/time/alarms.ts"
-import type { StartAttempt, StartCommand } from "./startCommand.ts"
+import type { StartAttempt, StartCommand } from "../kinds/startCommand.ts"
 
 /** `startOnGossip.ts` and `startOnStrictBackend.ts` implement these steps, which are listed in the order of a start. */
 export interface StartBackend {
@@ -25,10 +25,13 @@ export interface StartBackend {
 
   // ---- on the host
 
-  /** Runs `start`, which reads the name store, while no other node can start the durable process. */
-  readonly asOwner: (command: StartCommand, minEpoch: number, start: () => StartAttempt) => StartAttempt
-  /** Whether the store would reject this registration if the name's record had changed since an earlier lookup. */
-  readonly isConditional: (command: StartCommand) => boolean
+  /** Runs `start` while no other node can start the process. `readAhead` runs while the backend grants the name. */
+  readonly asOwner: (
+    command: StartCommand,
+    minEpoch: number,
+    start: () => StartAttempt,
+    readAhead: () => void
+  ) => StartAttempt
   /** Runs `claim` for an adopted name, with the lowest epoch that the backend allows. */
   readonly grantAdopted: (
     command: StartCommand,

@@ -11,7 +11,6 @@ export const startOnGossip = ({ initialSync, parts: { directory } }: Core): Star
   sendsRequestsAhead: true,
   deadlines: undefined,
   asOwner: (_command, _minEpoch, start) => start(),
-  isConditional: () => true,
   grantAdopted: (_command, _minEpoch, claim) => claim(0),
   release: () => {},
   lacksLease: () => false,

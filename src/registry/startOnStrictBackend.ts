@@ -3,17 +3,16 @@
  * node's lease.
  */
 import { Effect, Exit } from "effect"
+import { onRefused, type StartAttempt } from "../kinds/startCommand.ts"
 import type { Authority, Refused } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
 import { RETRY, tryAgain } from "../node/retries.ts"
 import { withExtras } from "../protocol/rules/claimExtras.ts"
 import { LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
-import type { NameLookups } from "../storage/names/nameLookups.ts"
 import type { RegisterError } from "../SwormError.ts"
-import { onRefused, type StartAttempt } from "./startCommand.ts"
 import type { StartBackend } from "./startBackend.ts"
 
-export const startOnStrictBackend = (core: Core, authority: Authority, nameLookups: NameLookups): StartBackend => {
+export const startOnStrictBackend = (core: Core, authority: Authority): StartBackend => {
   const retryIfLeaseLost = (error: RegisterError): StartAttempt =>
     error._tag === "Unavailable" && !authority.holds() ? tryAgain : Exit.fail(error)
   const retryIfUnowned = (error: RegisterError | Refused): StartAttempt =>
@@ -26,13 +25,11 @@ export const startOnStrictBackend = (core: Core, authority: Authority, nameLooku
     watchLease: () => authority.watchLease(),
     // The name is acquired first. Otherwise another node could start the process and put it to sleep between this node's
     // reads of the store and its start.
-    asOwner: ({ isLife, registration: { name, sworm } }, minEpoch, start) => {
+    asOwner: ({ registration: { name, sworm } }, minEpoch, start, readAhead) => {
       if (core.parts.directory.isClaimed(sworm, name)) return start()
-      if (isLife === true) nameLookups.readAhead(sworm, name)
+      readAhead()
       return Effect.catch(authority.owning(sworm, name, minEpoch, Effect.suspend(start)), retryIfUnowned)
     },
-    // Each start has a higher epoch here, so the name store would accept any write but that of a transaction.
-    isConditional: ({ isLife }) => isLife === true,
     grantAdopted: ({ registration: { name, sworm } }, minEpoch, claim) =>
       Effect.catch(
         Effect.flatMap(authority.acquire(sworm, name, minEpoch), ({ epoch }) => claim(epoch)),

@@ -12,7 +12,6 @@ import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import { Quorum } from "../node/placement/quorum.ts"
 import { settingsOf } from "../process/definition/settings.ts"
-import { withoutSendsSuffix } from "../protocol/rules/claimExtras.ts"
 import { compareText, type SectionId } from "../protocol/rules/ids.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import {
@@ -181,7 +180,7 @@ export class SettingsCheck {
       const offer = this.#core.parts.directory.offer(id, section)
       return offer === undefined ? [] : [
         { option: "placement", of: [id], value: offer.placement },
-        { option: "process types", of: [id], value: [...new Set(offer.types.map(withoutSendsSuffix))].sort() }
+        { option: "process types", of: [id], value: offer.types.toSorted() }
       ]
     })
     return { print: "", settings }

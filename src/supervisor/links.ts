@@ -3,16 +3,18 @@
  * processes that its own processes are linked to, and compares the timestamps of their failures. The check looks at the
  * current claims instead of at events, so a lost message can't cause a missed restart.
  */
+import type { Kinds } from "../kinds/kind.ts"
+import { reportFailure } from "../kinds/stateLoss.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Link } from "../protocol/rules/claims.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
-import { reportFailure } from "../storage/snapshots/stateLoss.ts"
 
 /** Restarts or deletes this node's processes when a process that they are linked to has failed. */
 export class Links {
   readonly #core: Core
+  readonly #kinds: Kinds
   /**
    * The linked processes that may have to restart, by sworm. They are checked after all registry changes that arrived
    * together have been applied.
@@ -20,7 +22,8 @@ export class Links {
   readonly #namesToCheck = new Map<string, Set<string>>()
   readonly #undecidedFailures = new Map<string, Pick<NameSlot, "name" | "sworm">>()
 
-  constructor(core: Core) {
+  constructor(core: Core, kinds: Kinds) {
+    this.#kinds = kinds
     this.#core = core
   }
 
@@ -90,10 +93,15 @@ export class Links {
       const process = processes.get(sworm, name)
       const link = process === undefined ? undefined : this.#linkOf(process)
       if (process === undefined || link === undefined) continue
-      if (process.hosted.names !== "durable" && linkedFailures.mustEnd(process, link)) {
+      if (!process.isDurable && linkedFailures.mustEnd(process, link)) {
         owner.part.ended(process, "GivenUp", "a process that it is linked to was given up")
       } else if (linkedFailures.mustRestart(process, link) && process.isMovable) {
-        reportFailure(this.#core, process, "it restarts, because a process that it is linked to has failed")
+        reportFailure(
+          this.#core,
+          this.#kinds.of(process.hosted).exit,
+          process,
+          "it restarts, because a process that it is linked to has failed"
+        )
         process.lifecycle.restartForLink()
         reports.emit({ _tag: "Followed", ref: process.ref })
       }

@@ -9,13 +9,12 @@ import { type Attempt, isLabelOfSend, type Probation, type ReturnOutcome } from 
 import type { LocalProcess } from "../process/localProcess.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
-import * as Rules from "../protocol/rules/quarantine.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
-import type { DurableNames } from "../storage/names/durableNames.ts"
 import { logWarning, withLogSubject } from "../util/log.ts"
 import { type Alarm, Alarms, later } from "../util/time/alarms.ts"
 import { within } from "../util/time/timeLimit.ts"
 import { type Suspect, SuspectQueue } from "./suspectQueue.ts"
+import * as Rules from "../protocol/rules/quarantine.ts"
 
 /**
  * For at most this long after a failover, a process records each attempt at its work in the registry before the attempt
@@ -54,15 +53,13 @@ export const countTakeover = (core: Core, process: LocalProcess, claim: Claim): 
     return withExtras(claim, { suspicion: { ...suspicion, atMs: process.wallMs(), mark: undefined } })
   }
   const { quarantine, run } = process.type.implementation ?? {}
-  const supportsSends = process.hosted.names === "durable" && process.isAtomic
-  return suspicion !== undefined || timers.length > 0 || supportsSends || run !== undefined
+  return suspicion !== undefined || timers.length > 0 || process.isDurable || run !== undefined
     ? withExtras(claim, { suspicion: Rules.afterTakeover(suspicion, process.wallMs(), quarantine?.retriesEarly) })
     : claim
 }
 
 interface ProbationParts {
   readonly core: Core
-  readonly durable: DurableNames
   readonly suspectQueue: SuspectQueue
   readonly alarms: Alarms
 }
@@ -72,13 +69,11 @@ interface ProbationParts {
  * nodes.
  */
 export const makeProbations = (
-  core: Core,
-  durable: DurableNames
+  core: Core
 ): (process: LocalProcess, isMoved: boolean) => Probation | undefined => {
   const { fork, nowMs } = core.parts
   const parts = {
     core,
-    durable,
     suspectQueue: new SuspectQueue(),
     alarms: new Alarms(nowMs, (ms, run) => fork(later(ms, run)))
   }
@@ -192,12 +187,12 @@ class ProcessProbation implements Probation {
   }
 
   #onceStored(onStored: () => void): void {
-    const { core: { parts: { fork, sections } }, durable } = this.#parts
-    const { name, sworm } = this.#process
+    const { fork, sections } = this.#parts.core.parts
+    const { name, snapshots, sworm } = this.#process
     const { replica } = sections
     const stored = Effect.andThen(
       Effect.ignore(sections.stored(replica.versionOf(replica.own, nameKey(sworm, name)), "mark")),
-      () => Effect.ignore(durable.settled(sworm, name, "mark"))
+      () => Effect.asVoid(snapshots?.awaitRecord() ?? Effect.void)
     )
     fork(Effect.map(within(this.#parts.alarms, HEARTBEAT_TIMEOUT_MS, stored, Effect.void), onStored))
   }

@@ -8,6 +8,7 @@
  * cluster to return to, so it preserves all names that it knew, regardless of `onReturn`.
  */
 import { Effect } from "effect"
+import { Exits } from "../kinds/exits.ts"
 import type { Convergence } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
@@ -21,10 +22,9 @@ import {
   union
 } from "../protocol/rules/claims.ts"
 import { isLapse, lapsedIn, originOf, registrationId, type SectionId } from "../protocol/rules/ids.ts"
-import { areDifferentLives, isTransactional } from "../protocol/rules/lives.ts"
+import { isTransactional } from "../protocol/rules/lives.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
-import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 
 interface OwnName {
   readonly sworm: string
@@ -57,7 +57,7 @@ export type ReturnMode = "register" | "stop" | "merge"
 
 export const rejoinCluster = (
   core: Core,
-  finalStates: FinalStates,
+  exits: Exits,
   convergence: Convergence,
   mode: ReturnMode
 ): Effect.Effect<void> =>
@@ -68,13 +68,13 @@ export const rejoinCluster = (
     core.names.clear()
     // Instances that were still moving here are closed, because their source nodes will never commit these moves.
     for (const process of [...processes.all()]) {
-      if (process.status === "prepared") finalStates.exit(process, "superseded")
+      if (process.status === "prepared") exits.exit(process, "superseded")
     }
     return Effect.flatMap(convergence.rejoin(), ({ isLast }) => {
       publishDeletions(core, knownNames)
       // The last node to rejoin resumes its processes under their old registrations, so that the deletions which other
       // nodes have published still apply.
-      const restoration = restoreOwnNames(core, finalStates, own, isLast && mode === "stop" ? "merge" : mode)
+      const restoration = restoreOwnNames(core, exits, own, isLast && mode === "stop" ? "merge" : mode)
       if (isLast) preserveNamesOfOthers(core, knownNames, () => true)
       else if (mode === "register") preserveNamesOfOthers(core, knownNames, convergence.isForgotten)
       return restoration
@@ -162,7 +162,7 @@ const publishDeletions = (core: Core, knownNames: ReadonlyArray<LastKnownName>):
 /** Resumes, registers or stops each of this node's processes. Runs once this node has the cluster's current view. */
 const restoreOwnNames = (
   core: Core,
-  finalStates: FinalStates,
+  exits: Exits,
   own: OwnNames,
   mode: ReturnMode
 ): Effect.Effect<void> => {
@@ -180,23 +180,22 @@ const restoreOwnNames = (
     // node.
     if (currentClaim !== undefined && isServing(currentClaim)) kept++
     else if (mode === "merge") {
-      writeClaim(core, finalStates, withOldRegistrations(core, ownName))
+      writeClaim(core, exits, withOldRegistrations(core, ownName))
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
       // A durable process keeps its old registrations. The process may be asleep or deleted, and the name store shows
       // that only under those registrations.
-      const isAlone = others.length === 0 || areDifferentLives(claim.registrations, registrationsOf(others))
-      const keepsRegistrations = isTransactional(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)
+      const keepsRegistrations = isTransactional(claim) || core.parts.isDurable(sworm)
       writeClaim(
         core,
-        finalStates,
+        exits,
         keepsRegistrations
           ? withOldRegistrations(core, ownName)
           : withNewRegistration(core, ownName, registrationsOf(others))
       )
       kept++
     } else if (!isWaiting(claim)) {
-      closing.push(stop(core, finalStates, ownName, mode === "register"))
+      closing.push(stop(core, exits, ownName, mode === "register"))
       stopped++
     }
   }
@@ -205,17 +204,14 @@ const restoreOwnNames = (
 }
 
 const withNewRegistration = (core: Core, own: OwnName, waitingRegistrations: ReadonlyArray<string>): OwnName => {
-  const { claim, name, process, sworm } = own
+  const { claim, name, sworm } = own
   const { node, stamps, wallMs } = core.parts
   const epoch = core.names.nextEpoch(sworm, name)
   const start = stamps.next(wallMs())
-  // If the stored row records the process's deletion, the process keeps its old registrations, because such a deletion
-  // refers to them.
-  const hasRow = process?.snapshots?.storage.storesClaimChangesInRow(process) === true
   // The new registration gets a timestamp as its number, which is far above the numbers of this node's ordinary
   // registrations.
   const registrations = union(
-    hasRow ? claim.registrations : [registrationId(start, node.section)],
+    [registrationId(start, node.section)],
     waitingRegistrations
   )
   return { ...own, claim: { ...claim, epoch, registrations, merged: [], start } }
@@ -236,7 +232,7 @@ const withOldRegistrations = (core: Core, own: OwnName): OwnName => {
   return { ...own, claim: { ...claim, epoch } }
 }
 
-const writeClaim = (core: Core, finalStates: FinalStates, { claim: newClaim, name, process, sworm }: OwnName): void => {
+const writeClaim = (core: Core, exits: Exits, { claim: newClaim, name, process, sworm }: OwnName): void => {
   const isRunning = process !== undefined && process.status !== "restarting"
   if (isRunning) {
     return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarlyChanges(process, newClaim) })
@@ -244,18 +240,18 @@ const writeClaim = (core: Core, finalStates: FinalStates, { claim: newClaim, nam
   if (newClaim.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: newClaim })
   // A crashed process could not restart while it had no claim, so the name is released, and its home node starts the
   // process.
-  if (process !== undefined) finalStates.exit(process, "superseded")
+  if (process !== undefined) exits.exit(process, "superseded")
   const { epoch, registrations } = newClaim
   core.names.apply(sworm, name, { _tag: "Decline", from: newClaim, epoch, registrations, successor: undefined })
 }
 
-const stop = (core: Core, finalStates: FinalStates, own: OwnName, isLost: boolean): Effect.Effect<void> => {
+const stop = (core: Core, exits: Exits, own: OwnName, isLost: boolean): Effect.Effect<void> => {
   const { claim: before, name, process, sworm } = own
   if (before.mode === "live" && process?.type.hasState === true && !isTransactional(before)) {
     const detail = "its node has returned after the cluster had forgotten it"
     core.reports.emit({ _tag: "StateDropped", ref: process.ref, detail })
   }
-  if (process !== undefined) return finalStates.exit(process, "superseded")
+  if (process !== undefined) return exits.exit(process, "superseded")
   core.launcher.removeDeleted(sworm, name, undefined, isLost ? { before } : undefined)
   return Effect.void
 }

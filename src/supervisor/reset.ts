@@ -1,30 +1,26 @@
 /** `reset`: starts a process that has crashed too often, or whose state no node can read. */
 import { Effect, Exit } from "effect"
-import type { Core } from "../node/core.ts"
+import { isClusterWhole } from "../kinds/formerHolders.ts"
+import type { Kinds } from "../kinds/kind.ts"
 import { Method, type ReplyOf } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
 import { type RETRY, retrying, tryAgain, untilAwake } from "../node/retries.ts"
+import { registrationsOf } from "../protocol/rules/claims.ts"
+import { haveRegistrationsEnded } from "../protocol/rules/lives.ts"
 import type { RegistrationParts } from "../registry/wiring.ts"
-import type { DurableParts } from "../storage/names/wiring.ts"
-import { erase } from "../storage/snapshots/rowDeletion.ts"
 import type { ResetOptions } from "../Supervisor.ts"
 import { NotRegistered, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
-import type { Takeovers } from "./takeover.ts"
-import type { RowStore } from "../storage/snapshots/rowStore.ts"
-import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import { haveRegistrationsEnded } from "../protocol/rules/lives.ts"
-import { registrationsOf } from "../protocol/rules/claims.ts"
 import type { PermanentFailures } from "./permanentFailures.ts"
+import type { Takeovers } from "./takeover.ts"
 
 /** How long `reset` waits for the process to run. */
 const START_TIMEOUT_MS = 30_000
 
-export interface ResetParts
-  extends Pick<DurableParts, "durable" | "waker">, Pick<RegistrationParts, "changes" | "registerClient"> {
+export interface ResetParts extends Pick<RegistrationParts, "changes" | "registerClient"> {
   readonly core: Core
   readonly permanentFailures: PermanentFailures
   readonly takeovers: Takeovers
-  readonly rows: RowStore | undefined
+  readonly kinds: Kinds
 }
 
 type Reset = Effect.Effect<ProcessRef, NotRegistered | RegisterError>
@@ -42,8 +38,6 @@ type ResetResponse = ReplyOf<typeof Method.reset>
 /** Implements `reset`, both on the calling node and on the node that runs the process. */
 export class Resetter {
   readonly #parts: ResetParts
-  /** For each process, the number of resets that wait until its new state is stored. */
-  readonly #pendingResets = new WeakMap<LocalProcess, number>()
 
   constructor(parts: ResetParts) {
     this.#parts = parts
@@ -68,21 +62,12 @@ export class Resetter {
 
   /** Registers a name again that was freed when its process failed permanently. */
   #register(sworm: string, name: string, dropsState: boolean): Reset {
-    const { changes, core, permanentFailures, registerClient, rows } = this.#parts
+    const { changes, core, permanentFailures, registerClient } = this.#parts
     const entry = permanentFailures.find(sworm, name)
     if (entry === undefined) return Effect.fail(new NotRegistered({ sworm, name }))
     const { epoch, groups, metadata, spec } = entry
     return Effect.gen({ self: this }, function* () {
-      if (dropsState) {
-        const unavailable = ({ detail }: { readonly detail: string }) =>
-          new Unavailable({ operation: `reset "${name}"`, detail })
-        if (rows !== undefined) {
-          yield* Effect.mapError(erase(core, rows, { sworm, name }, { registrations: [], epoch }), unavailable)
-        } else if (core.parts.processes.hosted(sworm) === undefined) {
-          return yield* unavailable({ detail: `only a node that hosts "${sworm}" can drop a state` })
-        }
-        this.#reportDrop({ sworm, name, node: core.parts.node.id, epoch })
-      }
+      if (dropsState) this.#reportDrop({ sworm, name, node: core.parts.node.id, epoch })
       const ref = yield* registerClient.register({ sworm, name, spec, metadata })
       for (const group of groups) yield* changes.change(sworm, name, { _tag: "Join", group })
       return ref
@@ -91,7 +76,7 @@ export class Resetter {
 
   /** Restarts a process with a durable name, which may be asleep or unable to start, and waits until it runs. */
   #resume(sworm: string, nameOrAlias: string, dropsState: boolean): Reset {
-    const { core, takeovers, waker } = this.#parts
+    const { core, kinds, takeovers } = this.#parts
     const { directory } = core.parts
     const operation = `reset "${nameOrAlias}"`
     const notRegistered = Effect.fail(new NotRegistered({ sworm, name: nameOrAlias }))
@@ -108,7 +93,7 @@ export class Resetter {
         const retry = () => directory.isClaimed(sworm, name) ? attempt() : tryAgain
         const awaitWakeAndRetry = Effect.flatMap(untilAwake(core, sworm, name), retry)
         return Effect.flatMap(
-          waker.wake(sworm, name),
+          kinds.sleeping.wake(sworm, name),
           (woken) => woken === "absent" ? notRegistered : awaitWakeAndRetry
         )
       }
@@ -151,16 +136,15 @@ export class Resetter {
     name: string,
     dropsState: boolean
   ): Effect.fn.Return<ResetResponse> {
-    const { core: { names, parts: { directory, processes } }, takeovers } = this.#parts
+    const { core: { names, parts: { directory, processes } }, kinds, takeovers } = this.#parts
     // The response is "busy" if this node doesn't host the sworm. The request may be meant for an earlier boot of this
     // node, or may have arrived while the node is leaving.
     if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
-    const isDurable = processes.hosted(sworm)?.names === "durable"
-    // A process whose name is not durable is reset here only if it is paused, which happens if it has failed to start
-    // after a move.
-    if (!isDurable && processes.get(sworm, name)?.isPaused !== true) return "not durable"
-    if (isDurable && dropsState && this.#mayForgetSenders(sworm, name)) {
-      if (!(yield* Effect.isSuccess(this.#parts.durable.dropSenders(sworm, name)))) return "busy"
+    const storedEnd = kinds.ofSworm(sworm).end
+    // A process in memory is reset here only if it is paused, which happens if it has failed to start after a move.
+    if (storedEnd === undefined && processes.get(sworm, name)?.isPaused !== true) return "not durable"
+    if (storedEnd !== undefined && dropsState && this.#mayForgetSenders(sworm, name)) {
+      if (!(yield* storedEnd.prepareReset(sworm, name))) return "busy"
     }
     const before = processes.get(sworm, name)
     const registrations = registrationsOf(directory.view(sworm, name).claims)
@@ -172,13 +156,8 @@ export class Resetter {
     const { snapshots } = process
     if (snapshots === undefined) return "restarts"
     snapshots.ancestry.discardUnseenStates(process.epoch)
-    // Setting `isReset` also discards a stored state that the process has not read yet.
-    snapshots.row.isReset = true
-    const changePendingCount = (delta: number): void => {
-      this.#pendingResets.set(process, (this.#pendingResets.get(process) ?? 0) + delta)
-      if (this.#pendingResets.get(process) === 0) snapshots.row.isReset = false
-    }
-    changePendingCount(1)
+    // A waiting reset also discards a stored state that the process has not read yet.
+    snapshots.waitingResetCount++
     const isStored = (): boolean => {
       snapshots.schedule(0)
       // A deletion also ends the wait, because a process that calls `stop` or is unregistered may never store another
@@ -187,7 +166,7 @@ export class Resetter {
     }
     const stored = yield* Effect.repeat(Effect.sleep(POLL_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),
-      Effect.ensuring(Effect.sync(() => changePendingCount(-1)))
+      Effect.ensuring(Effect.sync(() => snapshots.waitingResetCount--))
     )
     return stored._tag === "Some" ? "restarts" : "not stored"
   })

@@ -3,7 +3,7 @@
  * changes nothing.
  */
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
-import { whyHostsDropSends } from "../node/placement/sendSupport.ts"
+import { whyNoHostIsDurable } from "../node/placement/durableHosts.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { describeFailedStart } from "../protocol/wire/failureText.ts"
 import type { Core } from "../node/core.ts"
@@ -16,7 +16,7 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
   const hosted = processes.hosted(sworm)
   const type = claims.find(({ claim }) => claim.spec !== undefined)?.claim.spec?.type
   const obstacle = directory.whyNot(sworm, name) ?? whyTypeIsMissing(core.hosts, sworm, type) ??
-    whyHostsDropSends(core.hosts, directory, sworm, name) ?? whyNoNodeMayStart(core, hosted, sworm, name, type)
+    whyNoHostIsDurable(core.hosts, directory, sworm, name) ?? whyNoNodeMayStart(core, hosted, sworm, name, type)
   if (obstacle !== undefined) return obstacle
   const instance = claims.find(({ claim, section }) => claim.mode !== "released" && !directory.isGone(section))
   if (instance !== undefined) return `it waits for its copy on "${nodeOf(instance.section)}" to take it over`

@@ -23,7 +23,7 @@ export const Room = Process.make("Room", {
   snapshot: "eachCall",
   idleTimeout: "500 millis"
 })
-export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], names: "durable" }) {}
+export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], durable: true }) {}
 export const RoomsLayer = Rooms.layer.pipe(
   Layer.provide(Rooms.toLayer(Room, {
     init: () => Effect.succeed([]),

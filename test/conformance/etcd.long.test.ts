@@ -7,5 +7,5 @@ import { conformanceInVirtualTime } from "./suite.ts"
 
 conformanceInVirtualTime(
   "etcd",
-  Effect.flatMap(EtcdMemory.make, (etcd) => harnessOn((name) => etcd.client({ name }), { sleepingNames: true }))
+  Effect.flatMap(EtcdMemory.make, (etcd) => harnessOn((name) => etcd.client({ name }), {}))
 )

@@ -103,7 +103,6 @@ export const memoryHarness = (
   Effect.map(VirtualNetwork.make(network), (virtual) => ({
     missing,
     takesStores: true,
-    sleepingNames: true,
     start: ({ id, seeds, stores }) =>
       Layer.build(
         Memory.layerNode({

@@ -37,6 +37,5 @@ const start: Conformance.Harness["start"] = ({ id, seeds, stores }) =>
 
 export const websocketHarness: Effect.Effect<Conformance.Harness> = Effect.succeed({
   start,
-  takesStores: true,
-  sleepingNames: true
+  takesStores: true
 })

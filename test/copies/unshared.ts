@@ -63,9 +63,9 @@ export const UNSHARED_STATE: NamesByReason = {
     "src/process/timers/queue.ts processesWithTimerAhead",
     "src/process/timers/retries.ts attemptsByProcess",
     "src/process/load/tracing.ts borrowedSpans",
-    "src/protocol/rules/collections.ts NO_GENERATIONS",
-    "src/storage/commit/rowItems.ts blockRefs",
-    "src/storage/sends/senderCleanup.ts recordIds"
+    "src/durable/collections/rules.ts NO_GENERATIONS",
+    "src/durable/commit/rowItems.ts blockRefs",
+    "src/durable/sends/senderCleanup.ts recordIds"
   ],
   "Only the server, client, store or backend that writes it also reads it.": [
     "adapters/gossip/replication/replication.ts NO_VERSIONS",

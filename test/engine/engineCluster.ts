@@ -6,7 +6,6 @@ import {
   Handoff,
   Membership,
   type Memory,
-  NameStore,
   Node,
   Registry,
   SnapshotStore,
@@ -44,20 +43,15 @@ export interface EngineClusterOptions {
   readonly coolFrom?: number
   /** Options of a node on the world's strict store; `undefined` for one on gossip, which is the default. */
   readonly strict?: (id: string) => StoreOptions | undefined
-  /** Where all nodes store snapshots. */
-  readonly store?: SnapshotStore.SnapshotStore | undefined
-  /** Where a node stores names, of sworms with durable ones. */
-  readonly names?: NameStore.NameStore | ((id: string) => NameStore.NameStore | undefined)
-  /** Whether nodes use the stores of the world, with transactions, in place of `store` and `names`. */
-  readonly transactions?: boolean
-  /** Replaces those stores for a node. */
-  readonly stores?: (stores: WorldStores, id: string) => WorldStores
+  /** The store of all nodes, or of each node, which answers without a delay. */
+  readonly store?: Store | ((id: string) => Store | undefined) | undefined
+  /** Whether nodes use the world's database, whose delays and outages `world.stores` controls, in place of `store`. */
+  readonly database?: boolean
+  /** Wraps or replaces the world's database for a node. */
+  readonly wrapDatabase?: (store: Store, id: string) => Store | undefined
 }
 
-type WorldStores = Pick<Simulation.NodeStores, "names" | "snapshots">
-
-const layerOf = ({ names, snapshots }: WorldStores): Layer.Layer<NameStore.NameStore | SnapshotStore.SnapshotStore> =>
-  Layer.succeedContext(Context.add(Context.make(SnapshotStore.SnapshotStore, snapshots), NameStore.NameStore, names))
+type Store = SnapshotStore.SnapshotStore
 
 const STEP_MS = 10
 /** Above all that a test waits for; simulated time costs little. */
@@ -75,11 +69,10 @@ export class EngineCluster<Self, Client = ThingsClient> {
     this.#appOf = typeof app === "function" ? app : () => app
     const addresses = Effect.sync(() => [...this.ids].map(VirtualNetwork.addressOf))
     const discovery = options.discovery ?? (() => ({ addresses }))
-    const store = options.store === undefined ? Layer.empty : Layer.succeed(SnapshotStore.SnapshotStore)(options.store)
     const cooling = options.coolFrom === undefined ? Layer.empty : Layer.succeed(ColdStorageThreshold)(options.coolFrom)
-    const namesOf = (id: string) => {
-      const names = typeof options.names === "function" ? options.names(id) : options.names
-      return names === undefined ? Layer.empty : Layer.succeed(NameStore.NameStore)(names)
+    const storeOf = (id: string, database: Store): Store | undefined => {
+      if (options.database !== true) return typeof options.store === "function" ? options.store(id) : options.store
+      return options.wrapDatabase === undefined ? database : options.wrapDatabase(database, id)
     }
     const memory = (id: string) =>
       options.memory === undefined ? Layer.empty : Layer.succeed(ProgramMemory)(options.memory(id))
@@ -94,19 +87,20 @@ export class EngineCluster<Self, Client = ThingsClient> {
       const backend = strict === undefined
         ? Gossip.layer(pickKnownOptions(Known.backend, settings))
         : Engine.layerOnStore(stores.strict, { shutdownTimeout: settings.shutdownTimeout, ...strict })
-      const ofWorld = options.transactions === true ? layerOf(options.stores?.(stores, id) ?? stores) : Layer.empty
+      const ownStore = storeOf(id, stores.snapshots)
+      const store = ownStore === undefined ? Layer.empty : Layer.succeed(SnapshotStore.SnapshotStore)(ownStore)
       return this.#appOf(id).layer.pipe(
         Layer.provideMerge(
           backend.pipe(
             Layer.provide([VirtualNetwork.layerTransportOn(id), Discovery.layer(discovery(id)), store, memory(id)]),
-            Layer.provide([namesOf(id), cooling, ofWorld]),
+            Layer.provide(cooling),
             Layer.provideMerge(Node.layer({ ...pickKnownOptions(Known.node, settings), id: options.idOn?.(id) ?? id }))
           )
         )
       )
     }
-    const { seed = 1, silenceTimeoutMs, transactions, weather } = options
-    this.world = new Simulation.World({ seed, node, weather, silenceTimeoutMs, transactions, promises: false })
+    const { seed = 1, silenceTimeoutMs, weather } = options
+    this.world = new Simulation.World({ seed, node, weather, silenceTimeoutMs, promises: false })
     const { attach } = this.world.network
     const noting: typeof attach = (node, host) =>
       Effect.tap(attach(node, host), (transport) => Effect.sync(() => this.transports.set(node.id, transport)))

@@ -102,7 +102,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-erases-row",
     what: "an adopted name that dies with its node erases the state of its name",
     rule: "R4",
-    edits: edit("src/storage/snapshots/rowDeletion.ts", ` && claim.mode !== "adopted"`, ""),
+    edits: edit("src/durable/store/rowDeletion.ts", ` && claim.mode !== "adopted"`, ""),
     test: [scopes, "durable process with the same name"]
   },
   {

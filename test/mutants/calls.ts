@@ -178,21 +178,21 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "spilled-keys-expire-early",
     what: "spilled answers are dropped by the rememberKeys of the program that wrote them",
     rule: "H21",
-    edits: edit("src/storage/commit/rowItems.ts", " - process.type.options.rememberKeysMs", ""),
+    edits: edit("src/durable/commit/rowItems.ts", " - process.type.options.rememberKeysMs", ""),
     test: ["test/engine/storage/data/deploys.test.ts", "responses that are only in the store"]
   },
   {
     id: "answers-swept-early",
     what: "the sweeper drops answers when their task is due, although a deploy has raised rememberKeys",
     rule: "H21",
-    edits: edit("src/storage/snapshots/expiredResponses.ts", "ageMs < rememberMs", "false"),
+    edits: edit("src/durable/store/expiredResponses.ts", "ageMs < rememberMs", "false"),
     test: ["test/engine/storage/data/expiry.test.ts", "later deploy has raised rememberKeys"]
   },
   {
     id: "callers-forgotten-in-failover",
     what: "a wrong wall clock drops the responses of a node that has just died",
     rule: "H21",
-    edits: edit("src/storage/snapshots/dedupPruner.ts", ' || statusOf(holder) === "dead"', ""),
+    edits: edit("src/kinds/dedupPruner.ts", ' || statusOf(holder) === "dead"', ""),
     test: ["test/engine/storage/data/expiry.test.ts", "clock in a failover or a partition"]
   }
 ]

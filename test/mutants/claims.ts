@@ -319,7 +319,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "asleep-before-burial",
     what: "a durable name leaves memory while a member has an older claim of it in a dead section",
     rule: "R9",
-    edits: edit("src/storage/names/sleep.ts", "sinceMs <= passiveBeforeMs && ", ""),
+    edits: edit("src/durable/names/sleep.ts", "sinceMs <= passiveBeforeMs && ", ""),
     test: ["test/engine/storage/names/replacedNodes.long.test.ts", "stays in memory until every member has dropped"]
   },
   {

@@ -4,7 +4,7 @@ import { edit, type Mutant } from "./mutant.ts"
 const ofPrograms = { rule: "generated programs", programs: true } as const
 const lifecycle = "src/process/lifecycle/lifecycle.ts"
 const takeover = "src/supervisor/takeover.ts"
-const finalStates = "src/storage/snapshots/finalStates.ts"
+const finalStates = "src/replicas/finalStates.ts"
 
 export const generatedMutants: ReadonlyArray<Mutant> = [
   {
@@ -141,7 +141,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     id: "woken-without-room",
     what: "a full node wakes all overdue processes",
     ...ofPrograms,
-    edits: edit("src/storage/names/dueNames.ts", "if (unstarted.size >= MAX_UNSTARTED) return false", "")
+    edits: edit("src/durable/names/dueNames.ts", "if (unstarted.size >= MAX_UNSTARTED) return false", "")
   },
   {
     id: "timer-without-first-state",

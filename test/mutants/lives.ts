@@ -80,7 +80,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "state-outlives-entries",
     what: "a copy writes its state over an end that has erased its entries",
     rule: "H26",
-    edits: edit("src/storage/commit/rowWriter.ts", "if (isErased &&", "if (false &&"),
+    edits: edit("src/durable/commit/rowWriter.ts", "if (isErased &&", "if (false &&"),
     test: [lateErasures, "a state never remains in the store"]
   },
   {
@@ -88,7 +88,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "on a strict backend a copy ends its name without a commit",
     rule: "lives: 3",
     edits: edit(
-      "src/storage/commit/committer.ts",
+      "src/durable/commit/committer.ts",
       "return this.#parts.sharing.isStoreBacked(process) ?",
       "return this.storesClaimChangesInRow(process) ?"
     ),
@@ -173,7 +173,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a registration leaves the state of the one before in the store",
     rule: "R2",
     edits: edit(
-      "src/storage/snapshots/stateRestorer.ts",
+      "src/replicas/stateRestorer.ts",
       "erase(this.#core, rows, process, end, freshStart.base)",
       "Effect.undefined"
     ),

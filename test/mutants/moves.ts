@@ -174,7 +174,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the source of a move doesn't close its copy when it releases its claim",
     rule: "R6, H7",
     edits: edit(
-      "src/storage/snapshots/finalStates.ts",
+      "src/replicas/finalStates.ts",
       "return this.#core.closingProcesses.closeInForeground(",
       'return cause === "moved" ? Exit.void : this.#core.closingProcesses.closeInForeground('
     ),
@@ -378,7 +378,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the parked state of a target whose live claim was never stored is not fetched",
     rule: "R6",
     edits: edit(
-      "src/storage/snapshots/snapshotCollector.ts",
+      "src/replicas/snapshotCollector.ts",
       "view.claims : laterClaims)",
       "[lastClaim] : laterClaims)"
     ),
@@ -388,14 +388,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "parked-below-claim",
     what: "the state of a source that could not resume counts as older than its claim",
     rule: "R6",
-    edits: edit("src/storage/snapshots/finalStates.ts", "Math.max(epoch, process.epoch)", "process.epoch"),
+    edits: edit("src/replicas/finalStates.ts", "Math.max(epoch, process.epoch)", "process.epoch"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no state change of the moving process"]
   },
   {
     id: "parked-state-outdated",
     what: "a node returns a parked state although a later instance has run there",
     rule: "R6",
-    edits: edit("src/storage/snapshots/finalStates.ts", " || state.snapshot.epoch < epoch", ""),
+    edits: edit("src/replicas/finalStates.ts", " || state.snapshot.epoch < epoch", ""),
     test: ["test/engine/supervisor/outdatedParkedState.test.ts", "for that of a later instance"]
   },
   {
@@ -423,7 +423,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "snapshot-before-move-wins",
     what: "a periodic snapshot is preferred to the later state of an unfinished move",
     rule: "R6",
-    edits: edit("src/storage/snapshots/finalSnapshots.ts", "epoch >= moved.epoch", "true"),
+    edits: edit("src/kinds/snapshots.ts", "epoch >= moved.epoch", "true"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no state change of the moving process"]
   },
   {
@@ -437,7 +437,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-state-merged-again",
     what: "a process that continues an unfinished move merges a snapshot from before an earlier move",
     rule: "R6",
-    edits: edit("src/storage/snapshots/finalSnapshots.ts", "withMergedStates(ancestors, ", "withMergedStates([], "),
+    edits: edit("src/kinds/snapshots.ts", "withMergedStates(ancestors, ", "withMergedStates([], "),
     test: ["test/engine/handoff/storedMoves.test.ts", "stored before an earlier move"]
   },
   {
@@ -494,7 +494,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a node that loses its quorum drops its states",
     rule: "H20",
     edits: edit(
-      "src/storage/snapshots/closePolicies.ts",
+      "src/kinds/closePolicies.ts",
       'noQuorum: { reason: "Shutdown", commits: false, image: "parked"',
       'noQuorum: { reason: "Shutdown", commits: false, image: "dropped"'
     ),
@@ -504,7 +504,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "half-turn-parked",
     what: "a parked state has half the changes of an interrupted handler",
     rule: "H20",
-    edits: edit("src/storage/snapshots/stateLoss.ts", ", state: process.handlers.settledState", ""),
+    edits: edit("src/kinds/stateLoss.ts", ", state: process.handlers.settledState", ""),
     test: ["test/engine/supervisor/parkedStates.long.test.ts", "from its state between two turns"]
   },
   {
@@ -525,7 +525,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "prepared-state-dropped",
     what: "a prepared instance without a quorum drops the only state, although its source leaves",
     rule: "R6, H20",
-    edits: edit("src/storage/snapshots/finalStates.ts", "? leavingSourceOf(", "&& false ? leavingSourceOf("),
+    edits: edit("src/replicas/finalStates.ts", "? leavingSourceOf(", "&& false ? leavingSourceOf("),
     test: ["test/engine/supervisor/parkedStates.long.test.ts", "never loses the state silently"]
   },
   {

@@ -3,8 +3,8 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const table = "src/protocol/rules/snapshots.ts"
 const when = "src/process/state/processSnapshots.ts"
-const where = "src/storage/snapshots/replication.ts"
-const recall = "src/storage/snapshots/stateRestorer.ts"
+const where = "src/replicas/replication.ts"
+const recall = "src/replicas/stateRestorer.ts"
 const catchUp = "test/engine/storage/snapshots/outdatedState.long.test.ts"
 const ancestry = "test/engine/storage/snapshots/stateAncestry.long.test.ts"
 const tests = "test/engine/storage/snapshots/snapshots.long.test.ts"
@@ -29,7 +29,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a failover waits only a second for a replica that the claim doesn't list yet",
     rule: "H23",
     edits: edit(
-      "src/storage/snapshots/replicaRequests.ts",
+      "src/replicas/replicaRequests.ts",
       "Math.max(MIN_SILENCE_MS, this.#backstopMs)",
       "1000"
     ),
@@ -64,7 +64,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "kept-by-whom-it-was",
     what: "the choice of replicas ignores members that have changed while a state was being sent",
     rule: "H23",
-    edits: edit("src/storage/snapshots/replication.ts", "    this.#resendIfReplicasChanged(process, nodes)\n", ""),
+    edits: edit("src/replicas/replication.ts", "    this.#resendIfReplicasChanged(process, nodes)\n", ""),
     test: [
       "test/engine/storage/snapshots/promises.long.test.ts",
       "has one instance, with its state, after the partition heals"
@@ -81,11 +81,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
         replace: "true"
       },
       {
-        file: "src/storage/snapshots/heldReplicas.ts",
+        file: "src/replicas/heldReplicas.ts",
         find: "    if (topClaim === undefined) return this.table.drop(key)\n",
         replace: "    if (topClaim === undefined) return\n"
       },
-      { file: "src/storage/snapshots/heldReplicas.ts", find: "heldSnapshot.epoch <= view.deletedEpoch ||", replace: "" }
+      { file: "src/replicas/heldReplicas.ts", find: "heldSnapshot.epoch <= view.deletedEpoch ||", replace: "" }
     ],
     test: [tests, "is deleted with its registration: a new one starts from its args"]
   },
@@ -113,7 +113,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23, R7",
     edits: [
       { file: "src/supervisor/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
-      { file: "src/storage/snapshots/heldReplicas.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
+      { file: "src/replicas/heldReplicas.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
     ],
     test: ["test/engine/storage/snapshots/faults.long.test.ts", "supplies"]
   },
@@ -122,7 +122,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "the snapshot of a process without an instance gets no further replica",
     rule: "R4",
     edits: edit(
-      "src/storage/snapshots/heldReplicas.ts",
+      "src/replicas/heldReplicas.ts",
       "if (isOrphan) this.#orphaned.add",
       "if (false) this.#orphaned.add"
     ),
@@ -132,7 +132,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "spare-copy-stays",
     what: "a spare copy stays, and becomes outdated, after the process's node has returned",
     rule: "H23",
-    edits: edit("src/storage/snapshots/heldReplicas.ts", "this.table.isSpare(heldSnapshot)", "false"),
+    edits: edit("src/replicas/heldReplicas.ts", "this.table.isSpare(heldSnapshot)", "false"),
     test: ["test/engine/storage/snapshots/orphanedSnapshots.long.test.ts", "The spare copies are dropped"]
   },
   {
@@ -147,7 +147,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a node that now runs the name doesn't merge the lost copy's state that it has stored itself",
     rule: "H23, R7",
     edits: edit(
-      "src/storage/snapshots/heldReplicas.ts",
+      "src/replicas/heldReplicas.ts",
       "? this.#mergeSnapshot(sworm, name, unmerged)",
       "? Effect.void"
     ),

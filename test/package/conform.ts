@@ -12,7 +12,6 @@ const timeouts = { shutdownTimeout: "5 seconds", stopWithin: "5 seconds" } as co
 
 const harness = Effect.map(VirtualNetwork.make(), (network): Conformance.Harness => ({
   takesStores: true,
-  sleepingNames: true,
   start: ({ id, seeds, stores }) =>
     Memory.layerNode({ id, seeds: seeds.map((seed) => seed.id), ...timeouts }).pipe(
       Layer.provide(Layer.succeed(VirtualNetwork.VirtualNetwork)(network)),

@@ -1,6 +1,6 @@
 // The encoded entries of an index keep their keys, and the order of those.
 import { assert, it } from "@effect/vitest"
-import { decodeIndexEntry, encodeIndexEntry, indexRange, whyNoKey } from "../../src/protocol/rules/indexes.ts"
+import { decodeIndexEntry, encodeIndexEntry, indexRange, whyNoKey } from "../../src/durable/indexes/rules.ts"
 import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 
 const ASCENDING = [

@@ -14,7 +14,7 @@ import {
   recordAcceptedRow,
   requestRebuild,
   UNKNOWN_IDENTITY
-} from "../../src/protocol/rules/projectionIdentity.ts"
+} from "../../src/durable/projections/identityRules.ts"
 
 const DAY_MS = 86_400_000
 const writer = { schema: "s", version: "", table: "t", place: "p", sinceVersion: 5 }

@@ -5,7 +5,7 @@
 import { Effect } from "effect"
 import * as Rows from "../../src/protocol/rules/rows.ts"
 import { MemoryRows } from "../../src/model/rows/memoryRows.ts"
-import { upgradeRow } from "../../src/storage/migrations/upgradeRow.ts"
+import { upgradeRow } from "../../src/durable/migrations/upgradeRow.ts"
 
 export type Rules = Pick<typeof Rows, "endedRow" | "isRowErasedByDeletion" | "preconditionOf" | "verdictOn">
 

@@ -1,5 +1,5 @@
 /** A ledger, a delivery and receipts that use every field. */
-import type { Receipt, SendBatch, SendLedger, StoredSend } from "../../src/protocol/rules/sends.ts"
+import type { Receipt, SendBatch, SendLedger, StoredSend } from "../../src/durable/sends/rules.ts"
 
 const plain: StoredSend = {
   series: "1800000000000/a/1",

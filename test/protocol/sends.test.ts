@@ -1,7 +1,7 @@
 // The rules of stored sends: numbers, limits, deliveries, and what a receiver remembers.
 import { assert, describe, it } from "vitest"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import * as Rules from "../../src/protocol/rules/sends.ts"
+import * as Rules from "../../src/durable/sends/rules.ts"
 
 const { EMPTY_LEDGER, MAX_PENDING_BYTES, MAX_PENDING_SENDS, MAX_SEND_BYTES, MAX_WAITING_OUTBOXES } = Rules
 

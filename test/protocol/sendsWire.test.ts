@@ -4,11 +4,11 @@ import { decodeAttachments, packImage } from "../../src/process/image/formats.ts
 import { bytesOf, unpack } from "../../src/process/image/packedState.ts"
 import { NO_EXTRAS } from "../../src/protocol/rules/claimExtras.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import type { SendLedger, SendRejection } from "../../src/protocol/rules/sends.ts"
+import type { SendLedger, SendRejection } from "../../src/durable/sends/rules.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../../src/protocol/wire/entries.ts"
-import * as Wire from "../../src/protocol/wire/sends.ts"
+import * as Wire from "../../src/durable/sends/codec.ts"
 import { delivery, ledger, receipts } from "./sendSamples.ts"
 import { claim } from "./support.ts"
 

@@ -96,12 +96,11 @@ const age = async (backend: string): Promise<void> => {
   let skippedMs = 0
   const world = new Simulation.World<Services, unknown>({
     seed: 1,
-    transactions: true,
     node: (id, seeds, machine, stores) => {
       machine.jump(skippedMs)
       const node = backend === "gossip"
         ? Memory.layerNode({ id, seeds, preset: "wan" })
-        : Engine.layerOnStore(stores.strict, { sleepingNames: true, leaseTtl: "10 seconds" }).pipe(
+        : Engine.layerOnStore(stores.strict, { leaseTtl: "10 seconds" }).pipe(
           Layer.provide(VirtualNetwork.layerTransportOn(id)),
           Layer.provide(Node.layer({ id }))
         )

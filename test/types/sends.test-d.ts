@@ -20,14 +20,14 @@ const Shop = Process.make("Shop", {
     Rpc.make("Watch", { success: RpcSchema.Stream(Schema.Int, Schema.Never) })
   ]
 })
-class Shops extends Sworm.Service<Shops>()("Shops", { processes: [Shop], key: Schema.Int, names: "durable" }) {}
+class Shops extends Sworm.Service<Shops>()("Shops", { processes: [Shop], key: Schema.Int, durable: true }) {}
 
 const Account = Process.make("Account", {
   ...stored,
   protocol: [Rpc.make("Credit", { payload: { cents: Schema.Int } }), Rpc.make("Ping")]
 })
 const Vault = Process.make("Vault", { ...stored, protocol: [Rpc.make("Open")] })
-class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Vault], names: "durable" }) {}
+class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Vault], durable: true }) {}
 
 const init = () => Effect.succeed(0)
 

@@ -36,14 +36,6 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
    * the move fails with `HandoffError`, and the process keeps running where it is. Default 1 MiB.
    */
   readonly maxKeptBytes?: number | undefined
-  /**
-   * Lets idle processes with durable names sleep, as they do on gossip, which removes them from memory and from the
-   * backend's store.
-   *
-   * Nodes that host them need a `NameStore`. `registered` omits sleeping processes, but `list` includes them.
-   * Takes effect only while all members enable it. Default `false`.
-   */
-  readonly sleepingNames?: boolean | undefined
 }
 
 export interface ResolvedStoreOptions {
@@ -51,7 +43,6 @@ export interface ResolvedStoreOptions {
   readonly ttlSeconds: number
   readonly evictOnSuspicion: boolean
   readonly maxKeptBytes: number
-  readonly sleepingNames: boolean
 }
 
 const { maxTombs: _tombs, settleTimeout: _settling, stopWithin: _stopping, ...sharedRules } = engineRules
@@ -74,6 +65,5 @@ export const resolveStoreOptions = (options: StoreOptions, cluster: string): Res
   prefix: options.prefix ?? `sworm/${cluster}/`,
   ttlSeconds: ttlSeconds(options),
   evictOnSuspicion: options.evictOnSuspicion === true,
-  maxKeptBytes: options.maxKeptBytes ?? 1024 * 1024,
-  sleepingNames: options.sleepingNames ?? false
+  maxKeptBytes: options.maxKeptBytes ?? 1024 * 1024
 })

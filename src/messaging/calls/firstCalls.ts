@@ -87,7 +87,7 @@ export class FirstCalls {
     // the process's start, which has to finish its current step first.
     const earlyCall = Effect.flatMap(Effect.andThen(directory.changed(sworm, name), Effect.yieldNow), () => {
       const process = processes.getProcessOrAdopted(sworm, name)
-      hasBegun = process?.isServing === true && process.owner.storage?.isTransactional(process) === true
+      hasBegun = process?.isServing === true && process.isDurable
       return hasBegun ? this.#calls.begin(call, timeoutMs) : Effect.never
     })
     return Effect.withFiber(({ context }) => {

@@ -5,9 +5,9 @@
 import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import type { Envelope } from "../../process/messages/envelope.ts"
-import type { Receipt, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
+import type { Receipt, SendAddress, SendBatch, SendId } from "../../durable/sends/rules.ts"
 import { count, fields, flag, mapped, maybe, text, type ValueOf, type WireFormat } from "../../protocol/wire/formats.ts"
-import { deliveryFormat, receiptFormat, rejectionFormat } from "../../protocol/wire/sends.ts"
+import { deliveryFormat, receiptFormat, rejectionFormat } from "../../durable/sends/codec.ts"
 import { catchAsFailure } from "../../util/effect/exits.ts"
 
 /** Asks a sending process whether it has finished all its sends to the process `to`, up to the send with this id. */

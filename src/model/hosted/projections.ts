@@ -1,7 +1,7 @@
 /** What a node offers to the adapter for projections, and to operators. `storage/projections` implements it. */
 import type { Effect, Stream } from "effect"
-import type { ProjectionIdentity } from "../../protocol/rules/projectionIdentity.ts"
-import type { ProjectionId } from "../../protocol/rules/projections.ts"
+import type { ProjectionIdentity } from "../../durable/projections/identityRules.ts"
+import type { ProjectionId } from "../../durable/projections/rules.ts"
 import type { Unavailable } from "../../SwormError.ts"
 import { sharedByCopies } from "../../util/sharedByCopies.ts"
 

@@ -2,10 +2,9 @@
 import { Effect } from "effect"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import type { DueQuery, NameQuery, StoredName, WrittenName } from "./nameRecords.ts"
+import type { DueQuery, NameQuery, NameRecords, StoredName, WrittenName } from "./nameRecords.ts"
 import { SortedKeys } from "./sortedKeys.ts"
 import { storageKey } from "./storageKey.ts"
-import { markInMemory } from "./storesInMemory.ts"
 
 /** Returns the key of the sorted list that holds the names of a group, or of a whole sworm if `group` is `undefined`. */
 const sortedListKey = (sworm: string, group: string | undefined): string => JSON.stringify([sworm, group])
@@ -23,17 +22,6 @@ const aliasKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
 const compareDue = (a: Pick<StoredName, "dueMs" | "name">, b: Pick<StoredName, "dueMs" | "name">): number =>
   a.dueMs! - b.dueMs! || compareUtf8(a.name, b.name)
 
-/** A `NameStore` whose operations can't fail. */
-export interface MemoryNameStore {
-  readonly id: string
-  readonly read: (sworm: string, names: ReadonlyArray<string>) => Effect.Effect<ReadonlyArray<StoredName | undefined>>
-  readonly withAlias: (sworm: string, alias: string) => Effect.Effect<StoredName | undefined>
-  readonly write: (records: ReadonlyArray<WrittenName>) => Effect.Effect<ReadonlyArray<boolean>>
-  readonly list: (sworm: string, query: NameQuery) => Effect.Effect<ReadonlyArray<StoredName>>
-  readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>>
-  readonly forget: (beforeMs: number) => Effect.Effect<void>
-}
-
 /** The records of names. The methods are synchronous, so that a commit can write a record together with its row. */
 export class MemoryNames {
   readonly #records = new Map<string, StoredName>()
@@ -41,25 +29,30 @@ export class MemoryNames {
   readonly #sortedLists = new Map<string, SortedKeys>()
   /** The names that have each alias, without deleted processes, because every start of a process looks up an alias. */
   readonly #namesByAlias = new Map<string, Set<string>>()
-  readonly store: MemoryNameStore
+  readonly store: NameRecords<never>
 
   constructor(id: string) {
-    this.store = markInMemory<MemoryNameStore>({
+    this.store = {
       id,
       read: (sworm, names) => Effect.sync(() => names.map((name) => this.get(sworm, name))),
       withAlias: (sworm, alias) => Effect.sync(() => this.withAlias(sworm, alias)),
       write: (records) => Effect.sync(() => records.map((record) => this.write(record))),
-      list: (sworm, query) =>
+      list: (sworm, query) => Effect.sync(() => this.#page(sworm, query).map((name) => this.get(sworm, name)!)),
+      countPage: (sworm, query) =>
         Effect.sync(() => {
-          const names = this.#sortedLists.get(sortedListKey(sworm, query.group))?.page(query) ?? []
-          return names.map((name) => this.get(sworm, name)!)
+          const names = this.#page(sworm, query)
+          return { count: names.length, last: names.length < query.limit ? undefined : names.at(-1) }
         }),
       due: (sworm, query) => Effect.sync(() => this.#due(sworm, query)),
       forget: (beforeMs) =>
         Effect.sync(() => {
           for (const [key, { endedMs = Infinity }] of this.#records) if (endedMs < beforeMs) this.#records.delete(key)
         })
-    })
+    }
+  }
+
+  #page(sworm: string, query: NameQuery): ReadonlyArray<string> {
+    return this.#sortedLists.get(sortedListKey(sworm, query.group))?.page(query) ?? []
   }
 
   get(sworm: string, name: string): StoredName | undefined {

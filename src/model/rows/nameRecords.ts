@@ -1,4 +1,6 @@
-/** The records of a name store, and the queries that select them. `NameStore.ts` exports these types. */
+/** The records of a name store, and the queries that select them. */
+import type { Effect } from "effect"
+import type { SnapshotStoreError } from "../../SwormError.ts"
 
 /** The record of one name. Names, aliases and groups are well-formed Unicode of at most 512 bytes, and may contain NUL. */
 export interface StoredName {
@@ -50,4 +52,39 @@ export interface DueQuery {
   readonly after: { readonly dueMs: number; readonly name: string }
   readonly untilMs: number
   readonly limit: number
+}
+
+/** Selects the page of stored names that `NameRecords.countPage` counts. */
+export type CountQuery = Pick<NameQuery, "after" | "limit">
+
+/** The number of stored names in a page, and the last of those names. */
+export interface NameCount {
+  readonly count: number
+  /** The name after which the next page begins; `undefined` at the end. */
+  readonly last: string | undefined
+}
+
+/** The part of a store that keeps one record for each name, which writers replace by compare-and-swap. */
+export interface NameRecords<E = SnapshotStoreError> {
+  /** A random id, which is written once when the store is created. */
+  readonly id: string
+  /** Reads the records of these names in input order, including the records of deleted processes. */
+  readonly read: (
+    sworm: string,
+    names: ReadonlyArray<string>
+  ) => Effect.Effect<ReadonlyArray<StoredName | undefined>, E>
+  /** Finds the process with this alias. */
+  readonly withAlias: (sworm: string, alias: string) => Effect.Effect<StoredName | undefined, E>
+  /**
+   * Writes each record only if the store has its previous revision, or has no record in the case of revision 1. Returns
+   * which records were written, once they are durable. Each name appears at most once in the list.
+   */
+  readonly write: (records: ReadonlyArray<WrittenName>) => Effect.Effect<ReadonlyArray<boolean>, E>
+  readonly list: (sworm: string, query: NameQuery) => Effect.Effect<ReadonlyArray<StoredName>, E>
+  /** Counts the names in the page that `list` would return, without reading their data. */
+  readonly countPage: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, E>
+  /** Finds names by the time when they are due, earliest first. */
+  readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>, E>
+  /** Removes the records of processes that were deleted before this time, in ms since 1970. */
+  readonly forget: (beforeMs: number) => Effect.Effect<void, E>
 }

@@ -2,7 +2,7 @@
  * A store truncates its response after the value that reaches `MAX_REQUEST_BYTES`, so a query may need several
  * requests.
  */
-import { keyAfter } from "../../protocol/rules/collections.ts"
+import { keyAfter } from "../../durable/collections/rules.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import type { ItemQuery, RangeEntry } from "./transactions.ts"
 

@@ -68,6 +68,7 @@ export interface DirectoryListener {
 export interface DirectoryOptions extends ColdStorageOptions, HistoryOptions {
   /** Names are moved to cold storage only once this node knows at least this many names. */
   readonly coolFrom: number
+  readonly isOwn: (section: SectionId) => boolean
   readonly listener: LateBound<DirectoryListener>
 }
 
@@ -100,6 +101,8 @@ export class Directory {
   readonly undecodable: ReplicatedRecords<string> = new ReplicatedRecords()
   /** The ids of the stores in which the nodes persist durable names. */
   readonly #storeIds: ReplicatedRecords<string> = new ReplicatedRecords()
+  /** The sworms that have had a durable host while this node has hosted them. Their rows outlast that host. */
+  readonly #onceStored = new Set<string>()
   readonly history: History
   readonly metaEntries: ReplicatedRecords<MetaEntry> = new ReplicatedRecords()
   readonly givenUp: ReplicatedRecords<PermanentFailureEntry> = new ReplicatedRecords()
@@ -140,7 +143,10 @@ export class Directory {
     const undecodable = parseUndecodableKey(key)
     if (undecodable !== undefined) return this.undecodable.set(undecodable.sworm, undecodable.name, section, text)
     const storeKey = parseStoreKey(key)
-    if (storeKey !== undefined) return this.#storeIds.set(storeKey, "", section, text)
+    if (storeKey !== undefined) {
+      this.#storeIds.set(storeKey, "", section, text)
+      return this.#hostsChanged(this.#getOrAddSworm(storeKey))
+    }
     const parsed = parseKey(key)
     if (parsed === undefined) return
     const sworm = this.#getOrAddSworm(parsed.sworm)
@@ -148,7 +154,7 @@ export class Directory {
       case "Sworm": {
         if (value === undefined) this.#withdrawOffer(sworm, section)
         else sworm.offers.set(section, value as HostOffer)
-        sworm.generation++
+        this.#hostsChanged(sworm)
         return this.#listener?.onHosts(parsed.sworm)
       }
       case "Meta":
@@ -580,9 +586,20 @@ export class Directory {
     return this.#storeIds.of(sworm, "").get(section)
   }
 
-  /** Whether the sworm's names are durable, in which case a name without a claim may belong to a sleeping process. */
+  /** Returns the ids of the stores that the sworm's hosts have announced. */
+  storesOf(sworm: string): ReadonlyArray<string> {
+    return [...this.#storeIds.of(sworm, "").values()]
+  }
+
+  /** Whether the sworm is durable on some node, in which case a name without a claim may belong to a sleeping process. */
   isStored(sworm: string): boolean {
-    return this.#storeIds.of(sworm, "").size > 0
+    return this.#storeIds.of(sworm, "").size > 0 || (this.#onceStored.size > 0 && this.#onceStored.has(sworm))
+  }
+
+  #hostsChanged(sworm: SwormNames): void {
+    sworm.generation++
+    if (this.isStored(sworm.id) && [...sworm.offers.keys()].some(this.#options.isOwn)) this.#onceStored.add(sworm.id)
+    else this.#onceStored.delete(sworm.id)
   }
 
   /** Returns a counter that increases whenever the hosts of the sworm change. */

@@ -21,6 +21,7 @@ export const makeDirectory = Effect.fnUntraced(function* (
   const clock = yield* Clock.Clock
   return new Directory({
     isGone: (section) => backend.part.members.isGone(section),
+    isOwn: (section) => section === backend.connected?.sections.replica.own,
     hasLeft: (section) => {
       const member = backend.part.members.member(nodeOf(section))
       return member?.status === "left" && sectionOf(member) === section

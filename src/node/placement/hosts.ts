@@ -60,7 +60,17 @@ export interface HostsOfSworm {
   readonly uncordoned: ReadonlyArray<Host>
 }
 
-interface CachedHosts extends HostsOfSworm {
+export interface HostLists extends HostsOfSworm {
+  /** The durable hosts, or `undefined` if every host is durable (`durableHosts.ts`). */
+  readonly durable: HostsOfSworm | undefined
+}
+
+const listsOf = (all: ReadonlyArray<Host>): HostsOfSworm => ({
+  all,
+  uncordoned: all.some(({ isCordoned }) => isCordoned) ? all.filter(({ isCordoned }) => !isCordoned) : all
+})
+
+interface CachedHosts extends HostLists {
   readonly sworm: string
   readonly type: string | undefined
   readonly view: View
@@ -113,7 +123,7 @@ export class Hosts {
    * Returns the host lists of a sworm or a type. The arrays stay identical until the members or the process types that
    * they host change, but the loads in them are always current.
    */
-  hostListsOfSworm(sworm: string, type?: string): HostsOfSworm {
+  hostListsOfSworm(sworm: string, type?: string): HostLists {
     const view = this.#parts.members.view()
     const generation = this.#parts.directory.generation(sworm)
     const last = type === undefined ? this.#lastOfSworm : this.#lastOfType
@@ -138,8 +148,9 @@ export class Hosts {
       if (offer === undefined || (type !== undefined && !offer.types.includes(type))) return []
       return [new Host(member, section, offer.maxChildren, loads)]
     })
-    const uncordoned = all.some(({ isCordoned }) => isCordoned) ? all.filter(({ isCordoned }) => !isCordoned) : all
-    const hosts = { sworm, type, view, generation, all, uncordoned }
+    const durableHosts = all.filter(({ section }) => this.#parts.directory.storeOf(sworm, section) !== undefined)
+    const durable = durableHosts.length === all.length ? undefined : listsOf(durableHosts)
+    const hosts = { sworm, type, view, generation, ...listsOf(all), durable }
     // The cache needs a bound, because peers can send any type names.
     if (this.#cachedLists.size > MAX_CACHED_LISTS) this.#cachedLists.clear()
     this.#cachedLists.set(key, hosts)

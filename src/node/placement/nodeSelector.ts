@@ -4,19 +4,19 @@
  */
 import type { Hosted } from "../../model/hosted/hostedSworm.ts"
 import type { Candidate, PlacementContext } from "../../Placement.ts"
-import { withSendsSuffix } from "../../protocol/rules/claimExtras.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { pickWithoutQuorum } from "../../protocol/rules/pickWithoutQuorum.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
 import type { LogSubject } from "../../util/log.ts"
 import type { Directory } from "../directory/directory.ts"
+import { needsDurableHost } from "./durableHosts.ts"
 import type { Host, HostsOfSworm } from "./hosts.ts"
 import type { Quorum, QuorumParts } from "./quorum.ts"
 
 const NO_NODES: ReadonlyArray<string> = []
 
 export interface NodeSelectorParts extends Pick<QuorumParts, "hosts" | "members" | "processes" | "self"> {
-  readonly directory: Pick<Directory, "view">
+  readonly directory: Pick<Directory, "isStored" | "storeOf" | "view">
   readonly quorum: Quorum
   readonly random: () => number
   readonly warn: (subject: Omit<LogSubject, "node">, text: string) => void
@@ -30,11 +30,11 @@ export class NodeSelector {
     this.#parts = parts
   }
 
-  /** Returns the hosts of a type. For a process with stored sends, only the hosts with durable names qualify. */
-  #hostsOf({ id, names }: Hosted, name: string, type: string): HostsOfSworm {
+  /** Returns the hosts of a type that may run the process with this name. */
+  #hostsOf({ id }: Hosted, name: string, type: string): HostsOfSworm {
     const { directory, hosts } = this.#parts
-    const hasSends = names === "durable" && directory.view(id, name).claims[0]?.claim.extras?.hasSends === true
-    return hosts.hostListsOfSworm(id, hasSends ? withSendsSuffix(type) : type)
+    const lists = hosts.hostListsOfSworm(id, type)
+    return lists.durable !== undefined && needsDurableHost(directory, id, name) ? lists.durable : lists
   }
 
   /**

@@ -5,9 +5,9 @@
  * (`dedupTable.ts`).
  */
 import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
-import type { PendingWrite } from "../../protocol/rules/collections.ts"
+import type { PendingWrite } from "../../durable/collections/rules.ts"
 import type { ResponseCache } from "../../protocol/rules/responseCache.ts"
-import type { SendLedger } from "../../protocol/rules/sends.ts"
+import type { SendLedger } from "../../durable/sends/rules.ts"
 import { type TimerList, withNextTicks, withoutWakeTimer } from "../../protocol/rules/timers.ts"
 
 /** What the code of a process has scheduled: its timers and its `stop`. */

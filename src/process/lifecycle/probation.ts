@@ -12,7 +12,7 @@ import {
   type Receipt,
   RETURNED_BY_OPERATOR,
   type SendBatch
-} from "../../protocol/rules/sends.ts"
+} from "../../durable/sends/rules.ts"
 import type { Attachments } from "../image/image.ts"
 import { callError, type Envelope, rejectedCall } from "../messages/envelope.ts"
 import { selfEnvelope } from "../messages/explicitCommits.ts"
@@ -189,7 +189,7 @@ const admitRun = (process: RunningProcess, probation: Probation, { quarantine, r
 const holdMessages = (process: RunningProcess, runHasBegun: Effect.Effect<void>): void => {
   if (process.status !== "running") return
   // This empty turn overtakes the messages that have arrived during `init`, so it also serves as the first commit.
-  process.snapshots?.noteEmptyFirstTurn()
+  if (process.snapshots?.row?.status === "exposed") process.snapshots.row.becomeLoaded()
   const turn = selfEnvelope(() => Effect.timeoutOption(runHasBegun, MAX_WAIT_FOR_RUN_MS), () => {})
   // The turn bypasses an empty mailbox, where it would take a call's place while it waits for the node's pacer.
   if (process.waiting === 0) process.receive(turn)

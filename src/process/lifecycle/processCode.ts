@@ -149,8 +149,7 @@ export class ProcessCode {
       const released = Effect.uninterruptible(this.#closeScope(exit))
       return Effect.andThen(released, Exit.fail(this.#startFailed(describe(exit))))
     }
-    const isDurable = process.hosted.names === "durable" && process.hosted.durable !== false
-    if (isDurable && !process.type.hasState && exit.value !== undefined) {
+    if (process.isDurable && !process.type.hasState && exit.value !== undefined) {
       warnOfMisuse(
         `The init of "${process.type.name}" returns a state that is not stored: give Process.make its schema as the option state`
       )

@@ -1,19 +1,19 @@
 /**
  * Deletes a process at its own request. The process's code calls `stop`, which takes effect after the current message.
  * A process with pending sends then _drains_: it handles only the internal messages of those sends. Finally, the
- * deletion is committed to the store if another instance could have changes that this instance lacks. A `permanent`
+ * deletion of a durable process is committed to the store. A `permanent`
  * process starts again from its args instead of being deleted.
  */
 import { Effect, Exit, Fiber, Schedule } from "effect"
 import type { MovedCall } from "../../protocol/rules/calls.ts"
-import { emptiedLedger } from "../../protocol/rules/sends.ts"
+import { emptiedLedger } from "../../durable/sends/rules.ts"
 import type { Envelope } from "../messages/envelope.ts"
 import type { OwnerOf } from "../owner.ts"
 import type { ProcessBase } from "../processBase.ts"
 import { type CommitOutcome, RETRY_MS, STORED, SUPERSEDED } from "../state/storage.ts"
 
 interface EndingProcess<P> extends ProcessBase {
-  readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends" | "storage">
+  readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends">
   readonly code: { stopRun(): Effect.Effect<void> }
   readonly lifecycle: ProcessBase["lifecycle"] & { startOver(): void }
 }
@@ -51,23 +51,12 @@ export class SelfDeletion<P extends EndingProcess<P>> {
       return process.lifecycle.startOver()
     }
     if (!this.delayDeletionForSends()) {
-      const writeDeletion = this.#hasStoredStop && !process.owner.storage!.isTransactional(process)
-        ? undefined
-        : this.commit()
+      const writeDeletion = this.commit()
       if (writeDeletion === undefined) return process.owner.ended(process, "Ended", "")
       if (this.#commitFiber === undefined) this.#deleteAfterCommit(writeDeletion)
     }
     process.code.stopRun()
     process.processQueued()
-  }
-
-  /**
-   * Cancels a `stop` after the process has loaded a snapshot that another instance has stored, since the `stop` was
-   * based on outdated data.
-   */
-  invalidate(): void {
-    this.#process.image.setStopDue(false)
-    this.#commitFiber?.interruptUnsafe()
   }
 
   // ---- admission
@@ -161,10 +150,10 @@ export class SelfDeletion<P extends EndingProcess<P>> {
 
   /**
    * Stores the deletion that the process has requested, and returns whether the store has accepted it. Returns
-   * `undefined` if the deletion needs no commit.
+   * `undefined` for a process in memory.
    */
   commit(): Effect.Effect<boolean> | undefined {
-    const attempt = this.#process.snapshots && this.#process.owner.storage!.writeDeletion(this.#process)
+    const attempt = this.#process.snapshots?.committer.store?.writeDeletion(this.#process)
     if (attempt === undefined) return undefined
     const isUndecided = (outcome: CommitOutcome): boolean =>
       outcome !== STORED && outcome !== SUPERSEDED && this.#process.status !== "closed"
@@ -178,7 +167,7 @@ export class SelfDeletion<P extends EndingProcess<P>> {
 
   /**
    * Deletes the process once the store has accepted the deletion. The process handles no messages until the commit has
-   * finished or is cancelled.
+   * finished.
    */
   #deleteAfterCommit(writeDeletion: Effect.Effect<boolean>): void {
     const process = this.#process

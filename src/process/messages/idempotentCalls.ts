@@ -12,7 +12,7 @@
  */
 import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
-import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../../protocol/rules/collections.ts"
+import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../../durable/collections/rules.ts"
 import { payloadFingerprint } from "../../protocol/rules/payloadFingerprint.ts"
 import {
   currentMoment,
@@ -316,7 +316,7 @@ const storedResponsesOf = (process: ProcessBase): StoredResponses | undefined =>
   const entries = new ProcessCollections(process)
   const { rememberKeysMs } = process.type.options
   return {
-    hasRoom: access.isShared && entries.generations !== undefined,
+    hasRoom: entries.generations !== undefined,
     find: (id, caller) => {
       const { epoch } = process
       const { generations } = entries

@@ -138,8 +138,8 @@ export class Mailbox {
     if (!this.#mayBeginNext || this.#queue.length === 0) return false
     const mayHandle = process.mayHandle(this.#queue[0])
     if (!mayHandle && waitsForLease(process)) return false
-    if (mayHandle && process.snapshots?.expectsLateWrite === true) {
-      process.snapshots.noteEmptyFirstTurn()
+    if (mayHandle && process.snapshots?.row?.status === "exposed") {
+      process.snapshots.row.becomeLoaded()
       process.handlers.begin(selfEnvelope(() => Exit.void, () => {}))
       return true
     }
@@ -216,7 +216,7 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   }
   if (status === "running" && handlers.mayBegin(waiting === 0 ? envelope : process.mailbox.queued[0])) {
     const mayBeginNow = !isStackDeep() && waiting === 0 && !isRead(envelope) &&
-      process.snapshots?.expectsLateWrite !== true
+      process.snapshots?.row?.status !== "exposed"
     return mayBeginNow ? handlers.begin(envelope) : process.mailbox.addAndPump(envelope)
   }
   enqueue(process, envelope)

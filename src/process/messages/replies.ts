@@ -37,7 +37,7 @@ export const beginTiming = (process: RejectingProcess, envelope: Envelope): void
 
 export const endTiming = (process: RejectingProcess, { message }: Envelope, timing: Timing): void => {
   const { name, owner, snapshots, sworm } = process
-  owner.timings.end(timing, { sworm, type: message.type, name }, message, snapshots?.row.storeMs ?? 0)
+  owner.timings.end(timing, { sworm, type: message.type, name }, message, snapshots?.row?.storeMs ?? 0)
 }
 
 /** Rejects a message because the process is draining, is shutting down, or has lost its quorum or lease. */

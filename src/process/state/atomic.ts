@@ -198,7 +198,7 @@ export class AtomicTimerScheduler<P extends TimedProcess<P>> extends TimerSchedu
   }
 
   timerDied(firing: Timer, detail: string): boolean {
-    this.failed(firing, "has crashed its process", detail, this.process.hosted.names === "durable")
+    this.failed(firing, "has crashed its process", detail, this.process.isDurable)
     return false
   }
 }

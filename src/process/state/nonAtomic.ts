@@ -9,15 +9,12 @@
  */
 import type { Exit } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
-import * as List from "../../protocol/rules/timers.ts"
 import type { Envelope } from "../messages/envelope.ts"
-import { type ImageOrigin, type TimedProcess, TimerScheduler } from "../timers/timerScheduler.ts"
+import { type TimedProcess, TimerScheduler } from "../timers/timerScheduler.ts"
 import { ProcessImage, type Turn } from "./processImage.ts"
+import * as List from "../../protocol/rules/timers.ts"
 
-/**
- * A process can go to sleep between two ticks of a timer with at least this period, so its claim is updated after each
- * such tick.
- */
+/** The claim is updated after each tick of a timer with at least this period. */
 const LONG_PERIOD_MS = 30_000
 
 /** Holds the state and the other data of a process that doesn't store each turn. */
@@ -53,8 +50,8 @@ export class NonAtomicImage extends ProcessImage {
 
 /** Manages the timers of a process that doesn't store each turn. The process's claim holds the timers. */
 export class NonAtomicTimerScheduler<P extends TimedProcess<P>> extends TimerScheduler<P> {
-  protected claimHasNextTick({ everyMs = Infinity }: Timer, origin: ImageOrigin): boolean {
-    return this.process.hosted.durable === true && origin !== "move" && everyMs >= LONG_PERIOD_MS
+  protected claimHasNextTick(): boolean {
+    return false
   }
 
   protected isYetToFire(): boolean {

@@ -1,5 +1,5 @@
 /**
- * The collections of one process (`protocol/rules/collections.ts`). A turn reads the store and its pending writes;
+ * The collections of one process (`durable/collections/rules.ts`). A turn reads the store and its pending writes;
  * other code reads the store alone. Each read also returns the id of the process's stored snapshot, so an instance
  * never mixes its state with the entries of another instance.
  *
@@ -25,7 +25,7 @@ import {
   pendingItems,
   type PendingWrite,
   withWrite
-} from "../../protocol/rules/collections.ts"
+} from "../../durable/collections/rules.ts"
 import { isBefore, isCommitInRanges } from "../../protocol/rules/rows.ts"
 import { CallError } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
@@ -59,9 +59,6 @@ const LARGE_BYTES = 1024 * 1024
 const NO_MEMORY_DETAIL = "this node has too little memory for the result of a read: ask for fewer entries at once"
 const UNCHANGED_NOTE = ". This message has changed nothing"
 const NOT_CONFIRMED_DETAIL = "the snapshot store has not confirmed that this is the latest instance of the process"
-const STORE_NOT_SHARED_DETAIL =
-  "its collections can't be changed while a host of its sworm has another store, or has not reached this one"
-
 const contains = ({ from, to }: ItemRange, key: string): boolean =>
   compareUtf8(from, key) <= 0 && compareUtf8(key, to) < 0
 
@@ -209,11 +206,10 @@ export class ProcessCollections implements EntryAccess {
   }
 
   write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void> {
-    return this.#withView(({ access, turn }) => {
+    return this.#withView(({ turn }) => {
       if (turn === undefined) {
         return this.reject(`only a handler that may change the state, or Process.commit, can write to "${collection}"`)
       }
-      if (!access.isShared) return this.#unavailable(STORE_NOT_SHARED_DETAIL)
       turn.image.write(turn, collection, () => this.append(collection, key, value))
       const [{ bytes = 0, count = 0 } = {}, before] = [turn.image.parts.lastWrite, turn.checkpoint.image.lastWrite]
       return count - (before?.count ?? 0) <= MAX_TURN_WRITES && bytes - (before?.bytes ?? 0) <= MAX_TURN_BYTES
@@ -230,7 +226,7 @@ export class ProcessCollections implements EntryAccess {
    */
   get generations(): Generations | undefined {
     const lastWrite = this.#process.image.parts.lastWrite
-    return isPending(lastWrite) ? lastWrite!.generations : this.#process.snapshots!.row.collections
+    return isPending(lastWrite) ? lastWrite!.generations : this.#process.snapshots!.row!.collections
   }
 
   /** Adds a write to the running turn. Call this method only once `generations` is defined. */
@@ -342,7 +338,7 @@ export class ProcessCollections implements EntryAccess {
       if (current?.isVoid === true) return Effect.interrupt
       const [turn, reader] = [this.#process.image.ifOpen(current), fiber.getRef(CurrentReader)]
       const seesPendingWrites = turn instanceof StreamWriter ? turn.hasWrittenEntries : turn !== undefined
-      const generations = seesPendingWrites ? this.generations : snapshots!.row.collections
+      const generations = seesPendingWrites ? this.generations : snapshots!.row!.collections
       if (generations === undefined) return STALE_READ_FAILURE
       return use({
         access,
@@ -356,7 +352,7 @@ export class ProcessCollections implements EntryAccess {
 
   #read(view: EntryView, query: ItemQuery, collection = ""): ReadAttempt<ReadonlyArray<RangeEntry>> {
     const { access, generations, lastWrite } = view
-    const cursor = this.#process.snapshots!.row
+    const cursor = this.#process.snapshots!.row!
     // Before its first commit a process has only the entries that are pending.
     if (cursor.isFromArgs) return Exit.succeed([])
     const head = cursor.base?.head
@@ -384,7 +380,7 @@ export class ProcessCollections implements EntryAccess {
     return Effect.matchEffect(access.read(query), {
       onFailure: ({ detail }) => this.#unavailable(detail),
       onSuccess: ({ id, items }) => {
-        access.cache.put(this.#process.snapshots!.row.base?.head, query, { id, items })
+        access.cache.put(this.#process.snapshots!.row!.base?.head, query, { id, items })
         if (earlierPages !== undefined && earlierPages.id !== id) return STALE_READ_FAILURE
         const [found, nextQuery] = [{ id, items: earlierPages?.items.concat(items) ?? items }, queryAfter(query, items)]
         if (nextQuery === undefined) return Exit.succeed(found)

@@ -12,11 +12,11 @@
  * made outside a turn, it repeats changes of timers and calls of `stop`, and logs the loss of a change of the state.
  */
 import { type Cause, Context, Effect, Exit, Fiber, Ref } from "effect"
+import { isPending, type PendingWrite } from "../../durable/collections/rules.ts"
+import { EMPTY_LEDGER, type SendLedger } from "../../durable/sends/rules.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Memo } from "../../model/hosted/selfInternals.ts"
-import type { PendingWrite } from "../../protocol/rules/collections.ts"
 import { currentMoment, ResponseCache } from "../../protocol/rules/responseCache.ts"
-import { EMPTY_LEDGER, type SendLedger } from "../../protocol/rules/sends.ts"
 import type { TimerList } from "../../protocol/rules/timers.ts"
 import { CallError } from "../../SwormError.ts"
 import { setUnwatched, watchRef } from "../../util/effect/watchedRef.ts"
@@ -555,14 +555,6 @@ export abstract class ProcessImage {
     else this.replaceStored({ image: saved.image, packed: packSavepoint(saved), takenMs })
   }
 
-  /** Rolls back all changes that are not stored, after the store has rejected them. */
-  rollBackUnstored(): void {
-    const checkpoint = this.stored ?? this.#history.initial!
-    for (const turn of this.#history.turns) turn.invalidate()
-    this.replaceStored(this.stored)
-    this.#restoreCheckpoint(checkpoint, this.decode(checkpoint.packed) ?? checkpoint.image)
-  }
-
   // ---- for the life cycle, moves and merges
 
   /** Gives a new instance the timers, responses and sends of its predecessor. */
@@ -589,6 +581,11 @@ export abstract class ProcessImage {
     // must roll back.
     if (this.#history.packed !== this.stored?.packed) this.#history.packed = undefined
     if (form !== this.#parts.form) this.set({ form })
+  }
+
+  /** Whether the process has written entries of collections that are not stored yet. */
+  get hasPendingWrites(): boolean {
+    return isPending(this.#parts.lastWrite)
   }
 
   /** Whether a state is still the one that `init` has returned. */

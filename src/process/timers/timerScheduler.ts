@@ -208,11 +208,9 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
   }
 
   fire(id: string): void {
-    const { image, probation, snapshots } = this.process
+    const { image, probation } = this.process
     const timer = image.committedTimers.find((candidate) => candidate.id === id)
-    // A timer doesn't fire while the store rejects this instance's commits, since the handler's side effects would be
-    // repeated in vain. The next successful commit sets the alarm again.
-    if (timer === undefined || snapshots?.isRefused === true || this.hasMessageOf(timer)) return
+    if (timer === undefined || this.hasMessageOf(timer)) return
     if (List.halfDoneId(timer) !== undefined) return this.#reportHalfDone(timer)
     if (probation === undefined) return this.#sendMessage(timer)
     probation.attempt({

@@ -1,4 +1,4 @@
-/** The progress of an index's build, which `storage/indexes/buildProgress.ts` stores. */
+/** The progress of an index's build, which `durable/indexes/buildProgress.ts` stores. */
 
 export interface Build {
   readonly version: number

@@ -1,6 +1,6 @@
 /**
  * A life is one registration of a durable name, from the transaction that registers the name to the transaction that
- * deletes the process (`storage/names/lives.ts`). The number of a life is an epoch above those of all earlier lives, so
+ * deletes the process (`durable/names/lives.ts`). The number of a life is an epoch above those of all earlier lives, so
  * a later life proves that every earlier life has ended, however many there were.
  *
  * The number of a life is listed among the process's registration ids. A registration that was made without a

@@ -7,7 +7,7 @@ import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshot
 import { msgpack } from "./codec.ts"
 import { asArray, asCount, asText, asTexts, optional } from "./decoders.ts"
 import { joinedBytes } from "./patchedBytes.ts"
-import { type Generations, NO_GENERATIONS } from "../rules/collections.ts"
+import { type Generations, NO_GENERATIONS } from "../../durable/collections/rules.ts"
 
 const HEAD_CALLER = "0/row"
 
@@ -66,7 +66,7 @@ const decodeHead = (u: unknown): RowHead => {
 }
 
 /**
- * Decodes a process's row as it is stored, which may be an old form (`storage/migrations/upgradeRow.ts`). Throws `BadFrame`
+ * Decodes a process's row as it is stored, which may be an old form (`durable/migrations/upgradeRow.ts`). Throws `BadFrame`
  * if the bytes are not a valid row.
  */
 export const decodeRow = (bytes: Uint8Array): ProcessRow => {

@@ -3,6 +3,7 @@
  * `deleteAtHolder.ts`) until there is an outcome.
  */
 import { Effect, Exit, Fiber } from "effect"
+import type { SleepingNames } from "../../kinds/sleepingNames.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
 import { isDeliveryFrom } from "../../messaging/calls/storedSendMessages.ts"
 import {
@@ -11,6 +12,10 @@ import {
   type RequestWithResponse,
   type SingleRequest
 } from "../../messaging/requests/batching.ts"
+import type { HolderResponse, UnregisterRequest } from "../../messaging/requests/messages/registration.ts"
+import type { NoResponse } from "../../messaging/requests/requests.ts"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
 import {
   CHANGE_TIMEOUT_MS,
   QUICK_REQUEST_TIMEOUT_MS,
@@ -20,23 +25,17 @@ import {
   tryAgain,
   type WritePosition
 } from "../../node/retries.ts"
+import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import { nameKey } from "../../protocol/wire/wire.ts"
 import { NotRegistered, Unavailable } from "../../SwormError.ts"
-import type { Core } from "../../node/core.ts"
-import { registrarOf } from "../registrarOf.ts"
 import type { Lookups } from "../lookups.ts"
-import type { NoResponse } from "../../messaging/requests/requests.ts"
-import { Method } from "../../messaging/requests/table.ts"
-import type { HolderResponse, UnregisterRequest } from "../../messaging/requests/messages/registration.ts"
-import type { DeletedName } from "../../storage/names/storedDeletions.ts"
-import type { DurableParts } from "../../storage/names/wiring.ts"
-import type { DeletionBackend } from "./deletionBackend.ts"
-import type { Deletions } from "./deleteAtHolder.ts"
 import { notifyRegistrars } from "../notifyRegistrars.ts"
-import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
+import { registrarOf } from "../registrarOf.ts"
 import type { RegistrationChanges } from "../registrationChanges.ts"
+import type { Deletions } from "./deleteAtHolder.ts"
+import type { DeletionBackend } from "./deletionBackend.ts"
 
 type UnregisterError = NotRegistered | Unavailable
 export type UnregisterOutcome = Exit.Exit<void, UnregisterError>
@@ -55,10 +54,6 @@ interface PendingUnregister {
    * Whether the process's node has got a request, and may have deleted the process. A tombstone would then prove that.
    */
   mayBeDeleted: boolean
-  /**
-   * Whether the process's node has stored the deletion before responding, as it does if the deletion is a transaction.
-   */
-  isStored?: boolean
   /** The node to which the first request was sent, if that request was part of a batch. */
   firstHolder?: SectionId
 }
@@ -87,7 +82,8 @@ const UNKNOWN_OUTCOME_DETAIL = "it has ended, but the answer was lost: nobody kn
 const REGISTERED_AGAIN =
   "the process that this node knew has ended, but the name is registered again. Call unregister again to delete the new process, too"
 
-interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedDeletions" | "waker"> {
+interface UnregisteringParts {
+  readonly sleeping: SleepingNames
   readonly backend: DeletionBackend
   readonly deletions: Deletions
   readonly lookups: Lookups
@@ -109,11 +105,7 @@ export class UnregisterClient {
       const hold = this.#core.initialSync.hold()
       if (hold !== undefined) return Effect.flatMap(hold, () => this.unregister(sworm, name))
       const pending = this.#prepare(sworm, name)
-      const finish = (tombstonePosition: WritePosition) =>
-        Effect.flatMapEager(
-          notifyRegistrars(this.#core, [[name, tombstonePosition]]),
-          () => this.#awaitDurable(sworm, [pending])
-        )
+      const finish = (tombstonePosition: WritePosition) => notifyRegistrars(this.#core, [[name, tombstonePosition]])
       const deleted = Effect.flatMapEager(this.#awaitQueuedCasts(sworm, [name]), () => this.#begin(pending))
       return Effect.flatMapEager(deleted, finish)
     })
@@ -122,16 +114,6 @@ export class UnregisterClient {
   /** Lets a member that is starting receive what this node has published to it, before the member is deleted. */
   #awaitQueuedCasts(sworm: string, names: ReadonlyArray<string>): Effect.Effect<void> {
     return this.#core.parts.dispatch.castQueues.awaitReceivers(sworm, names)
-  }
-
-  /** Waits until the deletions are stored, if the sworm has durable names. */
-  #awaitDurable(sworm: string, batch: ReadonlyArray<PendingUnregister>): Effect.Effect<void, Unavailable> {
-    // Aliases are skipped, since their removal isn't stored as a deletion. An alias has no registrations.
-    const deletedNames = batch.flatMap(({ isStored, name, registrations }): ReadonlyArray<DeletedName> =>
-      registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
-    )
-    return (deletedNames.length === 0 ? undefined : this.#parts.storedDeletions.awaitDurable(sworm, deletedNames)) ??
-      Exit.void
   }
 
   /** Unregisters a list of names. The first requests to each node are sent as one batch. */
@@ -151,10 +133,7 @@ export class UnregisterClient {
         exit._tag === "Success" ? [[names[index]!, exit.value] as const] : []
       )
       yield* notifyRegistrars(this.#core, deletedNames)
-      const durableExit = yield* Effect.exit(
-        this.#awaitDurable(sworm, batch.filter((_, index) => exits[index]!._tag === "Success"))
-      )
-      return exits.map((exit) => exit._tag === "Success" ? durableExit : Exit.asVoid(exit))
+      return exits.map(Exit.asVoid)
     })
   }
 
@@ -224,7 +203,7 @@ export class UnregisterClient {
    * every request.
    */
   #whyNotDeleted({ mayBeDeleted, name, sworm }: PendingUnregister): string {
-    if (this.#parts.backend.lacksHost(sworm)) {
+    if (this.#parts.sleeping.lacksHost(sworm)) {
       return `no node that hosts "${sworm}" is available to store the deletion`
     }
     const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
@@ -232,7 +211,6 @@ export class UnregisterClient {
   }
 
   #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof RETRY, UnregisterError> {
-    if (this.#parts.backend.lacksHost(pending.sworm)) return tryAgain
     const location = pending.mayBeDeleted ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
     return location?.name === pending.name
       ? this.#requestDeletionAtNode(location.section, pending)
@@ -306,15 +284,14 @@ export class UnregisterClient {
   // ---- requests
 
   /**
-   * Returns the node that deletes a process which no node runs. That is the name's registrar or, if the deletion is a
-   * transaction, a host, since only hosts have the store.
+   * Returns the node that deletes a process which no node runs. That is the name's registrar or, in a durable sworm, a
+   * host, since only hosts have the store.
    */
   #nodeToDeleteOrphan(sworm: string, name: string): SectionId | undefined {
-    const { directory, members } = this.#core.parts
-    const host = isTransactional(directory.view(sworm, name).claims[0]?.claim)
-      ? this.#parts.waker.wakingHostOfName(sworm, name)
-      : undefined
-    const registrar = members.member(host?.id ?? registrarOf(members, name) ?? "")
+    const { members } = this.#core.parts
+    const { sleeping } = this.#parts
+    const id = sleeping.maySleep(sworm) ? sleeping.wakingHostOfName(sworm, name)?.id : registrarOf(members, name)
+    const registrar = members.member(id ?? "")
     return registrar === undefined ? undefined : sectionOf(registrar)
   }
 
@@ -349,8 +326,6 @@ export class UnregisterClient {
     response: HolderResponse
   ): Effect.Effect<WritePosition | typeof RETRY> {
     if (response === "perhaps" || typeof response === "number") pending.mayBeDeleted = true
-    pending.isStored = typeof response === "number" && isTransactional(pending) &&
-      this.#parts.lives.nodeDeletesTransactionally(pending.sworm, section)
     if (typeof response === "number") return Exit.succeed({ section, version: response })
     if (!Array.isArray(response) || pending.mayBeDeleted) return tryAgain
     // The process's node has other registrations of the name than this node knew of, so those registrations are deleted

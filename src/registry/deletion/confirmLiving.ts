@@ -5,22 +5,16 @@
  * the name is free for the next registration.
  */
 import { Effect, Exit, Option } from "effect"
+import { isClusterWhole } from "../../kinds/formerHolders.ts"
+import type { Kinds } from "../../kinds/kind.ts"
 import { isDeliveryFrom } from "../../messaging/calls/storedSendMessages.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
 import { tryQuickRequest } from "../../node/retries.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
-import { hasFinalStop } from "../../process/image/formats.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { isTransactional } from "../../protocol/rules/lives.ts"
-import { headShowsDeleted } from "../../protocol/rules/rows.ts"
 import type { EnsureOutcome, UntilLiving } from "../../Registry.ts"
-import type { Waker } from "../../storage/names/waker.ts"
-import { isClusterWhole } from "../../storage/snapshots/formerHolders.ts"
-import { mayHaveRow } from "../../storage/snapshots/rowDeletion.ts"
-import type { RowStore } from "../../storage/snapshots/rowStore.ts"
-import { orMissing, type StoreRequestFailure } from "../../storage/snapshots/storeRequests.ts"
 import { type ProcessRef, Unavailable } from "../../SwormError.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { inGroups } from "../../util/pacing/timeSlicing.ts"
@@ -52,7 +46,7 @@ export const wouldDeletionWaitForCaller = (caller: CallingProcess | undefined, r
  */
 const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
   const { existing, image: { isStopping }, snapshots, spec: { restart }, status } = process
-  if (status === "closed" || existing.selfDeletion?.isCommitting === true || snapshots?.row.mayBeDeleted === true) {
+  if (status === "closed" || existing.selfDeletion?.isCommitting === true || snapshots?.row?.status === "deleting") {
     return true
   }
   return (restart !== "permanent" && isStopping) || process.hasFatalCrash
@@ -62,14 +56,12 @@ const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
 export class NotDeletedChecks {
   readonly #core: Core
   readonly #backend: DeletionBackend
-  readonly #rows: RowStore | undefined
-  readonly #waker: Waker
+  readonly #kinds: Kinds
 
-  constructor(core: Core, backend: DeletionBackend, rows: RowStore | undefined, waker: Waker) {
+  constructor(core: Core, backend: DeletionBackend, kinds: Kinds) {
     this.#backend = backend
-    this.#waker = waker
+    this.#kinds = kinds
     this.#core = core
-    this.#rows = rows
     core.parts.requests.answer(Method.living, ({ names, sworm }) => this.#checkLivenessLocally(sworm, names))
   }
 
@@ -136,7 +128,7 @@ export class NotDeletedChecks {
   #nodeToConfirm({ name, node, sworm }: ProcessRef): string | undefined {
     const unstartedClaim = this.#unstartedClaimOf(sworm, name)
     if (unstartedClaim === undefined) return node
-    return this.#waker.wakingHostOfName(sworm, name)?.id ??
+    return this.#kinds.sleeping.wakingHostOfName(sworm, name)?.id ??
       (unstartedClaim.extras?.hasSends === true ? node : undefined)
   }
 
@@ -171,23 +163,14 @@ export class NotDeletedChecks {
     const process = processes.get(sworm, name)
     const isLiving = ownClaim?.mode === "adopted" ||
       (ownClaim?.mode === "live" && process !== undefined && !isDeletedOrAboutToBe(process))
-    if (!isLiving || !this.#backend.allowsDuplicates || !isTransactional(ownClaim)) return Exit.succeed(isLiving)
+    if (!isLiving || !this.#backend.allowsDuplicates) return Exit.succeed(isLiving)
     // The store is checked because gossip can't rule out a network partition: nodes that start during a partition never
     // learn of the other side.
-    return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, ownClaim), () => isClusterWhole(members))
+    return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, ownClaim!), () => isClusterWhole(members))
   }
 
-  /**
-   * Checks the snapshot store, where a lost node or the other side of a network partition may have stored a deletion or
-   * a `stop`. In that case, a local instance is made to commit, by which it learns of the deletion.
-   */
-  #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, StoreRequestFailure> {
-    if (this.#rows === undefined || !mayHaveRow(this.#core, sworm, claim)) return Exit.succeed(true)
-    return Effect.map(orMissing(this.#rows.read({ sworm, name })), (row) => {
-      const isDeleted = row !== undefined &&
-        (headShowsDeleted(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
-      if (isDeleted) this.#core.parts.processes.get(sworm, name)?.snapshots?.commitAgain()
-      return !isDeleted
-    })
+  /** Checks the store, where a lost node or the other side of a network partition may have stored a deletion or a `stop`. */
+  #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, unknown> {
+    return this.#kinds.ofSworm(sworm).end?.isLiving(sworm, name, claim) ?? Exit.succeed(true)
   }
 }

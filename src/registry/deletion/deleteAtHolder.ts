@@ -5,10 +5,10 @@
  * 1. Ask: the caller finds the holder, and repeats its request until there is an outcome (`askHolder.ts`).
  * 2. Admit: the holder checks that it has one of the requested registrations, and may decide on the name now.
  * 3. Finish sends: the process settles its pending sends, and its exchanges with senders.
- * 4. Store: a transactional process is frozen, and a transaction deletes it in the store.
+ * 4. Store: a durable process is frozen, and a transaction deletes it in the store (`Kind.end`).
  * 5. Remove: the instance closes, and a tombstone replaces its claim (`removeInstance.ts`).
  * 6. Confirm: the holder responds once the backend has accepted the tombstone. The caller then waits for the name's
- *    registrar, and for the name store.
+ *    registrar.
  *
  * - The holder has other registrations in step 2: it responds with their ids, and the caller asks again for those.
  * - Another check fails in step 2, or the sends take long in step 3: the process continues, and the caller retries.
@@ -22,6 +22,7 @@
  * that is under way through `askIfBegun.ts` and `confirmLiving.ts`.
  */
 import { Deferred, Effect, Exit } from "effect"
+import type { Kinds, StoredEnd } from "../../kinds/kind.ts"
 import type { HolderResponse, UnregisterRequest } from "../../messaging/requests/messages/registration.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
@@ -31,22 +32,21 @@ import { type Claim, union } from "../../protocol/rules/claims.ts"
 import { REPLACING_MARKER } from "../../protocol/rules/ids.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
-import type { Lives } from "../../storage/names/lives.ts"
+import type { ExpiredLease } from "../leases.ts"
 import type { AsOwner, DeletionBackend } from "./deletionBackend.ts"
 import type { DeletionSequence, TombstoneScope } from "./removeInstance.ts"
-import type { ExpiredLease } from "../leases.ts"
 
 /** Deletes this node's processes when they are unregistered, or when their leases expire. */
 export class Deletions {
   readonly #core: Core
   readonly #sequence: DeletionSequence
-  readonly #lives: Lives
+  readonly #kinds: Kinds
   readonly #backend: DeletionBackend
 
-  constructor(core: Core, backend: DeletionBackend, sequence: DeletionSequence, lives: Lives) {
+  constructor(core: Core, backend: DeletionBackend, sequence: DeletionSequence, kinds: Kinds) {
     this.#core = core
     this.#sequence = sequence
-    this.#lives = lives
+    this.#kinds = kinds
     this.#backend = backend
     const { requests, sections } = core.parts
     requests.answer(Method.unregister, (request) => this.deleteIfHeld(request))
@@ -87,25 +87,25 @@ export class Deletions {
   }
 
   /**
-   * Deletes a process whose lease has expired. The deletion of a store-backed process is first committed to its row.
+   * Deletes a process whose lease has expired. The deletion of a durable process is first committed to its row.
    * The lease starts over instead if another instance has written, or if the database is unavailable.
    */
   #deleteExpired(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
-    const { names, nameLocks, parts: { nowMs, processes } } = this.#core
+    const { names, nameLocks, parts: { processes } } = this.#core
     const process = processes.get(sworm, name)
     const ownClaim = names.entry(sworm, name)?.claim
-    const isStored = process?.snapshots?.storage.isTransactional(process) === true
+    const storedEnd = this.#kinds.ofSworm(sworm).end
     const end = () =>
       this.#sequence.deleteAndWait(sworm, name, "LeaseExpired", {
         claim: names.entry(sworm, name)?.claim ?? ownClaim,
-        isStored
+        isStored: storedEnd !== undefined
       })
     // The conditions are checked again at the time of the commit. The process keeps serving until then, so a turn may
     // commit a renewal or a send first.
     const isDue = (): boolean => lease.isExpired() && this.#finishSends(sworm, name) === undefined
-    const committed = process?.snapshots?.storage.writeDeletion(process, isDue)
-    if (committed === undefined) return Effect.asVoid(this.#closeThenDelete(sworm, name, end))
-    if (nowMs() - process!.snapshots!.row.otherChangedMs < lease.leaseMs) return Effect.void
+    if (storedEnd === undefined) return Effect.asVoid(this.#closeThenDelete(sworm, name, end))
+    const committed = process && storedEnd.expire(process, lease.leaseMs, isDue)
+    if (committed === undefined) return Effect.void
     const afterCommit = (outcome: CommitOutcome) =>
       outcome === STORED && processes.get(sworm, name) === process
         ? Effect.asVoid(Effect.flatMapEager(this.#sequence.closeFirst(process), end))
@@ -114,14 +114,14 @@ export class Deletions {
   }
 
   /**
-   * Removes this node's instance of a process that was deleted elsewhere. The claims of other nodes stay, since they
+   * Removes this node's instance of a process that the store shows as deleted. The claims of other nodes stay, since they
    * may belong to a new process with the same name.
    */
   removeLocalInstance(sworm: string, name: string): Effect.Effect<void> {
     return Effect.suspend(() => {
       const ownClaim = this.#core.names.entry(sworm, name)?.claim
       return ownClaim === undefined || this.#core.nameLocks.isLocked(sworm, name) ? Effect.void : Effect.asVoid(
-        this.#deleteAndAwaitAcceptance(sworm, name, { claim: ownClaim, isStored: isTransactional(ownClaim) })
+        this.#deleteAndAwaitAcceptance(sworm, name, { claim: ownClaim, isStored: true })
       )
     })
   }
@@ -133,13 +133,11 @@ export class Deletions {
    * response `null` asks for a retry.
    */
   deleteIfHeld({ name, registrations, sworm }: UnregisterRequest): Effect.Effect<HolderResponse> {
-    const [{ nameLocks, parts: { directory, processes } }, { asOwner, lacksHost, mayDecide }] = [
-      this.#core,
-      this.#backend
-    ]
+    const { nameLocks, parts: { processes } } = this.#core
+    const { asOwner, mayDecide } = this.#backend
     const process = processes.get(sworm, name)
     process?.lifecycle.cancelFreeze()
-    if (nameLocks.isLocked(sworm, name) || lacksHost(sworm) || !mayDecide(sworm, name)) return Exit.succeed(null)
+    if (nameLocks.isLocked(sworm, name) || !mayDecide(sworm, name)) return Exit.succeed(null)
     const heldIds = this.#deletableRegistrations(sworm, name)
     if (!heldIds.some((id) => registrations.includes(id))) return Exit.succeed(heldIds.length === 0 ? null : heldIds)
     if (registrations.includes(REPLACING_MARKER) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {
@@ -153,13 +151,17 @@ export class Deletions {
         (areSendsFinished) => areSendsFinished ? this.deleteIfHeld({ sworm, name, registrations }) : Exit.succeed(null)
       )
     }
-    if (asOwner !== undefined && directory.isStored(sworm) && process === undefined) {
-      return this.#deleteAsOwner(asOwner, { sworm, name, registrations })
+    const storedEnd = this.#kinds.ofSworm(sworm).end
+    // A node that has stopped hosting the sworm can't delete a durable process, so the caller has to ask a host.
+    if (storedEnd === undefined) {
+      return isTransactional({ registrations: heldIds })
+        ? Exit.succeed(null)
+        : this.#deleteAndAwaitAcceptance(sworm, name)
     }
-    const transactionalClaim = this.#transactionalClaimOf(sworm, name)
-    return transactionalClaim === undefined
-      ? this.#deleteAndAwaitAcceptance(sworm, name)
-      : this.#deleteUnderLock(sworm, name, () => this.#deleteInStoreFirst(sworm, name, transactionalClaim))
+    if (asOwner !== undefined && process === undefined) {
+      return this.#deleteAsOwner(asOwner, storedEnd, { sworm, name, registrations })
+    }
+    return this.#deleteUnderLock(sworm, name, () => this.#deleteInStoreFirst(storedEnd, sworm, name))
   }
 
   /**
@@ -179,13 +181,6 @@ export class Deletions {
     return Deferred.await(response)
   }
 
-  #transactionalClaimOf(sworm: string, name: string): Claim | undefined {
-    const { names, parts: { directory } } = this.#core
-    if (!directory.isStored(sworm)) return undefined
-    const claim = names.entry(sworm, name)?.claim ?? directory.view(sworm, name).claims[0]?.claim
-    return this.#lives.has(sworm, claim) ? claim : undefined
-  }
-
   /**
    * Deletes a process in the store by a transaction, and then on this node. The process's messages wait meanwhile, and
    * are handled if the deletion fails. If the process was deleted already, this instance is closed, and the caller
@@ -193,16 +188,19 @@ export class Deletions {
    */
   readonly #deleteInStoreFirst = Effect.fnUntraced({ self: this }, function* (
     this: Deletions,
+    storedEnd: StoredEnd,
     sworm: string,
-    name: string,
-    claim: Claim
+    name: string
   ): Effect.fn.Return<HolderResponse> {
-    const process = this.#core.parts.processes.get(sworm, name)
+    const { names, parts: { directory, processes } } = this.#core
+    const claim = names.entry(sworm, name)?.claim ?? directory.view(sworm, name).claims[0]?.claim
+    if (claim === undefined) return null
+    const process = processes.get(sworm, name)
     const isFrozenForDeletion = process?.isServing === true && !process.isDraining
     if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")
     const isForced = process === undefined && this.#mayDeleteDespiteSends(sworm, claim)
     const outcome = yield* Effect.orElseSucceed(
-      this.#lives.end({ sworm, name }, claim, isForced),
+      storedEnd.delete(sworm, name, claim, isForced),
       () => "perhaps" as const
     )
     if (outcome === "perhaps" || outcome === "bound") {
@@ -230,28 +228,26 @@ export class Deletions {
   }
 
   /**
-   * Whether a process may be deleted despite its pending sends, because no host has its process type. That requires
-   * durable names, since the name store records the forced deletion, which tells the senders that an outcome is
-   * unknown.
+   * Whether a process may be deleted despite its pending sends, because no host has its process type. The name's record
+   * notes the forced deletion, which tells the senders that an outcome is unknown.
    */
   #mayDeleteDespiteSends(sworm: string, { spec }: Claim): boolean {
-    const { hosts, parts: { directory } } = this.#core
-    return directory.isStored(sworm) && whyTypeIsMissing(hosts, sworm, spec?.type) !== undefined
+    return whyTypeIsMissing(this.#core.hosts, sworm, spec?.type) !== undefined
   }
 
   /** Deletes a process that no node runs, after acquiring its name. */
-  #deleteAsOwner(asOwner: AsOwner, { name, registrations, sworm }: UnregisterRequest): Effect.Effect<HolderResponse> {
+  #deleteAsOwner(
+    asOwner: AsOwner,
+    storedEnd: StoredEnd,
+    { name, registrations, sworm }: UnregisterRequest
+  ): Effect.Effect<HolderResponse> {
     let hasBegun = false
     const end = Effect.suspend(() => {
       // The conditions are checked again now that this node has caught up with the store, since the process's previous
       // node may have recorded pending sends meanwhile.
       hasBegun = this.#deletableRegistrations(sworm, name).some((id) => registrations.includes(id)) &&
         this.#finishSends(sworm, name) === undefined
-      if (!hasBegun) return Exit.succeed(null)
-      const transactionalClaim = this.#transactionalClaimOf(sworm, name)
-      return transactionalClaim === undefined
-        ? this.#deleteAndAwaitAcceptance(sworm, name)
-        : this.#deleteInStoreFirst(sworm, name, transactionalClaim)
+      return hasBegun ? this.#deleteInStoreFirst(storedEnd, sworm, name) : Exit.succeed(null)
     })
     const deleteAsOwner = () =>
       Effect.orElseSucceed(

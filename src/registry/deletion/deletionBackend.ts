@@ -1,7 +1,6 @@
 /** The steps of a deletion that depend on the kind of backend. `deleteAtHolder.ts` has the order of all steps. */
 import type { Effect } from "effect"
 import type { Unowned } from "../../membership/backend.ts"
-import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Unavailable } from "../../SwormError.ts"
 import type { ExpiredLease } from "../leases.ts"
 
@@ -12,8 +11,6 @@ export type AsOwner = <A>(sworm: string, name: string, use: Effect.Effect<A>) =>
 export interface DeletionBackend {
   /** Whether a caller may send its requests for several names as one. */
   readonly allowsBatches: boolean
-  /** Whether a deletion has to wait until a node hosts the sworm. */
-  readonly lacksHost: (sworm: string) => boolean
   /** Whether the backend has a name that this node's registry lacks. */
   readonly hasName: (sworm: string, name: string) => Effect.Effect<boolean, Unavailable>
   /** Whether this node may decide on a name now. Otherwise the caller retries. */
@@ -31,8 +28,6 @@ export interface DeletionBackend {
   readonly closesFirst: boolean
   /** Whether another instance may be running behind a network partition. */
   readonly allowsDuplicates: boolean
-  /** Waits until a tombstone is final, and returns whether it is. Returns `undefined` if the backend rejects none. */
-  readonly awaitFinal: (process: LocalProcess) => Effect.Effect<boolean> | undefined
   /** Whether a caller that has lost its response can tell from the tombstone, or from its absence, what its request did. */
   readonly tombstoneProvesSuccess: boolean
 }

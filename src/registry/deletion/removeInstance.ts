@@ -4,10 +4,11 @@
  *
  * 1. On a strict backend, the instance closes first, since the next instance may start as soon as the name is free.
  * 2. An instance that has not closed yet marks its name as closing, so that a new registration waits.
- * 3. The tombstone replaces the claim. Its listeners, which erase the stored data, still find the instance.
+ * 3. The tombstone replaces the claim.
  * 4. The instance is removed from the process table, and closed.
  *
- * Each durable instance gets one outcome, which says whether its deletion has become final.
+ * The response to a `stop` of a durable process waits until the tombstone is published, so that its caller finds the name
+ * free on every node.
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -15,15 +16,14 @@ import type { StopReason } from "../../Process.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type Claim, type EndReason, union } from "../../protocol/rules/claims.ts"
 import { ADOPTION_ENDED_MARKER, replacementMarkerAtEpoch, toLapseMarker } from "../../protocol/rules/ids.ts"
-import type { DurableNames } from "../../storage/names/durableNames.ts"
 import { countProcess } from "../../util/effect/effectInternals.ts"
 import { isSuccessExit } from "../../util/effect/exits.ts"
-import type { DeletionBackend } from "./deletionBackend.ts"
 import { notifyRegistrars } from "../notifyRegistrars.ts"
+import type { DeletionBackend } from "./deletionBackend.ts"
 
 /** How long the deletion of a process waits for the process to close. */
 export const CLOSE_TIMEOUT_MS = 2000
-/** How long the response of a handler that has called `stop` waits until a database has accepted the deletion. */
+/** How long the response of a handler that has called `stop` waits for the close and the tombstone. */
 const OUTCOME_TIMEOUT_MS = 10_000
 
 type TombstoneWrite = Extract<Parameters<Core["names"]["apply"]>[2], { readonly _tag: "End" }>
@@ -56,14 +56,12 @@ interface OwnDeletion extends Pick<TombstoneScope, "isFailure"> {
 export class DeletionSequence {
   readonly #core: Core
   readonly #backend: DeletionBackend
-  readonly #durable: DurableNames
   /** The instances whose deletion has begun. A durable instance has an effect that waits for its outcome. */
   readonly #outcomes = new WeakMap<LocalProcess, Effect.Effect<boolean> | undefined>()
 
-  constructor(core: Core, backend: DeletionBackend, durable: DurableNames) {
+  constructor(core: Core, backend: DeletionBackend) {
     this.#core = core
     this.#backend = backend
-    this.#durable = durable
   }
 
   // ---- the steps
@@ -83,9 +81,7 @@ export class DeletionSequence {
     if (process !== undefined) closingProcesses.mark(process)
     if (process?.status === "prepared") closingProcesses.holdForSource(process)
     const version = names.apply(sworm, name, tombstone)
-    if (process !== undefined && isDurable(process)) {
-      this.#begin(process, Effect.suspend(() => this.#confirm(process, tombstone, version)))
-    }
+    if (process?.isDurable === true) this.#begin(process, Effect.suspend(() => this.#confirm(name, version)))
     if (remove === undefined) launcher.removeDeleted(sworm, name, process)
     else remove()
     if (process !== undefined && process.status !== "closed") {
@@ -95,8 +91,7 @@ export class DeletionSequence {
   }
 
   /**
-   * Runs steps 2 to 4, and waits briefly until the instance has closed and its stored state is removed. After that, no
-   * restart can restore the state, and no instance behind a network partition can write.
+   * Runs steps 2 to 4, and waits briefly until the instance has closed, and with it the source of its move.
    */
   deleteAndWait(sworm: string, name: string, reason: EndReason, scope?: TombstoneScope): Effect.Effect<number> {
     const { closingProcesses, parts: { processes } } = this.#core
@@ -112,8 +107,8 @@ export class DeletionSequence {
     const { names, nameLocks, parts: { fork } } = this.#core
     const { name, sworm } = process
     const stopReason = reason === "Ended" ? "Ended" : "Crashed"
-    const isStored = process.snapshots?.storage.isTransactional(process) === true
-    const outcome = isDurable(process) ? Deferred.makeUnsafe<boolean>() : undefined
+    const isStored = process.isDurable
+    const outcome = isStored ? Deferred.makeUnsafe<boolean>() : undefined
     this.#begin(process, outcome && Deferred.await(outcome))
     // The claim is read now, because the node may lose its lease, and with it the claim, while the process closes.
     const claimBeforeClose = names.entry(sworm, name)?.claim
@@ -121,8 +116,7 @@ export class DeletionSequence {
       const claim = names.entry(sworm, name)?.claim
       const tombstone = this.tombstoneOf(sworm, name, reason, { claim: claim ?? claimBeforeClose, isStored, isFailure })
       const version = this.delete(sworm, name, tombstone, { stopReason, remove: remove && (() => remove(claim)) })
-      // The confirmation runs even if no response waits for it, since it also writes the deletion to the name store.
-      if (outcome !== undefined) fork(Deferred.complete(outcome, this.#confirm(process, tombstone, version)))
+      if (outcome !== undefined) fork(Deferred.complete(outcome, this.#confirm(name, version)))
     }
     const closeThenFinish = this.#backend.closesFirst
       ? nameLocks.run(sworm, name, () => Effect.map(this.closeFirst(process, stopReason), finish))
@@ -149,20 +143,12 @@ export class DeletionSequence {
    */
   awaitOutcome(process: LocalProcess): Effect.Effect<boolean> | undefined {
     const outcome = this.#outcomes.get(process)
-    if (outcome === undefined) return this.#awaitNameStore(process)
+    if (outcome === undefined) return undefined
     return Effect.timeoutOrElse(outcome, { duration: OUTCOME_TIMEOUT_MS, orElse: () => Effect.succeed(false) })
   }
 
-  #confirm(process: LocalProcess, { isStored }: TombstoneWrite, version: number): Effect.Effect<boolean> {
-    const isFinal = isStored === true ? undefined : this.#backend.awaitFinal(process)
-    if (isFinal !== undefined) return isFinal
-    const stored = (isStored === true ? undefined : this.#awaitNameStore(process)) ?? Exit.succeed(true)
-    return Effect.tap(stored, () => awaitBriefly(this.awaitPublished(process.name, version)))
-  }
-
-  #awaitNameStore({ name, sworm }: LocalProcess): Effect.Effect<boolean> | undefined {
-    const durable = this.#durable
-    return durable.storesNamesOf(sworm) ? Effect.isSuccess(durable.settled(sworm, name, "store")) : undefined
+  #confirm(name: string, version: number): Effect.Effect<boolean> {
+    return Effect.as(awaitBriefly(this.awaitPublished(name, version)), true)
   }
 
   // ---- tombstones
@@ -206,8 +192,6 @@ export class DeletionSequence {
     return Effect.ignore(Effect.flatMap(stored, () => notifyRegistrars(this.#core, [[name, { section, version }]])))
   }
 }
-
-const isDurable = ({ hosted }: LocalProcess): boolean => hosted.names === "durable"
 
 /** Waits for at most `CLOSE_TIMEOUT_MS`. If the work takes longer, the next registration of the name waits for it. */
 const awaitBriefly = (work: Effect.Effect<void>): Effect.Effect<void> =>

@@ -4,7 +4,7 @@ import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
 import { refused } from "../../messaging/transport/visitorRejections.ts"
 import { eventCounters } from "../../node/eventReporter.ts"
 import { overloaded } from "../../process/load/loadMonitor.ts"
-import { notReplicated } from "../../storage/snapshots/replication.ts"
+import { notReplicated } from "../../replicas/replication.ts"
 import { resolvedConflicts } from "../../supervisor/conflictMerger.ts"
 
 export const counters: ReadonlyArray<Metric.Counter<number>> = [

@@ -1,21 +1,21 @@
 /** Explains why a process runs where it does, and simulates changes of placement. Nothing here changes any state. */
 import { Effect } from "effect"
+import { UNREADABLE_RECORD } from "../../durable/names/storeAccess.ts"
 import type { Core } from "../../node/core.ts"
 import { runningNames } from "../../node/directory/runningNames.ts"
+import { whyHostIsNotDurable } from "../../node/placement/durableHosts.ts"
+import { Host } from "../../node/placement/hosts.ts"
 import { whyTypeIsMissing } from "../../node/placement/missingTypes.ts"
-import { hasSendsMark } from "../../node/placement/sendSupport.ts"
 import type { Candidate, Placement } from "../../Placement.ts"
-import { withSendsSuffix } from "../../protocol/rules/claimExtras.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { historyOf } from "../../protocol/rules/history.ts"
 import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
-import { remainingStayMs } from "../../protocol/rules/quarantine.ts"
 import { pickWithoutQuorum } from "../../protocol/rules/pickWithoutQuorum.ts"
+import { remainingStayMs } from "../../protocol/rules/quarantine.ts"
 import type { DurableEntry } from "../../Registry.ts"
 import { registrarOf } from "../../registry/registrarOf.ts"
-import { UNREADABLE_RECORD } from "../../storage/names/storeAccess.ts"
 import type { Explanation, Plan, PlanChange } from "../../Supervisor.ts"
 import { whyWaiting } from "../../supervisor/whyWaiting.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
@@ -143,9 +143,8 @@ export const localExplanation = (
     : process === undefined
     ? holder !== undefined && home !== undefined && home !== holder.node && !isHolderCordoned ? home : undefined
     : rebalancer.target(process)
-  const offeredType = type !== undefined && hasSendsMark(directory, sworm, registeredName)
-    ? withSendsSuffix(type)
-    : type
+  const isCandidate = ({ section }: Host): boolean =>
+    whyHostIsNotDurable(directory, sworm, registeredName, section) === undefined
   return {
     name: registeredName,
     home,
@@ -159,7 +158,7 @@ export const localExplanation = (
       ? whyWaiting(core, takeovers, sworm, registeredName)
       : placementReason(core, sworm, status, isStaying, holder?.node, home),
     placement,
-    candidates: core.hosts.candidates(sworm, offeredType).map(({ id, load }) => ({ node: id, load })),
+    candidates: core.hosts.candidates(sworm, type).filter(isCandidate).map(({ id, load }) => ({ node: id, load })),
     registrar: registrarOf(core.parts.members, name),
     pendingMove: moveTarget === (holder?.node ?? node.id) || isFull(core, sworm, moveTarget) ? undefined : moveTarget,
     keptBy: (top?.claim.extras?.replicas?.nodes ?? []).map(nodeOf),

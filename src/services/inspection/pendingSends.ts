@@ -3,9 +3,9 @@
  * private as states.
  */
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { sentMs, type StoredSend } from "../../protocol/rules/sends.ts"
+import { sentMs, type StoredSend } from "../../durable/sends/rules.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
-import type { SendsOfProcess, StoredSends } from "../../storage/sends/storedSends.ts"
+import type { SendsOfProcess, StoredSends } from "../../durable/sends/storedSends.ts"
 import type { Inspection } from "./inspectOnHost.ts"
 
 /** At most this many sends, and this many senders, are listed for one process. */

@@ -13,22 +13,16 @@ import type { Core } from "../../node/core.ts"
 import { withOtherState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { commitId, isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
-import { indexEntriesOf } from "../../storage/snapshots/indexEntries.ts"
-import { MAX_READS } from "../../storage/snapshots/rowDeletion.ts"
-import type { RowStore } from "../../storage/snapshots/rowStore.ts"
-import { stateIn } from "../../storage/snapshots/storeScan.ts"
+import { indexEntriesOf } from "../../durable/store/indexEntries.ts"
+import { MAX_READS } from "../../durable/store/rowDeletion.ts"
+import type { RowStore } from "../../durable/store/rowStore.ts"
+import { stateIn } from "../../durable/store/storeScan.ts"
 import { warn, withLogSubject } from "../../util/log.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
 import { NO_STATE, plainStateOf, revisionOf } from "./storedStates.ts"
 
 const REQUEST_TIMEOUT_MS = 8000
 const FREEZE_TIMEOUT_MS = 5000
-/**
- * The amount that a correction adds to the snapshot's sequence number, so that the corrected snapshot outranks all
- * replicas of the same epoch.
- */
-const SEQ_STEP = 2 ** 32
-
 const STATE_CHANGED_REASON = "it has changed since it was read: get it again, and repeat your correction"
 const BUSY_REASON = "it is busy, starting or moving just now: try again in a moment"
 
@@ -49,7 +43,7 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
     const { data, row, type } = yield* plainStateOf(parts.processes.hosted(correction.sworm), storedRow)
     if (revisionOf(row, mask(type.state, data)) !== correction.revision) return yield* Effect.fail(STATE_CHANGED_REASON)
     const state = withOtherState(row.state, yield* Effect.fromResult(unmask(type.state, data, correction.state)))
-    const snapshot = { ...row, state, seq: row.seq + SEQ_STEP, takenMs: Math.floor(parts.wallMs()) }
+    const snapshot = { ...row, state, seq: row.seq + 1, takenMs: Math.floor(parts.wallMs()) }
     const reason = Result.merge(Result.map(stateIn(snapshot, type), (corrected) => whyUnindexable(type, corrected)))
     if (reason !== undefined) return yield* Effect.fail(reason)
     const head = { ...row.head, id: commitId(rows.newId(), 0), indexed: indexEntriesOf(correction, type, state) }
@@ -60,7 +54,7 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
   return yield* Effect.fail(BUSY_REASON)
 })
 
-export const makeCorrect = ({ core, finalStates, merger, rows, takeovers }: InspectedParts): Correct => {
+export const makeCorrect = ({ core, kinds, rows, takeovers }: InspectedParts): Correct => {
   const { nameLocks, parts: { directory, fork, node, processes, requests } } = core
 
   const correctWhileFrozen = Effect.fnUntraced(function* (process: LocalProcess, correction: Correction) {
@@ -70,17 +64,17 @@ export const makeCorrect = ({ core, finalStates, merger, rows, takeovers }: Insp
     yield* Effect.timeoutOption(process.lifecycle.freeze("correction"), FREEZE_TIMEOUT_MS)
     if (!process.lifecycle.isStopped) return yield* Effect.fail(BUSY_REASON)
     yield* commit(core, rows!, correction)
-    if (!(yield* merger.takeRow(process))) yield* closeInstance(process)
+    yield* closeInstance(process)
   }, (effect, process) => Effect.ensuring(effect, Effect.sync(() => process.lifecycle.resume())))
 
   /** Closes the instance, so that a failover starts the process again from its row in the snapshot store. */
   const closeInstance = (process: LocalProcess): Effect.Effect<void> =>
-    Effect.suspend(() => finalStates.exit(process, "corrected"))
+    Effect.suspend(() => kinds.exits.exit(process, "outdated"))
 
   const correctLocally: Correct = Effect.fnUntraced(function* (correction) {
     const { name, sworm } = correction
     const process = processes.get(sworm, name)
-    if (rows === undefined || (process !== undefined && process.snapshots === undefined)) {
+    if (rows === undefined || (process !== undefined && !process.isDurable)) {
       return yield* Effect.fail(NO_STATE)
     }
     const correct = (): Effect.Effect<void, CorrectionFailure> =>

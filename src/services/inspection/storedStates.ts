@@ -5,7 +5,7 @@ import type { Hosted, HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 import { unpackState } from "../../process/image/packedState.ts"
-import { decodeKey, encodeKey, type EntryKey, keyAfter } from "../../protocol/rules/collections.ts"
+import { decodeKey, encodeKey, type EntryKey, keyAfter } from "../../durable/collections/rules.ts"
 import { type LogValue, partKeysOf } from "../../protocol/rules/logs.ts"
 import { payloadFingerprint } from "../../protocol/rules/payloadFingerprint.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
@@ -13,13 +13,7 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { readPart } from "../../model/rows/logParts.ts"
 import { ITEMS } from "../../model/rows/transactions.ts"
 import { entryMaskOf, mask, type MaskedValue } from "../../model/schemas/masking.ts"
-import {
-  collectionNamesInRow,
-  findRow,
-  scanEntries,
-  type ScannedRow,
-  scanRows
-} from "../../storage/snapshots/storeScan.ts"
+import { collectionNamesInRow, findRow, scanEntries, type ScannedRow, scanRows } from "../../durable/store/storeScan.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
 import { findSleepingName } from "./sleepingNames.ts"
 import { orUndefined } from "../../util/orUndefined.ts"

@@ -3,7 +3,6 @@ import type { Context, Effect, Layer, Scope } from "effect"
 import type { Dispatch } from "../../Dispatch.ts"
 import type { Handoff } from "../../Handoff.ts"
 import type { Membership } from "../../Membership.ts"
-import type { NameStore } from "../../NameStore.ts"
 import type { Registry } from "../../Registry.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { Supervisor } from "../../Supervisor.ts"
@@ -23,7 +22,7 @@ export interface BackendNode {
 }
 
 /** The snapshot store and the name store. */
-export type HarnessStores = SnapshotStore | NameStore
+export type HarnessStores = SnapshotStore
 
 /** The options with which a case asks its harness to start a node. */
 export interface StartOptions {
@@ -51,11 +50,6 @@ export interface Harness {
    * skipped.
    */
   readonly takesStores?: boolean | undefined
-  /**
-   * Whether idle durable processes sleep. If so, the cases check that the processes leave memory, and wake them from
-   * the stores.
-   */
-  readonly sleepingNames?: boolean | undefined
 }
 
 /** The capabilities that a harness lacks, each with the reason. */

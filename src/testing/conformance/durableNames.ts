@@ -6,7 +6,7 @@ import type { ConformanceCase } from "./Harness.ts"
 import { Journal, makeJournalSworm } from "./journals.ts"
 import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalFixture } from "./journalFixture.ts"
 
-const define = groupWithJournals("durable names", makeJournalSworm("Durable", { names: "durable" }), {
+const define = groupWithJournals("durable names", makeJournalSworm("Durable", { durable: true }), {
   needsStores: true
 })
 

@@ -5,12 +5,12 @@ import type { ConformanceCase } from "./Harness.ts"
 import { Journal, makeJournalSworm, Text } from "./journals.ts"
 import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalFixture.ts"
 
-const IdleSworm = makeJournalSworm("IdleJournals", { names: "durable", idleTimeout: "50 millis" })
+const IdleSworm = makeJournalSworm("IdleJournals", { durable: true, idleTimeout: "50 millis" })
 /**
  * A sworm that keeps only one process active on each node. A process becomes passive only when another process starts
  * on its node, so a case can predict how often each process starts.
  */
-const OneResidentSworm = makeJournalSworm("CrowdedJournals", { names: "durable", maxResident: 1 })
+const OneResidentSworm = makeJournalSworm("CrowdedJournals", { durable: true, maxResident: 1 })
 
 const define = groupWithJournals("idle names", IdleSworm, { needsStores: true })
 const defineWithOneResident = groupWithJournals("idle names", OneResidentSworm, { needsStores: true })
@@ -80,7 +80,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     let hasFired = false
     fixture.intercept("due", () => Effect.sync(() => void (hasFired = true)))
     yield* fixture.register(a, "timed@b")
-    const millis = fixture.sleepingNames ? DISTANT_TIMER_MS : 1000
+    const millis = DISTANT_TIMER_MS
     yield* fixture.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
     // The case waits until the process is idle or the timer has fired. On a busy machine, the timer may become due
     // before the process has fallen asleep.

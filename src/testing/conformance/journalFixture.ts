@@ -79,15 +79,12 @@ export class JournalFixture {
   readonly cluster: TestCluster
   /** The log of when the instances of `Journal` processes have started and stopped. */
   readonly eventLog: ProbeEventLog
-  /** Whether the tested backend lets idle durable processes sleep, which removes them from memory. */
-  readonly sleepingNames: boolean
   readonly #sworm: JournalSworm
   readonly #caseState: SharedCaseState
 
   constructor(harness: Harness, sworm: JournalSworm, caseState: SharedCaseState, cluster: TestCluster) {
     this.cluster = cluster
     this.eventLog = caseState.eventLog
-    this.sleepingNames = harness.sleepingNames === true
     this.#sworm = sworm
     this.#caseState = caseState
   }
@@ -169,7 +166,7 @@ export class JournalFixture {
     )
     return Effect.andThen(
       eventually(isClosed, `"${name}" becomes passive`),
-      this.sleepingNames ? eventually(isAsleep, `"${name}" leaves memory`) : Effect.void
+      eventually(isAsleep, `"${name}" leaves memory`)
     )
   }
 

@@ -10,7 +10,7 @@ import { countOf, group, makeProbeSworm, Probe } from "./probeFixture.ts"
 
 const GROUP = "absent members"
 const define = group(GROUP)
-const defineDurable = groupWithJournals(GROUP, makeJournalSworm("Members", { names: "durable" }), { needsStores: true })
+const defineDurable = groupWithJournals(GROUP, makeJournalSworm("Members", { durable: true }), { needsStores: true })
 
 /**
  * A sworm that places a name such as `x@b,c` only on node b or c. The process waits while neither node hosts the sworm.
@@ -63,9 +63,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         timeout: FAILOVER_TIMEOUT_MS
       })
       yield* check(results[0]?.exit._tag === "Success", `the running member is called: ${show(results)}`)
-      // The remaining checks are skipped if processes never sleep and `multicall` has reported no failure. Such a
-      // backend has all names in its registry, and can list a group's members without the store.
-      if (!fixture.sleepingNames && results.length === 1) return
       yield* equal(results.map(({ ref }) => ref.name), ["running", ""], "the names of the results")
       yield* fails(results[1]!.exit, { _tag: "CallError", code: "StoreUnavailable" }, "the last result")
     },

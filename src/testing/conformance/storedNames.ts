@@ -6,7 +6,7 @@ import type { ConformanceCase } from "./Harness.ts"
 import { Journal, type JournalsClient, makeJournalSworm } from "./journals.ts"
 import { groupWithJournals } from "./journalFixture.ts"
 
-const define = groupWithJournals("stored names", makeJournalSworm("Listed", { names: "durable" }), {
+const define = groupWithJournals("stored names", makeJournalSworm("Listed", { durable: true }), {
   needsStores: true
 })
 
@@ -37,7 +37,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           ["b/idle", "Journal", "about", ["some"], ["b/idle", "alias"]],
           "the entry of the idle name"
         )
-        if (fixture.sleepingNames) yield* equal(idle?.isAsleep, true, "whether it is asleep")
+        yield* equal(idle?.isAsleep, true, "whether it is asleep")
       }
     }
   ),

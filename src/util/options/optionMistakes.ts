@@ -32,6 +32,12 @@ const sortedLetters = (name: string): string => [...name].sort().join("")
 /** Swapped letters are the likeliest typo, so `tsl` is closer to `tls` than to `ssl`. */
 const distanceOf = (a: string, b: string): number => sortedLetters(a) === sortedLetters(b) ? 0 : editDistance(a, b)
 
+/** The options that Sworm no longer has, each with its upgrade step. */
+const REMOVED_OPTIONS: Readonly<Record<string, string>> = {
+  names: 'Replace names: "durable" by durable: true, and names: "memory" by durable: false',
+  sleepingNames: "Leave it out: idle durable processes always sleep"
+}
+
 const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
   const distances = knownNames.map((other) => distanceOf(name.toLowerCase(), other.toLowerCase()))
   const minDistance = Math.min(...distances)
@@ -82,7 +88,11 @@ export const mistakesIn = (
     if (value === undefined) continue
     const accepted = Object.hasOwn(shape, name) ? shape[name] : undefined
     if (accepted === undefined) {
-      mistakes.push(`Option ${parentPath}${name} of ${owner} is unknown. ${adviceFor(name, Object.keys(shape))}`)
+      const isRemoved = Object.hasOwn(REMOVED_OPTIONS, name) && (name !== "names" || "durable" in shape)
+      const text = isRemoved
+        ? `has been removed. ${REMOVED_OPTIONS[name]}`
+        : `is unknown. ${adviceFor(name, Object.keys(shape))}`
+      mistakes.push(`Option ${parentPath}${name} of ${owner} ${text}`)
     } else if (!isAccepted(accepted, value)) {
       const [given, allowed] = [describeValue(accepted, value), describeAccepted(accepted)]
       mistakes.push(`Option ${parentPath}${name} of ${owner} can't be ${given}. Give ${allowed}`)

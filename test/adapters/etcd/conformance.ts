@@ -20,8 +20,7 @@ export const conformanceOnEtcd = (cases: ReadonlyArray<Conformance.ConformanceCa
     const harness = Effect.suspend(() =>
       harnessOn(() => make({ endpoints: servers.endpoints }), {
         prefix: `case ${++started}/`,
-        leaseTtl: "10 seconds",
-        sleepingNames: true
+        leaseTtl: "10 seconds"
       })
     )
     conformanceInRealTime("etcd", harness, cases)

@@ -15,7 +15,7 @@ const Till = Process.make("Till", {
   snapshot: "eachCall",
   protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Close")]
 })
-class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], names: "durable" }) {}
+class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], durable: true }) {}
 
 /** Nodes whose store of names can be taken away, while their store of snapshots stays. */
 const setUp = Effect.fnUntraced(function* (

@@ -8,7 +8,7 @@ import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
 
 const Bell = Process.make("Bell", { protocol: [Rpc.make("Ring")] })
-class Bells extends Sworm.Service<Bells>()("Bells", { processes: [Bell], names: "durable" }) {}
+class Bells extends Sworm.Service<Bells>()("Bells", { processes: [Bell], durable: true }) {}
 const BellLayer = Bells.toLayer(Bell, { init: () => Effect.sleep("1 second"), handlers: { Ring: () => Effect.void } })
 
 for (const isKilled of [false, true]) {

@@ -8,7 +8,7 @@ import { harnessOn } from "./nodes.ts"
 export const Lot = Process.make("Lot", { protocol: [] })
 export const Hall = Process.make("Hall", { protocol: [] })
 const metadata = Schema.Struct({ price: Schema.BigInt })
-export class Lots extends Sworm.Service<Lots>()("Lots", { processes: [Lot, Hall], names: "durable", metadata }) {}
+export class Lots extends Sworm.Service<Lots>()("Lots", { processes: [Lot, Hall], durable: true, metadata }) {}
 const implementation = { init: () => Effect.void, handlers: {} }
 export const Hosting = Lots.layer.pipe(
   Layer.provide([Lots.toLayer(Lot, implementation), Lots.toLayer(Hall, implementation)])

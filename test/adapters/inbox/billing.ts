@@ -47,7 +47,7 @@ export const billingOf = (version: Version, onHandled?: (name: string) => void) 
 export const backendOf = (backend: Backend, id: string, seeds: ReadonlyArray<string>, stores: Simulation.NodeStores) =>
   backend === "gossip"
     ? Memory.layerNode({ id, seeds, preset: "wan", callTimeout: 20_000 })
-    : Engine.layerOnStore(stores.strict, { sleepingNames: true, leaseTtl: 10_000, callTimeout: 20_000 }).pipe(
+    : Engine.layerOnStore(stores.strict, { leaseTtl: 10_000, callTimeout: 20_000 }).pipe(
       Layer.provide(VirtualNetwork.layerTransportOn(id)),
       Layer.provideMerge(Node.layer({ id }))
     )

@@ -88,9 +88,8 @@ const open = async (backend: Backend) => {
   const collector = new Collector()
   const world = new Simulation.World<Services, unknown>({
     seed: 1,
-    transactions: true,
     node: (id, seeds, _, stores) => {
-      const strict = Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+      const strict = Engine.layerOnStore(stores.strict, {}).pipe(
         Layer.provide(VirtualNetwork.layerTransportOn(id)),
         Layer.provideMerge(Node.layer({ id }))
       )

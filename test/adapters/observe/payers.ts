@@ -13,7 +13,7 @@ export const Payer = Process.make("Payer", {
     Rpc.make("Credit", { payload: { pin: Schema.String } })
   ]
 })
-class Payers extends Sworm.Service<Payers>()("Payers", { processes: [Payer], names: "durable" }) {}
+class Payers extends Sworm.Service<Payers>()("Payers", { processes: [Payer], durable: true }) {}
 
 export const EVIL = `<img src=x onerror="document.title='broken'">`
 export const PIN = "the pin of the card"

@@ -7,7 +7,7 @@ import { start } from "./support.ts"
 
 export const Room = Process.make("Room", { protocol: [Rpc.make("Enter")], idleTimeout: "50 millis" })
 export const Hall = Process.make("Hall", { protocol: [Rpc.make("Enter")] })
-export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room, Hall], names: "durable" }) {}
+export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room, Hall], durable: true }) {}
 const implementation = { init: () => Effect.void, handlers: { Enter: () => Effect.void } }
 export const Hosting = Rooms.layer.pipe(
   Layer.provide([Rooms.toLayer(Room, implementation), Rooms.toLayer(Hall, implementation)])

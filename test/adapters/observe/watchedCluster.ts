@@ -72,14 +72,13 @@ export class WatchedCluster {
   private constructor(backend: Backend) {
     this.world = new Simulation.World<Services, unknown>({
       seed: 1,
-      transactions: true,
       node: (id, seeds, _machine, stores) => {
         this.onStores(stores)
         const lines: Array<string> = []
         this.logs.set(id, lines)
         const node = backend === "gossip"
           ? Memory.layerNode({ id, seeds })
-          : Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+          : Engine.layerOnStore(stores.strict, {}).pipe(
             Layer.provide(VirtualNetwork.layerTransportOn(id)),
             Layer.provideMerge(Node.layer({ id }))
           )

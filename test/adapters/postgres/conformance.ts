@@ -18,7 +18,7 @@ export const conformanceOnPostgres = (cases: ReadonlyArray<Conformance.Conforman
     afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
     // all nodes share an event loop, which the heavy cases stall on a busy machine: the answer to a renewal is read late
     const harness = Effect.suspend(() =>
-      harnessOn(server, { prefix: `case ${++started}/`, sleepingNames: true, requestTimeout: "4 seconds" })
+      harnessOn(server, { prefix: `case ${++started}/`, requestTimeout: "4 seconds" })
     )
     conformanceInRealTime("PostgreSQL", harness, cases)
   })

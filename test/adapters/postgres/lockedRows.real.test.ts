@@ -13,7 +13,7 @@ import { withPostgres } from "./servers.ts"
 import { counter, counting } from "../../support/counter.ts"
 
 const Till = Process.make("Till", { ...counter, snapshot: "eachCall" })
-class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], names: "durable" }) {}
+class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], durable: true }) {}
 const TillLayer = Tills.toLayer(Till, counting)
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `n${at}`)

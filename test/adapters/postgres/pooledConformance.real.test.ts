@@ -17,8 +17,6 @@ needing(withPostgres, withPgbouncer).describe("the conformance suite behind pgbo
     port = Number(new URL(url).port)
   })
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
-  const harness = Effect.suspend(() =>
-    harnessOn({ port }, { prefix: `case ${++cases}/`, sleepingNames: true, requestTimeout: "4 seconds" })
-  )
+  const harness = Effect.suspend(() => harnessOn({ port }, { prefix: `case ${++cases}/`, requestTimeout: "4 seconds" }))
   conformanceInRealTime("PostgreSQL", harness)
 })

@@ -29,12 +29,12 @@ export const open = async (backend: "strict" | "gossip", first: Program, hosts =
   const cluster = makeWorld<Services, unknown>({
     seed: 1,
     promises: false,
-    transactions: true,
+    database: true,
     node: (id, seeds, machine, stores) => {
       const [program, { Engine, Memory, Node, prepare }] = programs.get(id) ?? [first, firstLibrary]
       prepare?.(stores.snapshots)
       logs.push(machine.warnings)
-      const strict = Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+      const strict = Engine.layerOnStore(stores.strict, {}).pipe(
         Layer.provide(VirtualNetwork.layerTransportOn(id)),
         Layer.provideMerge(Node.layer({ id }))
       )

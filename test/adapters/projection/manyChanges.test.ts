@@ -1,7 +1,7 @@
 /** Tests a projection whose pending changes fill more than one page. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { encodeMarker, projectionPrefix } from "../../../src/protocol/rules/projections.ts"
+import { encodeMarker, projectionPrefix } from "../../../src/durable/projections/rules.ts"
 import { putItems, upTo } from "../../engine/storage/data/shelves.ts"
 import { MemoryTable, namesOf } from "./billing.ts"
 import { open, REPORT } from "./cluster.ts"

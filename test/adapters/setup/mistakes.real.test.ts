@@ -67,7 +67,7 @@ const outcomeOf = Effect.fnUntraced(function* (program: Program) {
   return { isKept: Exit.isSuccess(exit) && exit.value === 5, said }
 })
 
-const byHand = { names: "durable", snapshot: "eachCall" }
+const byHand = { durable: true, snapshot: "eachCall" }
 const beside = (file: string) => Layer.merge(Memory.layer, Sql.layerSqlite({ file }))
 const reads = [Rpc.make("Deposit").annotate(Process.Reads, true), Rpc.make("Balance", { success: Schema.Unknown })]
 
@@ -79,7 +79,7 @@ const mistakes: Record<string, readonly [RegExp, Program]> = {
   "durable on the type": [/option.*durable/i, { sworm: {}, type: { durable: true } }],
   "durable on the handlers": [/option.*durable/i, { sworm: {}, implementation: { durable: true } }],
   "durable on the setup": [/option.*durable/i, { sworm: {}, setup: { durable: true } }],
-  "only durable names": [/no snapshots/, { sworm: { names: "durable" } }],
+  "only durable names": [/no snapshots/, { sworm: { durable: true } }],
   "only snapshots": [/durable/, { sworm: { snapshot: "eachCall" } }],
   "eachCall in lower case": [/eachcall/, { sworm: { ...byHand, snapshot: "eachcall" } }],
   "snapshot: true": [/snapshot/, { type: { snapshot: true } }],

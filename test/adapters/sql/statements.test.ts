@@ -18,7 +18,7 @@ const Counter = Process.make("Counter", {
   protocol: [Rpc.make("Add", { payload: { amount: Schema.Int }, success: Schema.Int })],
   snapshot: "eachCall"
 })
-class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], names: "durable" }) {}
+class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: true }) {}
 
 const CounterLayer = Counters.toLayer(Counter, {
   init: () => Effect.succeed(0),

@@ -9,7 +9,7 @@ import { waitUntil } from "./support.ts"
 import { counter, counting } from "../../support/counter.ts"
 
 const Counter = Process.make("Counter", { ...counter, snapshot: "eachCall", idleTimeout: "100 millis" })
-class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], names: "durable" }) {}
+class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: true }) {}
 const Hosting = Counters.layer.pipe(Layer.provide(Counters.toLayer(Counter, counting)))
 
 const run = <A>(app: Layer.Layer<A, never, Sworm.Backend>, options: WebSocketTransport.WebSocketOptions) =>

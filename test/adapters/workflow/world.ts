@@ -52,7 +52,7 @@ export class Cluster {
         const library = libraryOf?.(id) ?? { Gossip, Workflows }
         const base = backend === "gossip"
           ? library.Gossip.layer({ ...limits, redialInterval: "2 seconds" })
-          : Engine.layerOnStore(stores.strict, { ...limits, sleepingNames: true })
+          : Engine.layerOnStore(stores.strict, { ...limits })
         const app = program === "client"
           ? Layer.merge(Workflows.layerClient, Workflows.layerQueuesClient)
           : Layer.provideMerge(program, Layer.merge(library.Workflows.layer(own), library.Workflows.layerQueues))

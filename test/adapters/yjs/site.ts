@@ -72,7 +72,7 @@ export class Site {
   private constructor(program: Program, seed: number) {
     this.program = program
     const memory = () => () => [{ of: "heap" as const, ...this.heap }]
-    this.cluster = new EngineCluster(() => this.program, { seed, memory, transactions: true, strict: () => ({}) })
+    this.cluster = new EngineCluster(() => this.program, { seed, memory, database: true, strict: () => ({}) })
   }
 
   /** Starts the nodes `n1`, `n2` and so on, and creates the document. */

@@ -43,7 +43,7 @@ export const Account = Process.make("Account", {
 const statement = Collection.of(Account, "statement", Schema.Int, { keys: "integer" })
 
 const optionsOf = (groupCommit: boolean) =>
-  ({ processes: [Account, Till], names: "durable", snapshot: { every: "call", groupCommit } }) as const
+  ({ processes: [Account, Till], durable: true, snapshot: { every: "call", groupCommit } }) as const
 
 export class Bank extends Sworm.Service<Bank>()("Bank", optionsOf(false)) {}
 const GroupingBank = Sworm.Service<Bank>()("Bank", optionsOf(true))

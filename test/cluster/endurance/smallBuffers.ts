@@ -19,8 +19,8 @@ export const SMALL_BUFFERS: ReadonlyArray<Edit> = [
   capacity("src/process/load/callStatistics.ts", "RECORDED_MINUTES", "60", "10"),
   capacity("src/node/eventLog.ts", "MAX_ENTRIES", "300", "30"),
   capacity("src/node/directory/processEventLog.ts", "HISTORY_SIZE", "2048", "64"),
-  capacity("src/model/rows/pageCache.ts", "MAX_BYTES", "2 * 1024 * 1024", "16 * 1024"),
-  capacity("src/storage/names/recentRecords.ts", "MAX_RECORDS", "4096", "32")
+  capacity("src/durable/collections/pageCache.ts", "MAX_BYTES", "2 * 1024 * 1024", "16 * 1024"),
+  capacity("src/durable/names/recentRecords.ts", "MAX_RECORDS", "4096", "32")
 ]
 
 /** Returns the path of a program in a temporary copy of the project, which differs only in the sizes of those buffers. */

@@ -53,7 +53,7 @@ export const openMeters = async (
   const Meter = Process.make("Meter", { state: Schema.Int, snapshot: { every: "call", groupCommit }, protocol })
   class Meters extends Sworm.Service<{ readonly "~meters": never }>()("Meters", {
     processes: [Meter, Sleeper],
-    names: "durable"
+    durable: true
   }) {}
   /** `writes` are requests, which a SQL store would batch; `records` are those read from the store of names. */
   const counts = { taken: 0, writes: 0, bytes: 0, records: 0 }
@@ -77,9 +77,9 @@ export const openMeters = async (
     })
   ])
   const cluster = new EngineCluster({ service: Meters, layer: Layer.merge(layer, more) }, {
-    transactions: true,
+    database: true,
     weather: { delay: { minMs: 0.01, maxMs: 0.01 } },
-    strict: () => backend === "strict" ? { sleepingNames: true } : undefined
+    strict: () => backend === "strict" ? {} : undefined
   })
   await cluster.form(...ids)
   cluster.world.stores.change({ delay: { minMs: tripMs / 2, maxMs: tripMs / 2 } })

@@ -33,9 +33,9 @@ const writesPerProcess = async (backend: string, { event, run }: typeof CASES[nu
     handlers: { Add: (_, { state }) => increment(state) }
   })
   const cluster = new EngineCluster({ service: Tallies, layer: Layer.provide(Tallies.layer, code) }, {
-    transactions: true,
+    database: true,
     settings: { callTimeout: "60 seconds" },
-    strict: () => backend === "strict" ? { sleepingNames: true } : undefined
+    strict: () => backend === "strict" ? {} : undefined
   })
   await cluster.form("a", "b")
   const addToAll = async (expected: number): Promise<void> => {

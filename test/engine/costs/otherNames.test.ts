@@ -1,7 +1,7 @@
 // The work for one name must not grow with the number of other names.
 import { assert, describe, it, vi } from "@effect/vitest"
 import { PendingCalls } from "../../../src/messaging/calls/pendingCalls.ts"
-import { PageCache } from "../../../src/model/rows/pageCache.ts"
+import { PageCache } from "../../../src/durable/collections/pageCache.ts"
 import type { LocalProcess } from "../../../src/process/localProcess.ts"
 import { Passivation } from "../../../src/process/lifecycle/passivation.ts"
 import { TimerQueue } from "../../../src/process/timers/queue.ts"

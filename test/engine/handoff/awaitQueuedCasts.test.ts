@@ -31,7 +31,7 @@ describe("casts that were published to a member that is still starting", () => {
       stop: ({ name }) => Effect.sync(() => void (name === MEMBER || closed.push(name))),
       durable: true,
       init: ({ name }) => Effect.sleep(name === MEMBER ? member.startMs : 0)
-    }, { transactions: true, settings: { shutdownTimeout: 8000 } })
+    }, { database: true, settings: { shutdownTimeout: 8000 } })
     const { cluster } = jobs
     await cluster.get("a", (client) => client.register(MEMBER, Job, {}, { idleTimeout: 200 }))
     await cluster.get("a", (client) => client.join("all", MEMBER))

@@ -148,7 +148,7 @@ describe("a move", () => {
     const { cluster, leave, move, states } = await startOne({
       durable: true,
       run: ({ node, state }) => Effect.onInterrupt(Effect.never, () => node === "a" ? Ref.set(state, 7) : Effect.void)
-    }, { transactions: true, settings: {} })
+    }, { database: true, settings: {} })
     cluster.world.stores.change({ away: "refusing" }, { node: "a", store: "snapshots" })
     expect(await move(NAME, "b")).toBe("moved")
     await leave("a")
@@ -192,7 +192,7 @@ describe("a move", () => {
       durable: true,
       snapshot: { every: "1 hour" },
       beginHandoff: ({ state }) => Effect.tap(Effect.map(Ref.get(state), Handoff.resume), Effect.sleep(200))
-    }, { transactions: true })
+    }, { database: true })
     let lastShown = 0
     const show = (count: number) => Effect.sync(() => lastShown = count)
     cluster.begin("a", (jobs) => Stream.runForEach(jobs.client(Job, NAME).Count(), show))

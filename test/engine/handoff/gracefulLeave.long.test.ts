@@ -82,7 +82,7 @@ describe("a node that leaves", () => {
 })
 
 it("the last node stores the initial states of only 1,000 processes that have had no turn, and says so", async () => {
-  const { cluster, leave, register, warnings } = await startJobs("a", { durable: true }, { transactions: true })
+  const { cluster, leave, register, warnings } = await startJobs("a", { durable: true }, { database: true })
   await register(["used"])
   await cluster.get("a", (jobs) => jobs.registerAll(Job, namesAt("a", 1002).map((name) => ({ name, args: {} }))))
   let commits = 0

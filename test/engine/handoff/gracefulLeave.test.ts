@@ -67,7 +67,7 @@ describe("without `shutdownTimeout`, a leaving node", () => {
 describe("a process that is paused after its crashes", () => {
   const startPaused = async (init?: JobsOptions["init"]) => {
     const jobs = await startJobs("ab", { durable: true, restartLimit: { max: 0, within: 1000 }, init }, {
-      transactions: true
+      database: true
     })
     await jobs.register(["x@a"])
     await jobs.cluster.ask("a", (client) => client.client(Job, "x@a").Crash({ afterMs: 0 }))

@@ -29,9 +29,9 @@ describe.each(setups)("the last state change that the `run` hook makes (backend:
       let [runs, conflicts] = [0, 0]
       const strict = () => setup.backend === "strict" ? {} : undefined
       const settings = { shutdownTimeout: undefined }
-      const cluster = await clusterOf(["a", "b", "c"], { transactions: true, strict, settings }, {
+      const cluster = await clusterOf(["a", "b", "c"], { database: true, strict, settings }, {
         placement: steer,
-        names: "durable",
+        durable: true,
         merges: setup.merges,
         resolved: () => conflicts++,
         run: ({ state }) =>

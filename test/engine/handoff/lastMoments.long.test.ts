@@ -35,7 +35,7 @@ const open = async (nodes: ReadonlyArray<string>, { callTimeout, init, run, stop
     }
   })
   const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
-    transactions: true,
+    database: true,
     settings: { callTimeout, shutdownTimeout: undefined }
   })
   await cluster.form(...nodes)

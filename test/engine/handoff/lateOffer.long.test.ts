@@ -31,8 +31,8 @@ it.each([false, true])(
       })
     }))
     const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, jobs) }, {
-      transactions: true,
-      strict: () => isStrict ? { sleepingNames: true } : undefined,
+      database: true,
+      strict: () => isStrict ? {} : undefined,
       settings: { shutdownTimeout: undefined }
     })
     await cluster.form("a", "b")

@@ -41,8 +41,8 @@ const counterLayer = (beginHandoff: BeginHandoff | undefined) =>
 const beginCounting = async (isStrict: boolean, step: number, beginHandoff?: BeginHandoff) => {
   const layer = Layer.provide(Counters.layer, counterLayer(beginHandoff))
   const cluster = new EngineCluster({ service: Counters, layer }, {
-    transactions: true,
-    strict: () => isStrict ? { sleepingNames: true } : undefined
+    database: true,
+    strict: () => isStrict ? {} : undefined
   })
   await cluster.form("a", "b")
   const get = (id: string) => cluster.get(id, (counters) => counters.ensure(Counter, NAME, {}).Get())

@@ -27,7 +27,7 @@ const closeAfter = async (afterMs: number, id: string, silent: Silent, isStrict:
   const cluster = new EngineCluster(app, {
     settings: { shutdownTimeout: SHUTDOWN_MS },
     strict: () => isStrict ? {} : undefined,
-    transactions: true,
+    database: true,
     weather: { delay: { minMs: 2, maxMs: 3 } }
   })
   const { network, stores, timeline } = cluster.world

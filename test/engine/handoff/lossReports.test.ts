@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
 import { reportLosses } from "../../../src/handoff/lossReports.ts"
-import { NODE_LEFT_REASON } from "../../../src/storage/snapshots/closePolicies.ts"
+import { NODE_LEFT_REASON } from "../../../src/kinds/closePolicies.ts"
 import type { Core } from "../../../src/node/core.ts"
 import { lastWarnings } from "../../../src/util/log.ts"
 import { stub } from "../../support/stubs.ts"

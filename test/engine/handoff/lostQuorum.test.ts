@@ -19,7 +19,7 @@ const startWithQuorum = async (options: JobsOptions = {}, ids = "ab") => {
         () => Effect.sync(() => open.splice(open.indexOf(name), 1))
       ),
     ...options
-  }, { transactions: true })
+  }, { database: true })
   await jobs.register(NAMES)
   return { ...jobs, open }
 }

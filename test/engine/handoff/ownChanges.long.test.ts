@@ -32,8 +32,8 @@ const ParcelLayer = Parcels.toLayer(Parcel, {
 
 const clusterOf = async (backend: string, layer: typeof ParcelLayer) => {
   const cluster = new EngineCluster(() => ({ service: Parcels, layer: Layer.provide(Parcels.layer, layer) }), {
-    transactions: true,
-    strict: () => backend === "strict" ? { sleepingNames: true } : undefined
+    database: true,
+    strict: () => backend === "strict" ? {} : undefined
   })
   await cluster.form("a", "b")
   return cluster

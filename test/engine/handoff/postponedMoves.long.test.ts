@@ -4,7 +4,7 @@ import { allAt, NAMES, startFeeds } from "../feeds.ts"
 
 describe.each(["strict", "gossip"] as const)("on the %s backend", (backend) => {
   it("processes that were paused after crashes when nodes joined move to their homes once they serve", async () => {
-    const setup = { transactions: true, strict: () => backend === "strict" ? {} : undefined }
+    const setup = { database: true, strict: () => backend === "strict" ? {} : undefined }
     const { add, cluster, conditions, each, heldBy } = await startFeeds({ durable: true }, setup, ["a"])
     conditions.failingOn = ["a"]
     await cluster.pass(40_000)

@@ -24,8 +24,8 @@ const open = async (isStrict: boolean, quorum: number) => {
     handlers: {}
   })
   const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
-    transactions: true,
-    strict: () => isStrict ? { sleepingNames: true } : undefined,
+    database: true,
+    strict: () => isStrict ? {} : undefined,
     settings: { shutdownTimeout: undefined }
   })
   await cluster.form(...NODES)

@@ -30,8 +30,8 @@ const open = async (isStrict: boolean, options: Setup, quorum = 2) => {
     handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
   })
   const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
-    transactions: true,
-    strict: () => isStrict ? { sleepingNames: true } : undefined,
+    database: true,
+    strict: () => isStrict ? {} : undefined,
     settings: { shutdownTimeout: undefined }
   })
   await cluster.form(...NODES)

@@ -29,8 +29,8 @@ const start = async (isStrict: boolean, initOnTarget: Effect.Effect<void>) => {
       handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
     })
   const cluster = new EngineCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobOn(id)) }), {
-    transactions: true,
-    strict: () => isStrict ? { sleepingNames: true, handoffTimeout: HANDOFF_MS } : undefined,
+    database: true,
+    strict: () => isStrict ? { handoffTimeout: HANDOFF_MS } : undefined,
     settings: { handoffTimeout: HANDOFF_MS }
   })
   await cluster.form("a", "b")

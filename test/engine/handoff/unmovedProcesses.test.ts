@@ -14,7 +14,7 @@ const lossesOf = (events: ReadonlyArray<Supervisor.SupervisorEvent>): Array<stri
 
 describe("a leaving node", () => {
   it("first moves the states that exist only in its memory, and then those with periodic snapshots", async () => {
-    const cluster = clusterOf({ transactions: true })
+    const cluster = clusterOf({ database: true })
     await cluster.form("old1", "old2")
     for (const kind of ["Member", "Guest", "User"] as const) await register(cluster, "old1", kind, kind)
     const moves = cluster.begin(
@@ -52,7 +52,7 @@ describe("a leaving node", () => {
       durable: true,
       snapshot: { every: "1 hour" },
       init
-    }, { transactions: true, settings: { shutdownTimeout: 500 } })
+    }, { database: true, settings: { shutdownTimeout: 500 } })
     await register(["x@a"])
     expect(await leave("a")).toSatisfy((tookMs) => tookMs >= 500 && tookMs < 1000)
     isBroken = false
@@ -122,7 +122,7 @@ describe("the last node", () => {
     [false, []]
   ])("warns of changes since the last snapshot unless that loss is declared (durable: %s)", async (durable, lines) => {
     const { add, cluster, leave, register, warnings } = await startJobs("a", { durable, snapshot: { every: 500 } }, {
-      transactions: true
+      database: true
     })
     await register(["x"])
     await cluster.pass(700)
@@ -152,7 +152,7 @@ describe("the last node", () => {
     const { cluster, leave, register, states, work } = await startJobs("a", {
       durable: true,
       stop: () => Effect.sleep(300)
-    }, { transactions: true })
+    }, { database: true })
     const names = ["db", "web"]
     await register(names)
     await cluster.get("a", (jobs) => jobs.link({ strategy: "rest_for_one", names }))

@@ -25,7 +25,7 @@ describe.each(variants(setups))("on %s, with a mailbox of %i", { timeout: TIMEOU
         handlers: { Ring: () => note("call"), Crash: () => Effect.die("asked to") }
       })
       const cluster = new EngineCluster({ service: Bells, layer: Layer.provide(Bells.layer, code) }, {
-        transactions: true,
+        database: true,
         strict: () => backend === "strict" ? {} : undefined
       })
       await cluster.form("a", "b", "c")

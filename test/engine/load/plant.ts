@@ -28,7 +28,7 @@ export const Sleeper = Process.make("Sleeper", {
 })
 export class Plains extends Sworm.Service<Plains>()("Plains", { processes: [Plain], durable: false }) {}
 export class Durables
-  extends Sworm.Service<Durables>()("Durables", { processes: [Stored, Runner, Sleeper], names: "durable" }) {}
+  extends Sworm.Service<Durables>()("Durables", { processes: [Stored, Runner, Sleeper], durable: true }) {}
 
 type Services = Plains | Durables | Memory.Services
 type Code = (machine: Simulation.Machine, name: string) => Effect.Effect<unknown>
@@ -63,7 +63,7 @@ export class Plant {
         this.#machines.push(machine)
         const node = backend === "gossip"
           ? Memory.layerNode({ id, seeds })
-          : Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+          : Engine.layerOnStore(stores.strict, {}).pipe(
             Layer.provide(VirtualNetwork.layerTransportOn(id)),
             Layer.provideMerge(Node.layer({ id }))
           )

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import type { Envelope } from "../../../src/process/messages/envelope.ts"
 import { attemptOfSend } from "../../../src/process/lifecycle/probation.ts"
-import { EMPTY_LEDGER, withRecord } from "../../../src/protocol/rules/sends.ts"
+import { EMPTY_LEDGER, withRecord } from "../../../src/durable/sends/rules.ts"
 
 it.each([
   ["known", [7], false],

@@ -33,7 +33,7 @@ it.each([
     const implementation = Reports.toLayer(Report, { init: () => Effect.succeed(0), handlers })
     return { service: Reports, layer: Layer.provide(Reports.layer, implementation) }
   }
-  const cluster = new EngineCluster(appOf, { transactions: true, strict: () => backend === "strict" ? {} : undefined })
+  const cluster = new EngineCluster(appOf, { database: true, strict: () => backend === "strict" ? {} : undefined })
   await cluster.form(...ids)
   const { node: source } = await cluster.get("a", (reports) => reports.register("r", Report, {}))
   const target = ids.find((id) => id !== source)!

@@ -25,7 +25,7 @@ it("a resent call that is rejected after its process has moved away and back fai
     }
   })
   const app = { service: Desks, layer: Layer.provide(Desks.layer, DeskLayer) }
-  const cluster = new EngineCluster(app, { transactions: true })
+  const cluster = new EngineCluster(app, { database: true })
   const lost = { callsOfC: false, claimsForC: false }
   const { attach } = cluster.world.network
   const lossy: typeof attach = (node, host) =>

@@ -46,7 +46,7 @@ const groupOn = async (
     }
   })
   const cluster = new EngineCluster({ service: News, layer: Layer.provide(News.layer, implementation) }, {
-    strict: () => isStrict ? { leaseTtl: 3000, sleepingNames: true } : undefined,
+    strict: () => isStrict ? { leaseTtl: 3000 } : undefined,
     transactions: durable,
     settings: { shutdownTimeout: "8 seconds" }
   })

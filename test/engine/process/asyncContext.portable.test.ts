@@ -83,7 +83,7 @@ const openPages = async (backend: string) => {
   const guestLayer = Pages.toLayer(Guest, { init: () => Effect.void, handlers: { Note: note } })
   const layer = Layer.effectContext(as(LAYER, Layer.build(Layer.provide(Pages.layer, [pageLayer, guestLayer]))))
   const cluster = new EngineCluster({ service: Pages, layer }, {
-    transactions: true,
+    database: true,
     strict: () => backend === "strict" ? {} : undefined
   })
   await cluster.form("a", "b")

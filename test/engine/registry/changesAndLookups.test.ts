@@ -120,7 +120,7 @@ it("concurrent requests for an alias all succeed for the same process, and fail 
 })
 
 it("a change that arrives late doesn't apply to the next process of its name", async () => {
-  const cluster = await open("ab", { durable: true }, { transactions: true })
+  const cluster = await open("ab", { durable: true }, { database: true })
   await cluster.get("b", register(NAME))
   const restore = loseFrames(cluster, { what: "change requests" })
   const alias = cluster.nameAt("b", (n) => `alias ${n}`)

@@ -8,7 +8,7 @@ import { loseFrames } from "./lostFrames.ts"
 
 const NAME = "one@a"
 const HOOK_MS = 300
-const strict = () => ({ sleepingNames: true, leaseTtl: 60_000 })
+const strict = () => ({ leaseTtl: 60_000 })
 
 const open = async (ids: string, sworm: ThingsOptions, options: EngineClusterOptions = {}) => {
   const stage = new Stage()
@@ -38,9 +38,9 @@ const CAUSES: Record<string, Cause> = {
 }
 
 const SETUPS: Record<string, () => EngineClusterOptions> = {
-  "gossip with one store": () => ({ transactions: true }),
+  "gossip with one store": () => ({ database: true }),
   "gossip with two stores": () => ({ store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() }),
-  "strict with one store": () => ({ strict, transactions: true }),
+  "strict with one store": () => ({ strict, database: true }),
   "strict with two stores": () => ({ strict, store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() })
 }
 
@@ -80,7 +80,7 @@ it.each(Object.keys(SETUPS))(
 
 describe("while the stores are unavailable", () => {
   it.each(["gossip", "strict"])("`self.stop` of a durable process isn't acknowledged (%s)", async (backend) => {
-    const options = { transactions: true, strict: () => backend === "strict" ? strict() : undefined }
+    const options = { database: true, strict: () => backend === "strict" ? strict() : undefined }
     // A copy of the name store shares no transactions with the snapshot store.
     const stores: EngineClusterOptions["stores"] = ({ names, snapshots }) => ({ names: { ...names }, snapshots })
     const { cluster } = await open("a", { durable: true }, { ...options, stores })
@@ -94,7 +94,7 @@ describe("while the stores are unavailable", () => {
   })
 
   it("an expired lease doesn't close a process whose deletion must be committed", async () => {
-    const { cluster, stage } = await open("a", { durable: true }, { transactions: true })
+    const { cluster, stage } = await open("a", { durable: true }, { database: true })
     await cluster.get("a", start({ lease: 1000 }))
     cluster.world.stores.change({ away: "refusing" })
     await cluster.always("it stays", () => cluster.isRegistered("a", NAME) && stage.lines.length === 1, 8000)
@@ -106,7 +106,7 @@ describe("while the stores are unavailable", () => {
   })
 
   it("a node that has lost its session on a strict backend doesn't delete a durable process", async () => {
-    const options = { transactions: true, strict: () => ({ sleepingNames: true, leaseTtl: 2000 }) }
+    const options = { database: true, strict: () => ({ leaseTtl: 2000 }) }
     const { cluster } = await open("a", { durable: true }, options)
     await cluster.get("a", start())
     cluster.world.stores.change({ away: "refusing" }, { store: "strict" })
@@ -118,7 +118,7 @@ describe("while the stores are unavailable", () => {
 
   it("changes aren't acknowledged if their process loses its quorum before it has stored them", async () => {
     const sworm = { durable: true, placement: Placement.quorum(2, steer) }
-    const { cluster } = await open("ab", sworm, { transactions: true, settings: { preset: "local" } })
+    const { cluster } = await open("ab", sworm, { database: true, settings: { preset: "local" } })
     await cluster.get("a", start())
     cluster.world.stores.change({ away: "silent" }, { store: "snapshots" })
     const update = cluster.begin("a", (things) => things.updateMetadata(NAME, () => 1))
@@ -173,7 +173,7 @@ it.each(["gossip", "strict"])("an `unregister` during a move leaves no instance 
 })
 
 it("a sleeping process can be deleted, and can lose an alias without being deleted", async () => {
-  const { cluster } = await open("a", { durable: true }, { transactions: true, strict })
+  const { cluster } = await open("a", { durable: true }, { database: true, strict })
   await cluster.get("a", start())
   await cluster.get("a", start({}, "other"))
   await cluster.get("a", (things) => Effect.forEach(["removed", "kept"], (alias) => things.alias(alias, NAME)))

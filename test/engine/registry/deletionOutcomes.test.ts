@@ -8,7 +8,7 @@ import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from ".
 import { loseFrames } from "./lostFrames.ts"
 
 const NAME = "one@a"
-const strict = () => ({ sleepingNames: true, leaseTtl: 3000 })
+const strict = () => ({ leaseTtl: 3000 })
 
 /** Registers a process on the node "a", and changes its state to 5. */
 const open = async (ids: string, sworm: ThingsOptions = {}, options: EngineClusterOptions = {}) => {
@@ -33,7 +33,7 @@ describe("[R2] an `unregister` whose response is lost", () => {
       ["doesn't delete the next process on a strict backend", "strict", true, "nobody knows"]
     ] as const
   )("%s", async (_, backend, isRegisteredAgain, outcome) => {
-    const options = { transactions: true, strict: () => backend === "strict" ? strict() : undefined }
+    const options = { database: true, strict: () => backend === "strict" ? strict() : undefined }
     const { cluster, stage } = await open("ab", { durable: true }, options)
     const restore = loseFrames(cluster, { what: "unregister responses" })
     const deleting = cluster.begin("b", unregister)
@@ -47,7 +47,7 @@ describe("[R2] an `unregister` whose response is lost", () => {
 })
 
 it("a durable process keeps serving if the store rejects its deletion", async () => {
-  const { cluster, stage } = await open("a", { durable: true }, { transactions: true })
+  const { cluster, stage } = await open("a", { durable: true }, { database: true })
   cluster.world.stores.change({ away: "refusing" })
   expect(String(await cluster.ask("a", unregister))).toContain("may still be running")
   cluster.world.stores.heal()
@@ -94,7 +94,7 @@ describe("an `unregister` of a process that no node runs", () => {
     const { cluster } = await open("ab", { durable: true, init }, {
       strict: () => backend === "strict" ? strict() : undefined,
       ...stores === "one store"
-        ? { transactions: true }
+        ? { database: true }
         : { store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() }
     })
     isBroken = true
@@ -188,7 +188,7 @@ describe("a process that is being deleted", () => {
 })
 
 it("`whereisOrRegister` doesn't return a process that the other side of a network partition has deleted", async () => {
-  const { cluster } = await open("ab", { durable: true }, { transactions: true })
+  const { cluster } = await open("ab", { durable: true }, { database: true })
   await cluster.part(["a"], ["b"])
   await cluster.get("b", unregister)
   await cluster.get("a", (things) => things.whereisOrRegister(NAME, Thing, { start: 1 }))

@@ -14,7 +14,7 @@ const Cart = Process.make("Cart", {
 type CartsClient = Sworm.SwormClient<typeof Cart>
 
 const weather = { delay: { minMs: 1, maxMs: 40 } }
-const strict = () => ({ sleepingNames: true })
+const strict = () => ({})
 const separateStores = () => ({ store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() })
 
 interface Setup {
@@ -26,8 +26,8 @@ interface Setup {
 const SETUPS: ReadonlyArray<Setup> = [
   { setup: "gossip", durable: false, options: () => ({}) },
   { setup: "strict", durable: false, options: () => ({ strict }) },
-  { setup: "gossip with transactions", durable: true, options: () => ({ transactions: true }) },
-  { setup: "strict with transactions", durable: true, options: () => ({ strict, transactions: true }) },
+  { setup: "gossip with transactions", durable: true, options: () => ({ database: true }) },
+  { setup: "strict with transactions", durable: true, options: () => ({ strict, database: true }) },
   { setup: "gossip with two stores", durable: true, options: separateStores },
   { setup: "strict with two stores", durable: true, options: () => ({ strict, ...separateStores() }) },
   {

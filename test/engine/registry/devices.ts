@@ -32,8 +32,8 @@ export const startGateways = async ({ backend, durable = true, ids = ["a", "b", 
     // the options of `Setup` on PostgreSQL
     {
       ...rest,
-      transactions: true,
-      strict: () => backend === "strict" ? { sleepingNames: true, leaseTtl: 10_000 } : undefined
+      database: true,
+      strict: () => backend === "strict" ? { leaseTtl: 10_000 } : undefined
     }
   )
   await cluster.form(...ids)

@@ -115,7 +115,7 @@ describe("a tombstone", () => {
   })
 
   it("is dropped after a minute if a durable process has taken its name", async () => {
-    const cluster = await open("a", { transactions: true, settings: { tombAge: "1 hour" } }, { durable: true })
+    const cluster = await open("a", { database: true, settings: { tombAge: "1 hour" } }, { durable: true })
     for (const name of ["free", "reused"]) await cluster.get("a", registerAndDelete(name))
     await cluster.get("a", (things) => things.register("reused", Thing, { start: 5 }))
     await cluster.always("both are kept", () => tombsAt(cluster, "a") === 2, 59_000)

@@ -106,7 +106,7 @@ describe("a lease that is renewed on one side of a network partition", () => {
 
   it("keeps both instances of a durable process, until the renewals end", async () => {
     const stores = { store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() }
-    const cluster = await open("ab", stores, { names: "durable" })
+    const cluster = await open("ab", stores, { durable: true })
     const renew = () => cluster.get("a", (things) => things.renew(NAME))
     cluster.world.network.partition(["a"], ["b"])
     while (cluster.running().length < 2) await renew().then(() => cluster.pass(600))

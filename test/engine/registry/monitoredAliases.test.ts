@@ -38,7 +38,7 @@ it("a monitor that has found an alias in the store reports the process as soon a
   const placement = Placement.where("on-a", ({ id }) => id === "a")
   class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Account], durable: true, placement }) {}
   const layer = Layer.provide(Stored.layer, Stored.toLayer(Account, { init: () => Effect.succeed(0), handlers }))
-  const cluster = new EngineCluster({ service: Stored, layer }, { transactions: true })
+  const cluster = new EngineCluster({ service: Stored, layer }, { database: true })
   await cluster.form("a", "b")
   await cluster.get("a", (accounts) => accounts.register("p", Account, {}))
   await cluster.until("both nodes know the process", () => cluster.whereis("b", "p") !== undefined)

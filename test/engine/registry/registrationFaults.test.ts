@@ -194,11 +194,11 @@ it("a registration fails with the reason if the placement picks no node, also if
 
 describe("a durable name that is registered on both sides of a network partition", () => {
   const stores: Record<string, () => EngineClusterOptions> = {
-    "one store": () => ({ transactions: true }),
+    "one store": () => ({ database: true }),
     "two stores": () => ({ store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() })
   }
   it.each(Object.keys(stores))("goes to the registration that is stored first (%s)", async (setup) => {
-    const { cluster, door, inits } = await open("ab", { names: "durable" }, stores[setup]!())
+    const { cluster, door, inits } = await open("ab", { durable: true }, stores[setup]!())
     await cluster.part(["a"], ["b"])
     door.isOpen = false
     const registrations = [cluster.begin("a", register("one", 0)), cluster.begin("b", register("one", 1))]
@@ -212,7 +212,7 @@ describe("a durable name that is registered on both sides of a network partition
 })
 
 it("a registration, an alias and an adoption fail while the name store can't tell whether the name is free", async () => {
-  const { cluster, inits } = await open("a", { durable: true }, { transactions: true })
+  const { cluster, inits } = await open("a", { durable: true }, { database: true })
   await cluster.get("a", register("known"))
   cluster.world.stores.change({ away: "refusing" })
   const attempts: ReadonlyArray<(things: Sworm.SwormClient<typeof Thing>) => Effect.Effect<unknown, { _tag: string }>> =
@@ -300,7 +300,7 @@ it("a process whose first state doesn't fit an index isn't registered, and any o
   class Notes extends Sworm.Service<Notes>()("Notes", { processes: [Note], durable: true }) {}
   const implementation = Notes.toLayer(Note, { init: ({ args }) => Effect.succeed(args.title), handlers: {} })
   const app = { service: Notes, layer: Layer.provide(Notes.layer, implementation) }
-  const cluster = new EngineCluster<Notes, Notes["Service"]>(app, { transactions: true })
+  const cluster = new EngineCluster<Notes, Notes["Service"]>(app, { database: true })
   await cluster.form("a")
   const registerNote = (title: string) => cluster.ask("a", (notes) => notes.register("note", Note, { title }))
   expect(errorOf(await registerNote("x".repeat(600)))).toMatchObject({

@@ -7,7 +7,7 @@ import { Memory, Process, Sworm } from "@sworm/sworm"
 const Egg = Process.make("Egg", { protocol: [Rpc.make("Look", { success: Schema.String })] })
 const implementation = { init: () => Effect.void, handlers: { Look: () => Effect.succeed("raw") } }
 class Kitchen extends Sworm.Service<Kitchen>()("Kitchen", { processes: [Egg] }) {}
-class Pantry extends Sworm.Service<Pantry>()("Pantry", { processes: [Egg], names: "durable" }) {}
+class Pantry extends Sworm.Service<Pantry>()("Pantry", { processes: [Egg], durable: true }) {}
 
 const kitchen = Kitchen.layer.pipe(Layer.provide(Kitchen.toLayer(Egg, implementation)))
 const pantry = Pantry.layer.pipe(Layer.provide(Pantry.toLayer(Egg, implementation)))

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
 import { overdueSends, sendsOf, sendTotals } from "../../../src/services/inspection/pendingSends.ts"
-import type { SendsOfProcess } from "../../../src/storage/sends/storedSends.ts"
+import type { SendsOfProcess } from "../../../src/durable/sends/storedSends.ts"
 import { stub, times } from "../../support/stubs.ts"
 
 const NOW_MS = 100_000

@@ -17,7 +17,7 @@ const hosting = (ofType: object, ofSworm: object = {}, implementation: object = 
 }
 
 const kept = { state: Schema.Int, snapshot: "eachCall" }
-const durable = { names: "durable" }
+const durable = { durable: true }
 // copies, which a node can't tell from stores on a disk
 const lastingStates = Layer.sync(SnapshotStore.SnapshotStore)(() => ({ ...SnapshotStore.makeMemory() }))
 const lastingNames = Layer.sync(NameStore.NameStore)(() => ({ ...NameStore.makeMemory("names") }))
@@ -56,7 +56,7 @@ describe("durable names", () => {
     () =>
       Effect.gen(function* () {
         const app = hosting(kept, durable)
-        const onlyStates = /names: "durable" of sworm "Rooms" is not met: .* gone after a restart\. Provide/
+        const onlyStates = /durable: true of sworm "Rooms" is not met: .* gone after a restart\. Provide/
         const onlyNames = /are durable, but no store keeps the snapshots of "Room": .* Provide/
         yield* warns(app, Layer.provide(Memory.layerTest, lastingStates), [onlyStates])
         yield* warns(app, Layer.provide(gossip(), [lastingStates, NameStore.layerMemory]), [onlyStates])
@@ -165,6 +165,6 @@ describe("checks of the cluster", () => {
       yield* start("c", hosting({}))
       yield* Effect.sleep("70 seconds")
       assert.lengthOf(a.warnings(), 1)
-      assert.match(a.warnings()[0]!, /names: "durable" of sworm "Rooms" is not met on "c"/)
+      assert.match(a.warnings()[0]!, /durable: true of sworm "Rooms" is not met on "c"/)
     }))
 })

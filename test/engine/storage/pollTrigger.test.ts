@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { PollTrigger } from "../../../src/storage/projections/pollTrigger.ts"
+import { PollTrigger } from "../../../src/durable/projections/pollTrigger.ts"
 import { timeParts } from "../../support/stubs.ts"
 
 it.effect("a trigger ends one pause, even if it fires during the step before the pause", () =>

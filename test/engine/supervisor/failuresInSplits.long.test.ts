@@ -44,7 +44,7 @@ describe("an instance whose counterpart across a partition has failed permanentl
     [
       ["after a restart limit", {}, {}],
       ["after the crash of a temporary process", { restart: "temporary" }, {}],
-      ["with periodic snapshots in a store", { snapshot: { every: "1 second" } }, { transactions: true }]
+      ["with periodic snapshots in a store", { snapshot: { every: "1 second" } }, { database: true }]
     ] as const
   )("keeps running with its state after the partition heals (%s)", async ([, options, setup]) => {
     const feeds = await afterFailureOnC(options, setup)
@@ -53,7 +53,7 @@ describe("an instance whose counterpart across a partition has failed permanentl
   })
 
   it("continues with all calls that the other instance has committed to a shared store", async () => {
-    const feeds = await startFeeds({ snapshot: "eachCall" }, { transactions: true })
+    const feeds = await startFeeds({ snapshot: "eachCall" }, { database: true })
     await split(feeds)
     // Only one of the two copies of each name can commit.
     const counts = await feeds.each(

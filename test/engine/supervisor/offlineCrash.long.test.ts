@@ -24,8 +24,8 @@ const JobLive = Jobs.toLayer(Job, {
 
 const crashOffline = async (...nodes: ReadonlyArray<string>) => {
   const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true })
+    database: true,
+    strict: () => ({})
   })
   const { network, stores } = cluster.world
   const increment = (id: string) => cluster.get(id, (jobs) => jobs.client(Job, "x").Increment())

@@ -3,14 +3,14 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { JournalCluster, type JournalOptions, NAME } from "./journals.ts"
 
-const durable = { snapshot: "eachCall", names: "durable" } as const
+const durable = { snapshot: "eachCall", durable: true } as const
 
 const tryToWrite = async (cluster: JournalCluster, node: string, line: string): Promise<boolean> =>
   (await cluster.ended(cluster.beginCall(node, (journal) => journal.Write({ line }))))._tag === "Success"
 
 /** Leaves an instance on "a" that lacks the line "on b". */
 const outdate = async (options: JournalOptions): Promise<JournalCluster> => {
-  const cluster = await new JournalCluster(options, { transactions: true }).open("a", "b")
+  const cluster = await new JournalCluster(options, { database: true }).open("a", "b")
   await cluster.write("a", "before")
   await cluster.split(["a"], ["b"])
   await cluster.write("b", "on b")
@@ -86,7 +86,7 @@ it("an outdated instance doesn't supersede a counterpart that keeps storing chan
 
 describe("if two clusters share a store", () => {
   const openBoth = async (options: JournalOptions): Promise<JournalCluster> => {
-    const cluster = new JournalCluster(options, { transactions: true })
+    const cluster = new JournalCluster(options, { database: true })
     cluster.world.network.partition(["a"], ["b"])
     cluster.start("a", "b")
     await cluster.until("each node is a cluster", () => cluster.isTogether(["a"]) && cluster.isTogether(["b"]))
@@ -106,7 +106,7 @@ describe("if two clusters share a store", () => {
   })
 
   it("an instance without snapshots closes once the name store shows that its process was deleted", async () => {
-    const cluster = await openBoth({ names: "durable" })
+    const cluster = await openBoth({ durable: true })
     await cluster.read("b")
     await cluster.get("b", (journals) => journals.unregister(NAME))
     await cluster.ask("a", (journals) => journals.join("group", NAME))

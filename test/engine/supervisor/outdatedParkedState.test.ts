@@ -3,7 +3,7 @@
 import { Layer } from "effect"
 import { expect, it, onTestFinished, vi } from "vitest"
 import { Process, Sworm } from "@sworm/sworm"
-import { FinalStates } from "../../../src/storage/snapshots/finalStates.ts"
+import { FinalStates } from "../../../src/replicas/finalStates.ts"
 import { counter, counting } from "../../support/counter.ts"
 import { EngineCluster } from "../engineCluster.ts"
 

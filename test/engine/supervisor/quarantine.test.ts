@@ -17,8 +17,8 @@ const withDeadlyWork = (optionsOf: (die: Effect.Effect<void>) => JournalOptions 
     timeline.at(timeline.nowMs + 100, () => cluster.start("a"))
     return Effect.never
   })
-  const options = { snapshot: "eachCall", names: "durable", ...optionsOf(die) } as const
-  const cluster: JournalCluster = new JournalCluster(options, { transactions: true })
+  const options = { snapshot: "eachCall", durable: true, ...optionsOf(die) } as const
+  const cluster: JournalCluster = new JournalCluster(options, { database: true })
   const awaitQuarantine = (pause: string) =>
     cluster.until("it is in quarantine", () => cluster.warningsOn("a").includes(`wait for ${pause}`), 400_000)
   const restart = () => cluster.get("a", () => Effect.flatMap(internals, ({ restart }) => restart("Journals", NAME)))

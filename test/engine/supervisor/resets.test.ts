@@ -6,10 +6,10 @@ import { failureOf } from "../engineCluster.ts"
 import { JournalCluster, type JournalOptions, NAME, unreadableOn } from "./journals.ts"
 
 const stored = { snapshot: "eachCall", restartLimit: { max: 0, within: "1 minute" } } as const
-const durable = { ...stored, names: "durable" } as const
+const durable = { ...stored, durable: true } as const
 
 const openWithStore = async (options: JournalOptions, ...nodes: ReadonlyArray<string>) => {
-  const cluster = await new JournalCluster(options, { transactions: true }).open(...nodes)
+  const cluster = await new JournalCluster(options, { database: true }).open(...nodes)
   await cluster.write("a", "before")
   return cluster
 }

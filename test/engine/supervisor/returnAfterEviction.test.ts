@@ -130,8 +130,8 @@ it("an adopter is notified if another node has taken its name when it returns", 
 
 describe("a durable process whose node returns", () => {
   const openDurable = async () => {
-    const options = { names: "durable", snapshot: "eachCall" } as const
-    const cluster = clusterOf(options, {}, { transactions: true })
+    const options = { durable: true, snapshot: "eachCall" } as const
+    const cluster = clusterOf(options, {}, { database: true })
     await cluster.form("a", "b", "x")
     await cluster.register("x", "one@x")
     await cluster.write("x", "before", "one@x")

@@ -20,7 +20,7 @@ const RoomsLayer = Layer.provide(
 )
 
 it("a Started event is emitted for a process that a send has started", async () => {
-  const cluster = new EngineCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
+  const cluster = new EngineCluster({ service: Rooms, layer: RoomsLayer }, { database: true })
   await cluster.form("a")
   const started = cluster.begin("a", ({ events }) =>
     events.pipe(
@@ -34,7 +34,7 @@ it("a Started event is emitted for a process that a send has started", async () 
 })
 
 it("all singletons run on the same node, whereas daemons with a size of 1 are spread over several nodes", async () => {
-  const cluster = new EngineCluster({ service: Rooms, layer: RoomsLayer }, { transactions: true })
+  const cluster = new EngineCluster({ service: Rooms, layer: RoomsLayer }, { database: true })
   await cluster.form("a", "b", "c")
   const names = ["janitor", "billing", "mail", "reports", "imports", "exports"]
   const layers = names.flatMap((

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { UnreachableStates } from "../../../src/supervisor/unreachableStates.ts"
+import { UnreachableStates } from "../../../src/replicas/unreachableStates.ts"
 import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import { stub, timeParts, times } from "../../support/stubs.ts"
 

@@ -35,7 +35,7 @@ describe.each(["strict", "gossip"] as const)(
     /** The process has failed on node c. */
     const withFailure = async () => {
       const cluster = new EngineCluster({ service: Feeds, layer }, {
-        transactions: true,
+        database: true,
         settings: { tombAge: TOMB_AGE_MS, syncInterval: 1000 },
         strict: () => backend === "strict" ? { leaseTtl: 5000, tombAge: TOMB_AGE_MS } : undefined
       })

@@ -39,11 +39,11 @@ export const Account = Process.make("Account", {
 })
 
 const viewOf = (type: typeof Account) => View.of(type, "Statement", Entries, (books) => books)
-const bankOf = (type: typeof Account) => Sworm.Service<Bank>()("Bank", { processes: [type, Till], names: "durable" })
+const bankOf = (type: typeof Account) => Sworm.Service<Bank>()("Bank", { processes: [type, Till], durable: true })
 
 export const Statement = viewOf(Account)
 
-export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Till], names: "durable" }) {}
+export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Till], durable: true }) {}
 
 /** Declares the accounts of one setup. Clients reach them by `Bank` and `Account`, which have the same names. */
 const declare = ({ groupCommit, statements }: Setup) => {

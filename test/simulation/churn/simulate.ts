@@ -129,7 +129,7 @@ export const simulateChurn = async (seed: number): Promise<void> => {
     {
       seed,
       transactions: true,
-      strict: () => ({ sleepingNames: true }),
+      strict: () => ({}),
       weather: { delay: { minMs: 1, maxMs: dice.pick([5, 30, 100]) } }
     }
   )

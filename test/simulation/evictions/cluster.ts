@@ -80,13 +80,12 @@ export class Cluster {
     this.world = new Simulation.World<Accounts, unknown>({
       seed,
       promises: false,
-      transactions: true,
       silenceTimeoutMs: setup.relays === true ? TIMINGS.silenceTimeout : undefined,
       node: (node, _, machine, stores) => {
         const run: Run = { node, machine, exitListeners: new Set(), givenUp: new Set() }
         this.runs.push(run)
         const evictOnSuspicion = hasOption(setup, node)
-        const options = { prefix: PREFIX, leaseTtl: LEASE_MS, sleepingNames: true, evictOnSuspicion }
+        const options = { prefix: PREFIX, leaseTtl: LEASE_MS, evictOnSuspicion }
         return programOf((name, use) => this.#begin(run, name, use)).pipe(
           Layer.provide(Engine.layerOnStore(this.#storeOf(run, stores.strict), options)),
           Layer.provide(Layer.effect(Transport)(this.#transportOf(run))),

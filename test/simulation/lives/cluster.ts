@@ -20,7 +20,7 @@ const backendOf = (
   const { leaseTtl, preset } = TIMINGS
   if (backend === "alone") return Memory.layerNode({ id, callTimeout, formDelay: 0, redialInterval: "1 day" })
   if (backend === "gossip") return Memory.layerNode({ id, callTimeout, seeds, preset })
-  return Engine.layerOnStore(stores.strict, { sleepingNames: true, leaseTtl, callTimeout }).pipe(
+  return Engine.layerOnStore(stores.strict, { leaseTtl, callTimeout }).pipe(
     Layer.provideMerge(VirtualNetwork.layerTransportOn(id)),
     Layer.provideMerge(Node.layer({ id }))
   )
@@ -61,7 +61,6 @@ export class Cluster {
     this.world = new Simulation.World<Services, unknown>({
       seed,
       promises: false,
-      transactions: true,
       silenceTimeoutMs: TIMINGS.silenceTimeout,
       node: (id, seeds, _, stores) => {
         const lacksIndex = setup.index === "mostly" && !this.isCalm && ++starts % 3 === 0

@@ -2,7 +2,7 @@
 import type { Simulation } from "@sworm/sworm/testing"
 import { ITEMS, type RowCommit } from "../../../src/model/rows/transactions.ts"
 import { unpackState } from "../../../src/process/image/packedState.ts"
-import { decodeIndexEntry, indexPrefix } from "../../../src/protocol/rules/indexes.ts"
+import { decodeIndexEntry, indexPrefix } from "../../../src/durable/indexes/rules.ts"
 import { decodeRow } from "../../../src/protocol/wire/rows.ts"
 import type { Content, Finding, History, Scan } from "./history.ts"
 

@@ -21,7 +21,7 @@ export const Sheet = Process.make("Sheet", {
     Rpc.make("Audit", { success: Schema.Array(Schema.Int) })
   ]
 })
-export class Sheets extends Sworm.Service<Sheets>()("Sheets", { processes: [Sheet], names: "durable" }) {}
+export class Sheets extends Sworm.Service<Sheets>()("Sheets", { processes: [Sheet], durable: true }) {}
 
 /** Has no snapshots. */
 export const Counter = Process.make("Counter", {
@@ -74,7 +74,7 @@ export const nodesOf =
   (id, seeds, machine, stores) => {
     const node = plan.backend === "gossip"
       ? Memory.layerNode({ id, seeds })
-      : Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+      : Engine.layerOnStore(stores.strict, {}).pipe(
         Layer.provide(VirtualNetwork.layerTransportOn(id)),
         Layer.provide(Node.layer({ id }))
       )

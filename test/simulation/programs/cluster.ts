@@ -72,7 +72,6 @@ export class Cluster implements Environment {
     this.world = new Simulation.World({
       seed: program.seed,
       promises: false,
-      transactions: true,
       silenceTimeoutMs: SILENCE_MS,
       node: (id, seeds, _, stores) => this.#layerOf(id, seeds, stores)
     })
@@ -93,7 +92,7 @@ export class Cluster implements Environment {
     this.interpreters.set(id, interpreter)
     const callTimeout = CALL_TIMEOUT_MS
     const evictOnSuspicion = program.options.eviction === "suspicion"
-    const strictOptions = { sleepingNames: program.durable, leaseTtl: LEASE_MS, callTimeout, evictOnSuspicion }
+    const strictOptions = { leaseTtl: LEASE_MS, callTimeout, evictOnSuspicion }
     const backend = program.backend === "strict"
       ? Engine.layerOnStore(stores.strict, strictOptions).pipe(
         Layer.provide(program.options.eviction === "proof" ? this.#layerDeathProofs(id) : Layer.empty),

@@ -5,7 +5,7 @@
 import { Effect, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { MAX_UNSTARTED } from "../../../src/storage/names/dueNames.ts"
+import { MAX_UNSTARTED } from "../../../src/durable/names/dueNames.ts"
 import { ambient } from "./interpreter.ts"
 import { hasFault, type Program } from "./program.ts"
 

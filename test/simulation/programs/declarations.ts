@@ -3,7 +3,7 @@ import { Context, Cron, Effect, Layer, Schedule, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Collection, Index, Placement, Process, Sends, Sworm, SwormError, Versions, View } from "@sworm/sworm"
-import { type FaultKind, hasOperation, leaseOf, type Program, QUORUM, storesEachTurn } from "./program.ts"
+import { type FaultKind, hasOperation, leaseOf, type Program, QUORUM } from "./program.ts"
 
 /** The deploys whose changes the code of a node has. */
 export type Release = ReadonlyArray<FaultKind>
@@ -75,7 +75,7 @@ export const declare = (program: Program, release: Release) => {
     ...optionsOn(undefined)
   })
   const view = View.of(Actor, "view", State, (state) => state)
-  const entries = storesEachTurn(program) ? Collection.of(Actor, "entries", Schema.Int, { keys: "integer" }) : undefined
+  const entries = program.durable ? Collection.of(Actor, "entries", Schema.Int, { keys: "integer" }) : undefined
   const index = options.index || release.includes("deployIndex")
     ? Index.of(Actor, "index", ({ life, marks }) => [life, marks.length, marks.at(-1) ?? 0] as const)
     : undefined
@@ -83,7 +83,6 @@ export const declare = (program: Program, release: Release) => {
   class Actors extends Sworm.Service<Actors>()("Actors", {
     processes: [Actor],
     durable,
-    names: durable ? "durable" : undefined,
     key: Schema.String,
     metadata: Schema.UndefinedOr(Schema.Int),
     placement: options.placement && PLACEMENTS[options.placement],

@@ -19,7 +19,7 @@ const when = (applies: boolean, ...kinds: Kinds): Kinds => applies ? kinds : []
 /** The faults that a program can have, by their effect. A kind that is listed several times is chosen more often. */
 const faultsOf = (program: P.Program): Readonly<Record<"transitions" | "outages" | "losses", Kinds>> => {
   const { backend, durable, options } = program
-  const [isCluster, isStored] = [backend !== "alone", P.storesEachTurn(program)]
+  const [isCluster, isStored] = [backend !== "alone", program.durable]
   return {
     /** These faults make Sworm stop and start processes in good order. */
     transitions: [

@@ -164,12 +164,14 @@ type Setup = Omit<P.Program, "hooks" | "clients">
 const setupOf = (seed: number, theme: Theme, dice: Dice): Setup => {
   const { backend, durable } = dice.pick(SETUPS.filter((one) => one.durable === (theme.durable ?? one.durable)))
   const chosen = Object.entries({ ...OPTIONS, ...theme.options }).filter(([, [share]]) => dice.chance(share))
-  const { eviction, index, placement, ...others }: P.Options = Object.fromEntries(
+  const { eviction, index, placement, snapshot, ...others }: P.Options = Object.fromEntries(
     chosen.map(([name, [, ...values]]) => [name, dice.pick<unknown>(values)])
   )
   const options = {
     ...others,
-    ...index && P.storesEachTurn({ durable, options: others }) && { index },
+    // A durable sworm has neither periodic snapshots nor replicas.
+    ...snapshot && (!durable || snapshot.groupCommit === true) && { snapshot },
+    ...index && durable && { index },
     ...eviction && backend === "strict" && { eviction },
     ...placement && backend !== "alone" && { placement }
   }
@@ -204,7 +206,7 @@ class ScriptWriter {
     const shareOf = (kind: P.OperationKind): number =>
       kind === "sleep" ? 0.7 : P.isOneOf(kind, P.CONTROL_FLOW) ? 0.35 : ENDS.includes(kind) ? share / 2 : share
     const possible = [...new Set<P.OperationKind>(Object.values(PLACES).flat())]
-      .filter((kind) => P.storesEachTurn(setup) || !NEED_STORED_TURNS.includes(kind))
+      .filter((kind) => setup.durable || !NEED_STORED_TURNS.includes(kind))
     this.#dice = dice
     this.#names = setup.names
     this.#enabled = new Set([

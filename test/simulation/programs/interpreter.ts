@@ -12,16 +12,7 @@ import {
 } from "./declarations.ts"
 import { hasStaleChange, type History, type Holding, isTurn, type Run, type Shown, type Step } from "./history.ts"
 import { follow, inspect, monitor, watch } from "./observers.ts"
-import {
-  CONTROL_FLOW,
-  ENTRY_KEYS,
-  HELPER,
-  isOneOf,
-  NEVER_MS,
-  type Operation,
-  type Script,
-  storesEachTurn
-} from "./program.ts"
+import { CONTROL_FLOW, ENTRY_KEYS, HELPER, isOneOf, NEVER_MS, type Operation, type Script } from "./program.ts"
 import { CALL_TIMEOUT_MS, FOLLOW_EVERY_MS } from "./timings.ts"
 
 export const ON_PURPOSE = "on purpose"
@@ -254,7 +245,7 @@ export class Interpreter {
     const timer = [{ step: id }, { id: `timer${key}` }] as const
     const mark = () =>
       Ref.update(self.state, (state) => {
-        if (storesEachTurn(this.#history.program)) this.#markMemo(step, self, state.marks)
+        if (this.#history.program.durable) this.#markMemo(step, self, state.marks)
         return { ...state, marks: [...state.marks, id] }
       })
     const andList = (change: Effect.Effect<void>) =>

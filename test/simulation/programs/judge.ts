@@ -23,7 +23,7 @@ import { stateRules } from "./model/states.ts"
 import { timerRules } from "./model/timers.ts"
 import { waitRules } from "./model/waits.ts"
 import { play } from "./play.ts"
-import { type Program, storesEachTurn } from "./program.ts"
+import { type Program } from "./program.ts"
 
 export const rules: ReadonlyArray<Rule> = [
   ...dataRules,
@@ -59,7 +59,7 @@ const rulesFor = (facts: Facts): ReadonlyArray<Rule> => {
   // Without the final states, a rule of liveness is broken, and the others have no evidence.
   if (facts.finalStates.size < facts.program.names.length) return livenessRules
   if (facts.hasHad(["lostWrites"])) return rules.filter(({ needs }) => needs === "always")
-  return rules.filter(({ needs }) => needs !== "stored turns" || storesEachTurn(facts.program))
+  return rules.filter(({ needs }) => needs !== "stored turns" || facts.program.durable)
 }
 
 export const judgeHistory = (history: History): Judgement => {

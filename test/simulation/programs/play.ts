@@ -25,7 +25,6 @@ import {
   NEVER_MS,
   type Program,
   type Script,
-  storesEachTurn,
   TIMER_SETS
 } from "./program.ts"
 import * as T from "./timings.ts"
@@ -301,7 +300,7 @@ const pausesAfterStop = ({ options }: Program): boolean =>
 const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
   eventually(cluster, "response", async () => {
     const { history } = cluster
-    const body: Script = storesEachTurn(history.program) ? [{ kind: "list" }] : []
+    const body: Script = history.program.durable ? [{ kind: "list" }] : []
     // If the database has lost the first row of a process, the index reports that until the next turn of that process.
     const query: Script = kind === "read" && hasFault(history.program, "lostWrites") ? [] : [{ kind: "query" }]
     const script: Script = [...history.program.names.map((target) => ({ kind, target, body })), ...query]
@@ -386,7 +385,7 @@ export const play = async (program: Program): Promise<History> => {
     await callAll(cluster, "read")
     await repeatKeys(cluster)
   }
-  if (storesEachTurn(program)) {
+  if (program.durable) {
     for (const id of nodesOf(cluster)) cluster.kill(id)
     for (const id of nodesOf(cluster)) cluster.start(id)
     await untilReady(cluster)

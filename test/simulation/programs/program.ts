@@ -207,10 +207,6 @@ export const NEVER_MS = 86_400_000
 
 export const isOneOf = <A>(value: A, list: ReadonlyArray<NoInfer<A>>): boolean => list.includes(value)
 
-/** Whether the program has the recommended setup, in which a store commits each turn. */
-export const storesEachTurn = ({ durable, options }: Pick<Program, "durable" | "options">): boolean =>
-  durable && typeof options.snapshot?.every !== "number"
-
 /** The number of nodes that the placement `"quorum"` needs. */
 export const QUORUM = 2
 

@@ -66,7 +66,6 @@ class Run implements Surroundings {
     this.world = new Simulation.World({
       seed,
       promises: false,
-      transactions: true,
       silenceTimeoutMs: TIMINGS.silenceTimeout,
       node: this.program.layerOf
     })

@@ -20,7 +20,7 @@ const Lot = Process.make("Lot", {
 const Purse = Process.make("Purse", { args: { owner: Title }, state: Schema.String, protocol: [Get] })
 const Owner = View.of(Purse, "Owner", Schema.String, (owner) => owner)
 const metadata = Schema.Struct({ title: Schema.String, reserve: Schema.Int })
-class Market extends Sworm.Service<Market>()("Market", { processes: [Lot, Purse], names: "durable", metadata }) {}
+class Market extends Sworm.Service<Market>()("Market", { processes: [Lot, Purse], durable: true, metadata }) {}
 
 const LotApi = Remote.expose(Lot, ["Get"], { create: { title: Title }, list: Schema.Struct({ title: Schema.String }) })
 const PurseApi = Remote.expose(Purse, ["Get"], { views: [Owner], create: true, maxBytes: 1000 })

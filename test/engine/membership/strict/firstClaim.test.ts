@@ -20,7 +20,7 @@ const SlowLive = Slows.toLayer(Slow, {
 
 const clusterOf = async (...ids: ReadonlyArray<string>) => {
   const app = { service: Slows, layer: Layer.provide(Slows.layer, SlowLive) }
-  const cluster = new EngineCluster(app, { transactions: true, strict: () => ({ sleepingNames: true }) })
+  const cluster = new EngineCluster(app, { database: true, strict: () => ({}) })
   await cluster.form(...ids)
   return cluster
 }

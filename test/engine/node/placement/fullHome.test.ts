@@ -29,9 +29,9 @@ describe.each(variants(["gossip", "strict"], "strict"))("a process whose home is
   const open = async () => {
     const fullNodes = new Set<string>()
     const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, [code, postCode]) }, {
-      transactions: true,
+      database: true,
       settings: { callTimeout: "30 seconds" },
-      strict: () => backend === "strict" ? { sleepingNames: true } : undefined,
+      strict: () => backend === "strict" ? {} : undefined,
       memory: (id) => () => [{ of: "heap", usedBytes: fullNodes.has(id) ? 90 : 10, limitBytes: 100 }]
     })
     await cluster.form("a", "b", "c")

@@ -5,7 +5,7 @@ import { minorityOf } from "../../../../src/handoff/stopProcesses.ts"
 import type { Hosted } from "../../../../src/model/hosted/hostedSworm.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.ts"
-import type { FinalStates } from "../../../../src/storage/snapshots/finalStates.ts"
+import type { FinalStates } from "../../../../src/replicas/finalStates.ts"
 import { SLICE_SIZE } from "../../../../src/util/pacing/timeSlicing.ts"
 
 describe("the minority side of a partition, with many processes,", () => {

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { whyHostsDropSends } from "../../../../src/node/placement/sendSupport.ts"
+import { whyHostsDropSends } from "../../../../src/node/placement/durableHosts.ts"
 import { withSendsSuffix } from "../../../../src/protocol/rules/claimExtras.ts"
 import { stub } from "../../../support/stubs.ts"
 

@@ -89,10 +89,9 @@ export const openDiaries = async (program: Program) => {
     }
   })
   const cluster = new EngineCluster({ service: Diaries, layer: Layer.provide(Diaries.layer, code) }, {
-    transactions: true,
+    database: true,
     settings: { callTimeout: "40 seconds" },
-    strict: () =>
-      backend === "strict" ? { sleepingNames: true, leaseTtl: "10 seconds", callTimeout: "40 seconds" } : undefined
+    strict: () => backend === "strict" ? { leaseTtl: "10 seconds", callTimeout: "40 seconds" } : undefined
   })
   await cluster.form(...nodes)
 

@@ -23,8 +23,8 @@ it.each([
       handlers: { Tick: () => Effect.sync(() => void ticks++) }
     })
     const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, code) }, {
-      transactions: true,
-      strict: () => ({ sleepingNames: true, leaseTtl: "10 seconds" })
+      database: true,
+      strict: () => ({ leaseTtl: "10 seconds" })
     })
     await cluster.form("a", "b")
     await cluster.get("a", (jobs) => jobs.register("job@a", Job, {}))

@@ -69,7 +69,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
     }, context)
     const hosted: Hosted = {
       id: "lives",
-      names: "durable",
+      durable: true,
       types: new Map([[type.name, type]]),
       placement: Placement.rendezvous,
       redistribution: "passive",

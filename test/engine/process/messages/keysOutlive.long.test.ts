@@ -24,7 +24,7 @@ const Merged = Process.make("Merged", { state, protocol, snapshot: "eachCall" })
 
 const options = { processes: [Kept, Lost, Gate, Forgetful, Merged], placement: steer, restart: "permanent" } as const
 class Books extends Sworm.Service<Books>()("Books", options) {}
-class DurableBooks extends Sworm.Service<Books>()("Books", { ...options, names: "durable" }) {}
+class DurableBooks extends Sworm.Service<Books>()("Books", { ...options, durable: true }) {}
 type Client = Context.Service.Shape<typeof Books>
 type Self = Process.Self<ReadonlyArray<string>>
 

@@ -11,12 +11,12 @@ export const durableWorld = <A>(app: Layer.Layer<A, unknown, unknown>, backend: 
   const made = makeWorld<A | Handoff.Handoff, unknown>({
     seed: 1,
     promises: false,
-    transactions: true,
+    database: true,
     node: (id, seeds, machine, stores) => {
       machines.push(machine)
       const node = backend === "gossip"
         ? Memory.layerNode({ id, seeds })
-        : Engine.layerOnStore(stores.strict, { sleepingNames: true, leaseTtl: "10 seconds" }).pipe(
+        : Engine.layerOnStore(stores.strict, { leaseTtl: "10 seconds" }).pipe(
           Layer.provide(VirtualNetwork.layerTransportOn(id)),
           Layer.provide(Node.layer({ id }))
         )

@@ -40,14 +40,14 @@ const shopOn = async (storage: Storage, options: EngineClusterOptions) => {
   return { cluster, facts, register, finalCharges }
 }
 
-const strict = () => ({ leaseTtl: 3000, sleepingNames: true })
+const strict = () => ({ leaseTtl: 3000 })
 const DURABLE: ReadonlyArray<readonly [string, Storage, EngineClusterOptions]> = [
-  ["durable, strict", { durable: true }, { transactions: true, strict }],
-  ["durable, gossip", { durable: true }, { transactions: true }]
+  ["durable, strict", { durable: true }, { database: true, strict }],
+  ["durable, gossip", { durable: true }, { database: true }]
 ]
 const EACH_CALL: typeof DURABLE = [
   ...DURABLE,
-  ["a store without durable names", { durable: false, snapshot: "eachCall" }, { transactions: true, strict }],
+  ["a store without durable names", { durable: false, snapshot: "eachCall" }, { database: true, strict }],
   ["replicas", { snapshot: "eachCall" }, {}]
 ]
 const ALL: typeof DURABLE = [...EACH_CALL, ["periodic snapshots", { snapshot: { every: "1 minute" } }, {}]]

@@ -22,7 +22,7 @@ const open = async () => {
     }
   })
   const app = { service: Clocks, layer: Layer.provide(Clocks.layer, ClockLayer) }
-  const cluster = new EngineCluster(app, { transactions: true, strict: () => ({}) })
+  const cluster = new EngineCluster(app, { database: true, strict: () => ({}) })
   await cluster.form("a", "b")
   const run = async (next: Code): Promise<Exit.Exit<unknown>> => {
     code = next

@@ -54,8 +54,8 @@ const openCron = async (fault: typeof faults[number] | "reads" | undefined) => {
     returned: () => Effect.void
   })
   const cluster = new EngineCluster({ service: Reports, layer: Layer.provide(Reports.layer, layer) }, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true })
+    database: true,
+    strict: () => ({})
   })
   const runs = (id = "a") => cluster.get(id, (reports) => reports.ensure(Report, NAME, {}).Runs())
   const reports = () => cluster.world.nodes.get("a")!.machine.warnings.filter((line) => line.includes('Timer "Send"'))

@@ -64,7 +64,7 @@ export const openLists = async (
 ) => {
   const { List, Sender, Text } = declare(options)
   const notes = hasNotes === true ? Collection.of(List, "notes", Schema.Int) : undefined
-  const sworm = { processes: [List], names: "durable", placement: steer, redistribution: "passive" } as const
+  const sworm = { processes: [List], durable: true, placement: steer, redistribution: "passive" } as const
   class Lists extends Sworm.Service<{ readonly "~lists": never }>()("Lists", sworm) {}
   const jobs: Array<ReadonlyArray<Step>> = []
   const handle = Effect.fnUntraced(function* ({ job }: { readonly job: number }, self: Self) {
@@ -93,8 +93,8 @@ export const openLists = async (
     ...run && { run: (self) => self.name === NAME ? run(self) : Effect.never }
   })
   const cluster = new EngineCluster({ service: Lists, layer: Layer.provide(Lists.layer, code) }, {
-    transactions: true,
-    strict: () => isStrict === true ? { sleepingNames: true } : undefined
+    database: true,
+    strict: () => isStrict === true ? {} : undefined
   })
   const { stores } = cluster.world
 

@@ -5,7 +5,7 @@ import { Account, AccountCluster, NAME, Sleeper, textOf } from "./accounts.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 /** Books whose snapshot store delays the writes of a node, or all fences and writes, as long as `held` says so. */
-const withHeldStore = (merges = false, names: "durable" | "memory" = "durable", isShared = true) => {
+const withHeldStore = (merges = false, durable: true | "memory" = "durable", isShared = true) => {
   const held = { writesOf: "", isAll: false }
   const until = <A, E>(isFree: () => boolean, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.suspend(() => isFree() ? work : Effect.delay(until(isFree, work), 10))

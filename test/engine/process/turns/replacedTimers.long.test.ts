@@ -34,8 +34,8 @@ const open = async ({ init, run }: { readonly init?: SetTimer; readonly run?: Se
     }
   })
   const cluster = new EngineCluster({ service: Bells, layer: Layer.provide(Bells.layer, layer) }, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true })
+    database: true,
+    strict: () => ({})
   })
   await cluster.form("a")
   await cluster.get("a", (bells) => bells.register("bell", Bell, {}))

@@ -16,8 +16,7 @@ const protocol = [
 ] as const
 const Worker = Process.make("Worker", { state: State, snapshot: "eachCall", protocol, idleTimeout: "1 second" })
 const Lines = Log.of(Worker, "lines")
-class Workers
-  extends Sworm.Service<Workers>()("Workers", { processes: [Worker], placement: steer, names: "durable" }) {}
+class Workers extends Sworm.Service<Workers>()("Workers", { processes: [Worker], placement: steer, durable: true }) {}
 
 type Self = Process.Self<typeof State.Type, typeof protocol[number]>
 const NAME = "worker@a"

@@ -210,7 +210,7 @@ describe("a timer", () => {
 })
 
 describe("`reset` with `dropState`", () => {
-  const sworm = { names: "durable" } as const
+  const sworm = { durable: true } as const
 
   it("starts a process whose stored state makes `init` crash", async () => {
     let isPoison = false

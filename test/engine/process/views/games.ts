@@ -40,7 +40,7 @@ export class Games extends Sworm.Service<Games>()("Games", {
   processes: [Game, Kept, Lazy, Clock, KeptClock],
   placement: steer,
   redistribution: "passive",
-  names: "durable"
+  durable: true
 }) {}
 
 export type GamesClient = Context.Service.Shape<typeof Games>

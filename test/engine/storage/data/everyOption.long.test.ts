@@ -26,7 +26,7 @@ const variants: ReadonlyArray<Variant> = [
   { type: { shutdownTimeout: "brutal" } },
   { type: { snapshot: { every: "call", replicas: 0, groupCommit: true } } },
   { sworm: { placement: Placement.leastLoaded, redistribution: "passive" } },
-  { sworm: { maxChildren: 1, maxResident: 1, names: "durable" } },
+  { sworm: { maxChildren: 1, maxResident: 1, durable: true } },
   { answer: Handoff.ignore }
 ]
 
@@ -48,8 +48,8 @@ const open = async (backend: string, { answer, registration, sworm, type }: Vari
     beginHandoff: answer && (() => Effect.succeed(answer))
   })
   const cluster = new EngineCluster({ service: Bank, layer: Layer.provide(Bank.layer, implementation) }, {
-    transactions: true,
-    strict: () => backend === "strict" ? { sleepingNames: true } : undefined
+    database: true,
+    strict: () => backend === "strict" ? {} : undefined
   })
   await cluster.form("a", "b")
   await cluster.get("a", (bank) => bank.register("ada", Account, {}, registration))

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { type Process, SnapshotStore } from "@sworm/sworm"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
-import { DedupPruner } from "../../../../src/storage/snapshots/dedupPruner.ts"
+import { DedupPruner } from "../../../../src/kinds/dedupPruner.ts"
 import { GROUPED, itemKeys, ONE, openDepot, plainProgram, upTo } from "./shelves.ts"
 
 const same = assert.deepStrictEqual

@@ -4,7 +4,7 @@ import { Effect, Option, Stream } from "effect"
 import { SnapshotStore, States } from "@sworm/sworm"
 import { transactionsOf } from "../../../../src/model/rows/transactions.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
-import { sweepKey } from "../../../../src/storage/snapshots/housekeeping.ts"
+import { sweepKey } from "../../../../src/durable/store/housekeeping.ts"
 import { fillLarge, LARGE, large, look } from "./largeValues.ts"
 import { itemKeys, ONE, openDepot, plainProgram, putItems, upTo } from "./shelves.ts"
 

@@ -1,6 +1,6 @@
 // The memory limit of the collection cache, with many processes.
 import { assert, it } from "@effect/vitest"
-import { PageCache } from "../../../../src/model/rows/pageCache.ts"
+import { PageCache } from "../../../../src/durable/collections/pageCache.ts"
 import { byKeys, headOf, pageOf, query } from "./pageCacheFixtures.ts"
 
 it.each([100, 1000])(

@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { PageCache } from "../../../../src/model/rows/pageCache.ts"
+import { PageCache } from "../../../../src/durable/collections/pageCache.ts"
 import { MAX_REQUEST_BYTES } from "../../../../src/model/rows/pages.ts"
 import { byKeys, headOf, pageOf, query } from "./pageCacheFixtures.ts"
 

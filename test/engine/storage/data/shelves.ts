@@ -134,7 +134,7 @@ export class Depot extends EngineCluster<"Shelves", unknown> {
   constructor(program: Program, settings: NodeSettings = {}) {
     const deployed = { program }
     super(() => ({ service: deployed.program.Shelves as never, layer: deployed.program.layer }), {
-      transactions: true,
+      database: true,
       settings
     })
     this.#deployed = deployed

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { awaitFirstStates } from "../../../../src/storage/indexes/awaitFirstStates.ts"
-import { BUILD_PAGE_SIZE } from "../../../../src/storage/indexes/builder.ts"
+import { awaitFirstStates } from "../../../../src/durable/indexes/awaitFirstStates.ts"
+import { BUILD_PAGE_SIZE } from "../../../../src/durable/indexes/builder.ts"
 import { NO_BUILD } from "../../../../src/protocol/rules/builds.ts"
 import { stub, times } from "../../../support/stubs.ts"
 

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { NO_BUILD } from "../../../../src/protocol/rules/builds.ts"
-import { invalidateBuild, writeBuild } from "../../../../src/storage/indexes/buildProgress.ts"
+import { invalidateBuild, writeBuild } from "../../../../src/durable/indexes/buildProgress.ts"
 import { stub } from "../../../support/stubs.ts"
 
 const rowsOf = (isStored: boolean) =>

@@ -6,7 +6,7 @@ import { vi } from "vitest"
 import { Index, SnapshotStore } from "@sworm/sworm"
 import { Method } from "../../../../src/messaging/requests/table.ts"
 import { type ItemWrite, transactionsOf } from "../../../../src/model/rows/transactions.ts"
-import { encodeIndexEntry, indexPrefix } from "../../../../src/protocol/rules/indexes.ts"
+import { encodeIndexEntry, indexPrefix } from "../../../../src/durable/indexes/rules.ts"
 import { open, refusal } from "./cluster.ts"
 import { bySite, indexed, listed, onceBuilt } from "./twins.ts"
 

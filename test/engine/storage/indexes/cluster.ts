@@ -14,9 +14,9 @@ export const open = async (backend: "strict" | "gossip", ...ids: ReadonlyArray<s
   const cluster = makeWorld<Services, unknown>({
     seed: 1,
     promises: false,
-    transactions: true,
+    database: true,
     node: (id, seeds, _, stores) => {
-      const strict = Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+      const strict = Engine.layerOnStore(stores.strict, {}).pipe(
         Layer.provide(VirtualNetwork.layerTransportOn(id)),
         Layer.provideMerge(Node.layer({ id }))
       )

@@ -44,8 +44,8 @@ const programWith = (keyOf: KeyOf | undefined) => {
 const deploy = async (before: KeyOf | undefined, after: KeyOf, titles: ReadonlyArray<string>) => {
   const [old, next] = [programWith(before), programWith(after)]
   const cluster = new EngineCluster((id) => id === "old" ? old : next, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true })
+    database: true,
+    strict: () => ({})
   })
   await cluster.form("old")
   await cluster.get(

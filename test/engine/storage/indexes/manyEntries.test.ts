@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Index, SnapshotStore } from "@sworm/sworm"
-import { encodeIndexEntry, indexPrefix } from "../../../../src/protocol/rules/indexes.ts"
+import { encodeIndexEntry, indexPrefix } from "../../../../src/durable/indexes/rules.ts"
 import { putItems, upTo } from "../data/shelves.ts"
 import { open } from "./cluster.ts"
 import { bySite, indexed, onceBuilt } from "./twins.ts"

@@ -8,13 +8,13 @@ import { EngineCluster } from "../../engineCluster.ts"
 const Counter = Process.make("Counter", counter)
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: true }) {}
 
-it.each([["gossip", undefined], ["a strict backend", { sleepingNames: true }]] as const)(
+it.each([["gossip", undefined], ["a strict backend", {}]] as const)(
   "on %s, a call that arrives while the store deletes its process fails without running",
   async (_, strict) => {
     let handledCount = 0
     const handlers = { ...counting.handlers, Get: () => Effect.sync(() => ++handledCount) }
     const layer = Layer.provide(Counters.layer, Counters.toLayer(Counter, { ...counting, handlers }))
-    const cluster = new EngineCluster({ service: Counters, layer }, { transactions: true, strict: () => strict })
+    const cluster = new EngineCluster({ service: Counters, layer }, { database: true, strict: () => strict })
     const { stores } = cluster.world
     await cluster.form("a")
     await cluster.get("a", (counters) => counters.ensure(Counter, "one", {}).Add())

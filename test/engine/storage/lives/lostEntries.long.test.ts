@@ -47,10 +47,10 @@ const open = async (backend: string, count = 1) => {
   const { form, pass, run, world } = makeWorld<Shop | Memory.Services, unknown>({
     seed: 1,
     promises: false,
-    transactions: true,
+    database: true,
     node: (id, seeds, machine, stores) => {
       standby.connect(machine, stores)
-      const strict = Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+      const strict = Engine.layerOnStore(stores.strict, {}).pipe(
         Layer.provide(VirtualNetwork.layerTransportOn(id)),
         Layer.provideMerge(Node.layer({ id }))
       )

@@ -12,7 +12,7 @@ const registering = async (init: Effect.Effect<unknown, never, Scope.Scope>) => 
   const layer = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, { init: () => Effect.as(init, 0), handlers: {} }))
   const cluster = new EngineCluster<Lamps, Sworm.SwormClient<typeof Lamp>>(
     { service: Lamps, layer },
-    { transactions: true, strict: () => ({ sleepingNames: true, leaseTtl: 10_000 }) }
+    { database: true, strict: () => ({ leaseTtl: 10_000 }) }
   )
   await cluster.form("a")
   cluster.begin("a", (lamps) => lamps.register("x", Lamp, {}))

@@ -26,7 +26,7 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
     class Dogs extends Sworm.Service<Dogs>()("Dogs", {
       processes: [Dog],
       durable: program.hasSnapshots,
-      names: "durable",
+      durable: true,
       placement: steer,
       redistribution: "passive"
     }) {}
@@ -44,10 +44,10 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
     return { service: Dogs, layer: Layer.provide(Dogs.layer, layer) }
   }
   const cluster = new EngineCluster(build, {
-    transactions: true,
+    database: true,
     // with two stores the node "old" announces no lives
     stores: ({ names, snapshots }, id) => ({ snapshots, names: id === "old" ? { ...names } : names }),
-    strict: () => backend === "strict" ? { sleepingNames: true } : undefined
+    strict: () => backend === "strict" ? {} : undefined
   })
   await cluster.form(...ids)
   const { world } = cluster

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { SnapshotStore } from "@sworm/sworm"
 import { ITEMS } from "../../../../src/model/rows/transactions.ts"
 import { ALL_TICKETS, type StoredBuild } from "../../../../src/protocol/rules/builds.ts"
-import { indexPrefix } from "../../../../src/protocol/rules/indexes.ts"
+import { indexPrefix } from "../../../../src/durable/indexes/rules.ts"
 import { open } from "../indexes/cluster.ts"
 import { indexed, onceBuilt } from "../indexes/twins.ts"
 

@@ -54,7 +54,7 @@ const open = async (old: Readonly<Record<string, OldName>>, setup: Setup = {}) =
   const fill = Effect.suspend(() => Effect.forEach(unstored.splice(0), (entry) => store(stores, ...entry)))
   const layer = Bank.layer.pipe(Layer.provide(accounts), Layer.provide(Layer.effectDiscard(Effect.orDie(fill))))
   const cluster = new EngineCluster<Bank, Context.Service.Shape<typeof Bank>>({ service: Bank, layer }, {
-    transactions: true,
+    database: true,
     stores: ({ names, snapshots }) => {
       const fenced = kind === "plain writes" ? undefined : snapshots.fenced
       return stores = { names, snapshots: kind === "transactions" ? snapshots : { ...snapshots, fenced } }

@@ -7,12 +7,12 @@ import {
   admitWriter,
   type IdentityRecord,
   NO_IDENTITY_RECORD
-} from "../../../../src/protocol/rules/projectionIdentity.ts"
+} from "../../../../src/durable/projections/identityRules.ts"
 import * as Rows from "../../../../src/protocol/rules/rows.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
-import { upgradeProjection, type WriterTraces } from "../../../../src/storage/migrations/upgradeProjection.ts"
-import { isOldRow, upgradeRow } from "../../../../src/storage/migrations/upgradeRow.ts"
-import { type TicketLog, upgradeStore } from "../../../../src/storage/migrations/upgradeStore.ts"
+import { upgradeProjection, type WriterTraces } from "../../../../src/durable/migrations/upgradeProjection.ts"
+import { isOldRow, upgradeRow } from "../../../../src/durable/migrations/upgradeRow.ts"
+import { type TicketLog, upgradeStore } from "../../../../src/durable/migrations/upgradeStore.ts"
 import { rowOf } from "../../../protocol/rowModel.ts"
 import { claim } from "../../../protocol/support.ts"
 

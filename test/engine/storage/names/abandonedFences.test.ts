@@ -27,8 +27,8 @@ const correct = Effect.fnUntraced(function* (state: number) {
 const open = async () => {
   let store: SnapshotStore.SnapshotStore
   const cluster = new EngineCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true }),
+    database: true,
+    strict: () => ({}),
     stores: (stores) => {
       store = stores.snapshots
       return stores

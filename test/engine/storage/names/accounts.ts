@@ -23,7 +23,7 @@ export const bankOf = ({ isDurable = true, sleeps = false } = {}) => {
   class Bank extends Sworm.Service<Bank>()("Bank", {
     processes: [Account],
     metadata: Schema.String,
-    ...isDurable ? { names: "durable" as const } : {}
+    ...isDurable ? { durable: true as const } : {}
   }) {}
   const AccountLayer = Bank.toLayer(Account, {
     init: () => Effect.succeed({ sum: 0, notes: Log.empty }),

@@ -1,7 +1,7 @@
 import { expect, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { CronJobs, MAX_CRON_JOBS } from "../../../../src/storage/names/cronJobs.ts"
+import { CronJobs, MAX_CRON_JOBS } from "../../../../src/durable/names/cronJobs.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
 /** A node that has requested these names while the hosts were "a" and "b". A name selects its claim and its outcome. */

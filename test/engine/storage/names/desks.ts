@@ -24,7 +24,7 @@ export class Desks extends Sworm.Service<Desks>()("Desks", {
   processes: [Desk],
   placement: steer,
   redistribution: "passive",
-  names: "durable"
+  durable: true
 }) {}
 
 const hosting = Desks.layer.pipe(Layer.provide(Desks.toLayer(Sends.from(Desk, [Desk]), {
@@ -56,8 +56,7 @@ export const openDesks = async (options: EngineClusterOptions = {}, stores = new
 }
 
 /** Opens the desks on "gossip" or "strict". */
-export const openDesksOn = (backend: string) =>
-  openDesks({ strict: () => backend === "strict" ? { sleepingNames: true } : undefined })
+export const openDesksOn = (backend: string) => openDesks({ strict: () => backend === "strict" ? {} : undefined })
 
 /** Registers `key@a`, with the alias `key`, and a second desk. */
 export const prepare = (key: string) => (desks: Desks["Service"]) =>

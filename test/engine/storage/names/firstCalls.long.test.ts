@@ -34,8 +34,8 @@ const open = async () => {
   }
   const layer = Layer.provide(Lamps.layer, [Lamps.toLayer(Lamp, code), Lamps.toLayer(Candle, code)])
   const cluster = new EngineCluster({ service: Lamps, layer }, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true })
+    database: true,
+    strict: () => ({})
   })
   await cluster.form("a", "b")
   const add = (id: string, name: string, watts = 40) =>

@@ -37,8 +37,8 @@ describe.each([["with a state", Schema.Null], ["without a state", undefined]])("
   it.each(variants(["gossip", "strict"]))(
     "is listed with its latest registration changes even if the name store is slow (%s)",
     async (backend) => {
-      const strict = () => backend === "strict" ? { sleepingNames: true } : undefined
-      const cluster = new EngineCluster({ service: Docs, layer }, { transactions: true, strict })
+      const strict = () => backend === "strict" ? {} : undefined
+      const cluster = new EngineCluster({ service: Docs, layer }, { database: true, strict })
       await cluster.form("a", "b")
       cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "names", node: "b" })
       for (const name of "pqrstu") await cluster.get("a", (docs) => changeAndList(docs, name))

@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { HostClocks } from "../../../../src/storage/names/hostClocks.ts"
+import { HostClocks } from "../../../../src/durable/names/hostClocks.ts"
 import { stub } from "../../../support/stubs.ts"
 
 it.effect("the lag is that of the slowest plausible clock, and is cached for ten seconds", () =>

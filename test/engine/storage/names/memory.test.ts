@@ -125,7 +125,7 @@ describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
   })
 
   const Plain = Process.make("Plain", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
-  class Plains extends Sworm.Service<Plains>()("Plains", { processes: [Plain], names: "durable" }) {}
+  class Plains extends Sworm.Service<Plains>()("Plains", { processes: [Plain], durable: true }) {}
   const PlainLayer = Plains.toLayer(Plain, { init: () => Effect.void, handlers: { Get: () => Effect.succeed(1) } })
 
   itVirtual("has a store in memory with the memory backend", () =>

@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import { NameReader } from "../../../../src/storage/names/nameReader.ts"
+import { NameReader } from "../../../../src/durable/names/nameReader.ts"
 import { stub, times } from "../../../support/stubs.ts"
 
 it.effect("concurrent reads share batches of 1,000 distinct names, and a failure affects only its batch", () =>

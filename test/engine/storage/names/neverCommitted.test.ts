@@ -29,9 +29,9 @@ const open = async () => {
     }
   })
   const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
-    transactions: true,
+    database: true,
     settings: { callTimeout: "30 seconds" },
-    strict: () => ({ sleepingNames: true })
+    strict: () => ({})
   })
   await cluster.form("a", "b")
   await cluster.get("a", (lamps) => lamps.register(NAME, Lamp, {}))

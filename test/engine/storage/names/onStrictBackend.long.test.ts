@@ -6,7 +6,7 @@ import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOn, Room, Sleeper, Stores } from "./rooms.ts"
 
-const WITH: StoreOptions = { sleepingNames: true }
+const WITH: StoreOptions = {}
 const NAME = "lobby@a"
 
 /** A cluster whose nodes start with `backend`, which a test may change: `undefined` is gossip. */

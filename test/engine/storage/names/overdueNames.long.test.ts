@@ -38,8 +38,8 @@ const withSleepers = async (backend: "strict" | "gossip", count: number, placeme
     }
   })
   const cluster = new EngineCluster({ service: Alarms, layer: Layer.provide(Alarms.layer, layer) }, {
-    transactions: true,
-    strict: () => backend === "strict" ? { sleepingNames: true, leaseTtl: 10_000 } : undefined
+    database: true,
+    strict: () => backend === "strict" ? { leaseTtl: 10_000 } : undefined
   })
   await cluster.form(...IDS)
   const names = namesOf(count)

@@ -1,8 +1,8 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import type { DurableNames } from "../../../../src/storage/names/durableNames.ts"
-import { auditSworm } from "../../../../src/storage/names/ownershipAudit.ts"
+import type { DurableNames } from "../../../../src/durable/names/durableNames.ts"
+import { auditSworm } from "../../../../src/durable/names/ownershipAudit.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 

@@ -18,7 +18,7 @@ describe.each(
   [["is not executed", { failures: 1 }], ["loses its response", { lostAnswers: 1 }]] as const
 )("behind a write that %s", (_, fault) => {
   it.each(Object.entries(cases))("%s is stored", async (_, [first, second, stored]) => {
-    const cluster = new EngineCluster<Rooms, RoomsClient>({ service: Rooms, layer }, { transactions: true })
+    const cluster = new EngineCluster<Rooms, RoomsClient>({ service: Rooms, layer }, { database: true })
     await cluster.form("a")
     await cluster.get("a", (rooms) => rooms.register("x", Room, {}))
     cluster.world.stores.change({ ...fault, delay: { minMs: 50, maxMs: 50 } })

@@ -25,7 +25,7 @@ export const Sleeper = Process.make("Sleeper", { state, protocol, snapshot: "eac
 export class Rooms extends Sworm.Service<Rooms>()("Rooms", {
   processes: [Room, Sleeper],
   placement: steer,
-  names: "durable"
+  durable: true
 }) {}
 
 export type RoomsClient = Context.Service.Shape<typeof Rooms>
@@ -60,7 +60,7 @@ export const withSlowInit = Rooms.layer.pipe(Layer.provide([
 ]))
 
 /** The same sworm in a program that has lost a process type, and in one without the option. */
-class Sleepers extends Sworm.Service<Rooms>()("Rooms", { processes: [Sleeper], placement: steer, names: "durable" }) {}
+class Sleepers extends Sworm.Service<Rooms>()("Rooms", { processes: [Sleeper], placement: steer, durable: true }) {}
 class MemoryRooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room, Sleeper], placement: steer }) {}
 export const withoutRoom = Sleepers.layer.pipe(Layer.provide(Sleepers.toLayer(Sleeper, implementation)))
 export const inMemory = MemoryRooms.layer.pipe(

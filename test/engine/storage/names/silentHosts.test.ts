@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/retries.ts"
-import { MAX_ASKED_HOSTS } from "../../../../src/storage/names/storeHosts.ts"
+import { MAX_ASKED_HOSTS } from "../../../../src/durable/names/storeHosts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { EngineCluster, failureOf } from "../../engineCluster.ts"
 
@@ -18,7 +18,7 @@ const GATEWAY = "gateway"
 const withSleeper = async (hosts: ReadonlyArray<string>) => {
   const cluster = new EngineCluster<Rooms, RoomsClient>(
     (id) => ({ service: Rooms, layer: id === GATEWAY ? Rooms.layerClient : Host }),
-    { transactions: true, strict: () => ({ sleepingNames: true }) }
+    { database: true, strict: () => ({}) }
   )
   cluster.start(...hosts, GATEWAY)
   await cluster.until("the gateway knows the hosts", () => cluster.candidates(GATEWAY).length === hosts.length)

@@ -23,9 +23,9 @@ const open = async (...names: ReadonlyArray<string>) => {
     handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
   })
   const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
-    transactions: true,
+    database: true,
     settings: { callTimeout: "30 seconds" },
-    strict: () => ({ sleepingNames: true })
+    strict: () => ({})
   })
   await cluster.form("a", "b")
   const add = (id: string, name = NAME) => cluster.begin(id, (lamps) => lamps.ensure(Lamp, name, {}).Add())

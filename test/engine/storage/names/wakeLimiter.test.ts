@@ -1,8 +1,8 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { WakeLimiter } from "../../../../src/storage/names/wakeLimiter.ts"
-import { UNREADABLE_RECORD } from "../../../../src/storage/names/storeAccess.ts"
+import { WakeLimiter } from "../../../../src/durable/names/wakeLimiter.ts"
+import { UNREADABLE_RECORD } from "../../../../src/durable/names/storeAccess.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
 const limiterOf = (wake: () => Effect.Effect<unknown>) =>

@@ -6,7 +6,7 @@ import { itVirtual } from "../../../support/virtualTime.ts"
 import { EngineCluster, failureOf } from "../../engineCluster.ts"
 
 const Lamp = Process.make("Lamp", { protocol: [] })
-class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], names: "durable" }) {}
+class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], durable: true }) {}
 const host = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, { init: () => Effect.void, handlers: {} }))
 
 itVirtual(

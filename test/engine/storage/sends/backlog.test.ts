@@ -28,11 +28,11 @@ it.each(["receiver", "sender"])(
     })
     const { form, pass, run, world } = makeWorld<Desks, unknown>({
       seed: 1,
-      transactions: true,
+      database: true,
       node: (id, _seeds, _machine, stores) =>
         Desks.layer.pipe(
           Layer.provide(live),
-          Layer.provide(Engine.layerOnStore(stores.strict, { sleepingNames: true, callTimeout: "20 seconds" })),
+          Layer.provide(Engine.layerOnStore(stores.strict, { callTimeout: "20 seconds" })),
           Layer.provide([VirtualNetwork.layerTransportOn(id), stores.layer]),
           Layer.provide(Node.layer({ id }))
         )

@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { CurrentProcess } from "../../../../src/process/currentProcess.ts"
-import { MAX_SENDERS, withRecord } from "../../../../src/protocol/rules/sends.ts"
+import { MAX_SENDERS, withRecord } from "../../../../src/durable/sends/rules.ts"
 import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, backends, BO, CY, openAlone, Tellers, type TellersOptions } from "./tellers.ts"
 

@@ -26,7 +26,7 @@ it.each([true, false])(
     })
     const { form, pass, run } = makeWorld<Echoes | Memory.Services, unknown>({
       seed: 1,
-      transactions: true,
+      database: true,
       node: (id, seeds, _, stores) =>
         Echoes.layer.pipe(
           Layer.provide(EchoLayer),

@@ -2,7 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { NameWaiters } from "../../../../src/node/directory/nameWaiters.ts"
-import { DeliveryPacer } from "../../../../src/storage/sends/deliveryPacer.ts"
+import { DeliveryPacer } from "../../../../src/durable/sends/deliveryPacer.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
 /** Begins 20 deliveries that never end, to sleeping receivers. */

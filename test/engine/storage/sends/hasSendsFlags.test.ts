@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { HasSendsFlags } from "../../../../src/storage/sends/hasSendsFlags.ts"
+import { HasSendsFlags } from "../../../../src/durable/sends/hasSendsFlags.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import type { LocalProcess } from "../../../../src/process/localProcess.ts"
 import { stub } from "../../../support/stubs.ts"

@@ -22,7 +22,7 @@ const Shop = Process.make("Shop", {
 class Shops extends Sworm.Service<Shops>()("Shops", {
   processes: [Shop],
   key: Schema.Struct({ number: Schema.Int }),
-  names: "durable"
+  durable: true
 }) {}
 
 const Buyer = Process.make("Buyer", {
@@ -30,7 +30,7 @@ const Buyer = Process.make("Buyer", {
   snapshot: "eachCall",
   protocol: [Rpc.make("Buy", { payload: { shop: Schema.Int, count: Schema.BigInt, opens: Schema.Boolean } }), Read]
 })
-class Buyers extends Sworm.Service<Buyers>()("Buyers", { processes: [Buyer], names: "durable" }) {}
+class Buyers extends Sworm.Service<Buyers>()("Buyers", { processes: [Buyer], durable: true }) {}
 
 const note = (state: Ref.Ref<ReadonlyArray<string>>, line: string) => Ref.update(state, (lines) => [...lines, line])
 

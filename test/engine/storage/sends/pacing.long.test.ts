@@ -63,11 +63,11 @@ const openNode = async () => {
   const { form, pass, run, world } = makeWorld({
     seed: 1,
     promises: false,
-    transactions: true,
+    database: true,
     node: (id, _seeds, _machine, stores) =>
       Layer.mergeAll(Senders.layer, Receivers.layer, Others.layer).pipe(
         Layer.provide([senders, receivers, others]),
-        Layer.provide(Engine.layerOnStore(stores.strict, { sleepingNames: true })),
+        Layer.provide(Engine.layerOnStore(stores.strict, {})),
         Layer.provide([VirtualNetwork.layerTransportOn(id), stores.layer]),
         Layer.provide(Node.layer({ id }))
       )

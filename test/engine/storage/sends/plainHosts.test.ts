@@ -13,7 +13,7 @@ describe.each(backends)("on %s, in a cluster where one host has no durable names
     await bank.done("a", ADA, `>${RECEIVER} wait door;+paid`)
 
     const move = Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move("Bank", ADA, "b"))
-    assert.match((await cluster.get("a", () => Effect.flip(move))).message, /would erase: it lacks names: "durable"/)
+    assert.match((await cluster.get("a", () => Effect.flip(move))).message, /would erase: it lacks durable: true/)
     const drain = Effect.flatMap(Handoff.Handoff, (handoff) => Stream.runLast(handoff.drain({ deadline: 500 })))
     const { stays } = Option.getOrThrow(await cluster.get("a", () => drain))
     assert.match(stays.find(({ name }) => name === ADA)!.detail, /Start a node that hosts "Bank" with durable names/)

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { SwormError } from "@sworm/sworm"
 import { Deliver, IsDone, TakeBack } from "../../../../src/messaging/calls/storedSendMessages.ts"
-import type { Proof, SendBatch, StoredSend } from "../../../../src/protocol/rules/sends.ts"
+import type { Proof, SendBatch, StoredSend } from "../../../../src/durable/sends/rules.ts"
 import { Account, ADA, BO, CY, openAlone, openBank, Tellers } from "./tellers.ts"
 
 const deliveryOf = (send: StoredSend, proof?: Proof): SendBatch => {

@@ -1,9 +1,9 @@
 import { expect, it } from "@effect/vitest"
-import { whyCannotUseSends } from "../../../../src/storage/sends/requirements.ts"
+import { whyCannotUseSends } from "../../../../src/durable/sends/requirements.ts"
 import { stub } from "../../../support/stubs.ts"
 
 const fit = {
-  hosted: { names: "durable" },
+  hosted: { durable: true },
   type: { hasState: true },
   options: { handoff: true, snapshot: { everyMs: 0 } }
 }

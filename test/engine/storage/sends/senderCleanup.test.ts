@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { SenderCleanup } from "../../../../src/storage/sends/senderCleanup.ts"
+import { SenderCleanup } from "../../../../src/durable/sends/senderCleanup.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
 const cleanupOf = (count: number, outcome: object = { _tag: "Unknown" }) =>

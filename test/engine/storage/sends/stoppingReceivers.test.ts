@@ -1,7 +1,7 @@
 // A send with `start` waits for the deletion of a stopping receiver, unless that would deadlock.
 import { assert, describe, it } from "@effect/vitest"
-import * as Rules from "../../../../src/protocol/rules/sends.ts"
-import { receiptFormat } from "../../../../src/protocol/wire/sends.ts"
+import * as Rules from "../../../../src/durable/sends/rules.ts"
+import { receiptFormat } from "../../../../src/durable/sends/codec.ts"
 import { variants } from "../../../support/variants.ts"
 import { ADA, BO, CY, openAlone, Tellers } from "./tellers.ts"
 

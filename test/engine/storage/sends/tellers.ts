@@ -6,7 +6,7 @@ import { Dispatch } from "../../../../src/Dispatch.ts"
 import type { LedgerMessage } from "../../../../src/messaging/calls/storedSendMessages.ts"
 import { decodeAttachments } from "../../../../src/process/image/formats.ts"
 import { unpack } from "../../../../src/process/image/packedState.ts"
-import { EMPTY_LEDGER, isInUse, type SendLedger } from "../../../../src/protocol/rules/sends.ts"
+import { EMPTY_LEDGER, isInUse, type SendLedger } from "../../../../src/durable/sends/rules.ts"
 import { decodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { clusterOptions, Stores } from "../names/rooms.ts"
@@ -36,7 +36,7 @@ const protocol = [
  */
 export const Account = Process.make("Account", { state: Lines, snapshot: "eachCall", protocol })
 
-export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], placement: steer, names: "durable" }) {}
+export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], placement: steer, durable: true }) {}
 
 /** The accounts in other releases of the program, which can't read the payload of `Do`, or the state. */
 const releases = {
@@ -51,7 +51,7 @@ const releases = {
 
 /** The sworm in a later program, which lacks the accounts. Node "z" runs it. */
 const Idle = Process.make("Idle", { protocol: [] })
-class EmptyBank extends Sworm.Service<EmptyBank>()("Bank", { processes: [Idle], placement: steer, names: "durable" }) {}
+class EmptyBank extends Sworm.Service<EmptyBank>()("Bank", { processes: [Idle], placement: steer, durable: true }) {}
 const emptyBank = EmptyBank.layer.pipe(
   Layer.provide(EmptyBank.toLayer(Idle, { init: () => Effect.void, handlers: {} }))
 )

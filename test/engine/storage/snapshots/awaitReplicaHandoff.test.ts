@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { awaitReplicaHandoff } from "../../../../src/storage/snapshots/awaitReplicaHandoff.ts"
+import { awaitReplicaHandoff } from "../../../../src/replicas/awaitReplicaHandoff.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { stub } from "../../../support/stubs.ts"

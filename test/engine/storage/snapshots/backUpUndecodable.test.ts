@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { backUpUndecodable } from "../../../../src/storage/snapshots/backUpUndecodable.ts"
+import { backUpUndecodable } from "../../../../src/durable/store/backUpUndecodable.ts"
 import { stub } from "../../../support/stubs.ts"
 
 it.effect("a retry reuses its copy, another state gets its own, and an outage isn't mistaken for damage", () =>

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { reportDropped } from "../../../../src/storage/snapshots/droppedStates.ts"
+import { reportDropped } from "../../../../src/replicas/droppedStates.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { stub, times } from "../../../support/stubs.ts"

@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { dropExpiredResponses } from "../../../../src/storage/snapshots/expiredResponses.ts"
+import { dropExpiredResponses } from "../../../../src/durable/store/expiredResponses.ts"
 import { stub } from "../../../support/stubs.ts"
 
 it.effect("a task is done if its row is gone, and stays queued if the process or its type is on another node", () =>

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { isClusterWhole, isUnknownBoot, mayReturn } from "../../../../src/storage/snapshots/formerHolders.ts"
+import { isClusterWhole, isUnknownBoot, mayReturn } from "../../../../src/kinds/formerHolders.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { stub } from "../../../support/stubs.ts"

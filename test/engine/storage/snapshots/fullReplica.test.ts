@@ -27,9 +27,9 @@ describe.each(variants(["gossip", "strict"]))(
     it.each(["is killed", "leaves"])("is still in the store when its node goes away (it %s)", async (event) => {
       let isFull = false
       const cluster = new EngineCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
-        transactions: true,
+        database: true,
         settings: { callTimeout: "60 seconds" },
-        strict: () => backend === "strict" ? { sleepingNames: true } : undefined,
+        strict: () => backend === "strict" ? {} : undefined,
         memory: (id) => () => [{ of: "heap", usedBytes: isFull && id === "a" ? 90 : 10, limitBytes: 100 }]
       })
       await cluster.form("a", "b")

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { answerQueue, sweepKey, sweepResponses } from "../../../../src/storage/snapshots/housekeeping.ts"
+import { answerQueue, sweepKey, sweepResponses } from "../../../../src/durable/store/housekeeping.ts"
 
 const HOUR_MS = 3_600_000
 

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Latch } from "effect"
 import type { Requests } from "../../../../src/messaging/requests/requests.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
-import { SnapshotSender } from "../../../../src/storage/snapshots/snapshotSender.ts"
+import { SnapshotSender } from "../../../../src/replicas/snapshotSender.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { Book, filled, NAME, type Shop, sum } from "./largeSnapshotsFixtures.ts"
 

@@ -5,7 +5,7 @@ import type { Core } from "../../../../src/node/core.ts"
 import { nodeOf, type SectionId, sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { type Snapshot, SnapshotTable } from "../../../../src/protocol/rules/snapshots.ts"
 import { keyOf } from "../../../../src/protocol/table/keyOf.ts"
-import { OrphanedSnapshots } from "../../../../src/storage/snapshots/orphanedSnapshots.ts"
+import { OrphanedSnapshots } from "../../../../src/replicas/orphanedSnapshots.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
 /**

@@ -7,7 +7,7 @@ import {
   HeartbeatAtStart,
   OwnBackend,
   requireOneBackend
-} from "../../../../src/storage/snapshots/requireOneBackend.ts"
+} from "../../../../src/durable/store/requireOneBackend.ts"
 import {
   encodeHeartbeat,
   HEARTBEAT_KEY,

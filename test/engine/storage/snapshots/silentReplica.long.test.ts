@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref } from "effect"
 import { Handoff, Membership } from "@sworm/sworm"
-import { SKIP_REPLICA_MS } from "../../../../src/storage/snapshots/replication.ts"
-import { REPLICA_TIMEOUT_MS } from "../../../../src/storage/snapshots/snapshotSender.ts"
+import { SKIP_REPLICA_MS } from "../../../../src/replicas/replication.ts"
+import { REPLICA_TIMEOUT_MS } from "../../../../src/replicas/snapshotSender.ts"
 import { isWrite } from "../../costs/meters.ts"
 import { add, clusterOf, get, keptBy, Often, Once, register, type Type } from "../../ledgers.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
@@ -16,7 +16,7 @@ describe.each([2, 9])("a node that reaches the database but no other node (in a 
   const isolate = async (type: Type) => {
     const ids = [..."abcdefghi"].slice(0, size)
     let conflicts = 0
-    const cluster = await clusterOf(ids, { transactions: true, strict: () => ({}) }, {
+    const cluster = await clusterOf(ids, { database: true, strict: () => ({}) }, {
       placement: steer,
       durable: true,
       resolved: () => conflicts++
@@ -71,7 +71,7 @@ describe("idle processes on an isolated node", { timeout: TIMEOUT_MS }, () => {
     async (size, count) => {
       const ids = [..."abcdefghi"].slice(0, size)
       const names = Array.from({ length: count }, (_, at) => `idle-${at}@b`)
-      const cluster = await clusterOf(ids, { transactions: true, strict: () => ({}) }, {
+      const cluster = await clusterOf(ids, { database: true, strict: () => ({}) }, {
         placement: steer,
         durable: true
       })
@@ -98,7 +98,7 @@ describe("a process that stays on an isolated node until the moves have timed ou
   it.each([0, 500, 1000, 1500])("stores its last change when that node leaves (after %i ms)", async (delayMs) => {
     const ids = [..."abcdefghi"]
     const settings = { shutdownTimeout: 5000 }
-    const cluster = await clusterOf(ids, { transactions: true, strict: () => ({}), settings }, {
+    const cluster = await clusterOf(ids, { database: true, strict: () => ({}), settings }, {
       placement: steer,
       durable: true,
       beginHandoff: ({ state }) =>

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { backupOf, reportLoss } from "../../../../src/storage/snapshots/stateLoss.ts"
+import { backupOf, reportLoss } from "../../../../src/kinds/stateLoss.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import type { LocalProcess } from "../../../../src/process/localProcess.ts"
 import { stub } from "../../../support/stubs.ts"

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { StoreGuard } from "../../../../src/storage/snapshots/storeGuard.ts"
+import { StoreGuard } from "../../../../src/durable/store/storeGuard.ts"
 import { stub, timeParts } from "../../../support/stubs.ts"
 
 const setUp = Effect.map(timeParts, ({ fork, nowMs }) => {

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Latch, Queue } from "effect"
 import { TestClock } from "effect/testing"
-import { Sweeper } from "../../../../src/storage/snapshots/sweeper.ts"
+import { Sweeper } from "../../../../src/durable/store/sweeper.ts"
 import { stub, timeParts } from "../../../support/stubs.ts"
 
 it.effect("all sworms share one sweep, which runs hourly, ten seconds after a failure, and on request", () =>

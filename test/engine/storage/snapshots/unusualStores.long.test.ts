@@ -35,7 +35,7 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
   class Counters extends Sworm.Service<Counters>()("Counters", {
     processes: [Counter],
     metadata: Schema.String,
-    ...isDurable ? { names: "durable" } : {}
+    ...isDurable ? { durable: true } : {}
   }) {}
   const live = Counters.toLayer(Counter, {
     init: () => Effect.succeed(0),
@@ -49,7 +49,7 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
   })
   const { exitOn, form, pass, world } = makeWorld({
     seed: 1,
-    transactions: true,
+    database: true,
     node: (id, seeds, _, stores) =>
       Counters.layer.pipe(
         Layer.provide(live),

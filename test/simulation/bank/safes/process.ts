@@ -56,7 +56,7 @@ const LONG_LINES = 15
 export const GROUP = "insured"
 export const aliasOf = (safe: string): string => `${safe}'s alias`
 
-class Vault extends Sworm.Service<Vault>()("Vault", { processes: [Safe], names: "durable" }) {}
+class Vault extends Sworm.Service<Vault>()("Vault", { processes: [Safe], durable: true }) {}
 class Lobby extends Sworm.Service<Lobby>()("Lobby", { processes: [VolatileSafe] }) {}
 
 const daemons = Layer.merge(

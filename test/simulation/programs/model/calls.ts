@@ -31,7 +31,7 @@ const REPEATED_HANDLERS: ReadonlyArray<Allowance<Step>> = [{
   id: "rolled back by a shutdown",
   cites: ["guarantees", "A turn that waits for another of these processes is therefore rolled back"],
   applies: (call, { faults, program }) =>
-    P.storesEachTurn(program) &&
+    program.durable &&
     earlierTurnsOf(call).every((turn) => turn.outcome === "interrupted" && faults.onNode(turn.node, turn).length > 0)
 }]
 

@@ -283,7 +283,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   ],
   needs: "always",
   *check(facts) {
-    if (!P.storesEachTurn(facts.program) || facts.history.faults.length !== 1 || !facts.hasHad(["lostWrites"])) return
+    if (!facts.program.durable || facts.history.faults.length !== 1 || !facts.hasHad(["lostWrites"])) return
     // Only an instance that has kept running knows what it had stored.
     for (const mark of lostMarks(facts)) {
       const later = facts.runs.filter((run) =>

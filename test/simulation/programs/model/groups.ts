@@ -61,7 +61,7 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   applies: (change, { faults, program }) => {
     // The other side may start its instance only later in the same partition.
     const endMs = Math.max(change.endMs, ...faults.during(change, ISOLATING).map(({ endMs }) => endMs))
-    return !P.storesEachTurn(program) && faults.isSplit(change.target, { ...change, endMs })
+    return !program.durable && faults.isSplit(change.target, { ...change, endMs })
   }
 }, {
   id: "outage during a partition",
@@ -86,7 +86,7 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   id: "all nodes lost",
   cites: ["cluster-reference", 'Without "eachCall", the latest change to groups and timers can also be rolled back.'],
   applies: (change, { faults, program }) =>
-    program.backend !== "strict" && !P.storesEachTurn(program) && is(change, "join", "leave") &&
+    program.backend !== "strict" && !program.durable && is(change, "join", "leave") &&
     faults.losesAllNodes(Infinity) && faults.during(since(change.startMs), [...KILLS, ...STOPPING]).length > 0
 }]
 

@@ -290,7 +290,7 @@ const PARTLY_COMMITTED: Allowance<Step> = {
 
 const LOSS_REPORTS = /^State(Lost|Dropped|Unreachable)|^Warning .*(is lost|are lost|loses the changes)/
 
-const unstoredLosses = (facts: Facts): ReadonlyArray<Step> => P.storesEachTurn(facts.program) ? [] : lostMarks(facts)
+const unstoredLosses = (facts: Facts): ReadonlyArray<Step> => facts.program.durable ? [] : lostMarks(facts)
 
 export const stateRules: ReadonlyArray<Rule> = [{
   id: "state-lost",
@@ -305,7 +305,7 @@ export const stateRules: ReadonlyArray<Rule> = [{
   check: each(
     ["mark"],
     (mark, facts) =>
-      !P.storesEachTurn(facts.program) && !mark.isLoose && isTurn(mark.run) && facts.fates.evidence(mark) === true &&
+      !facts.program.durable && !mark.isLoose && isTurn(mark.run) && facts.fates.evidence(mark) === true &&
       isCutOff(mark.run, facts) && "the next instance has this change of an interrupted handler"
   ),
   unless: [PARTLY_COMMITTED]

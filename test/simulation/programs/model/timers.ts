@@ -1,6 +1,6 @@
 /** The rules for timers and sends, whose messages are stored with a turn. */
 import { FAST_RETRY_COUNT as TRIES } from "../../../../src/process/timers/retries.ts"
-import { MAX_UNSTARTED } from "../../../../src/storage/names/dueNames.ts"
+import { MAX_UNSTARTED } from "../../../../src/durable/names/dueNames.ts"
 import { type Fault, isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
@@ -24,7 +24,7 @@ const delayOf = (firing: Run): Period => {
  */
 const onlyDelaysWaking = ({ kind, node, sparesNode }: Fault, { node: holder }: Run, { program }: Facts): boolean =>
   (sparesNode ? node === holder : kind === "partition" && program.backend === "strict") &&
-  P.storesEachTurn(program) && !P.hasQuorum(program) && program.options.snapshot?.replicas === undefined
+  program.durable && !P.hasQuorum(program) && program.options.snapshot?.replicas === undefined
 
 /** When a send was delivered, returned or rolled back, or `Infinity` if the history doesn't show that. */
 const finishedMsOf = (send: Step, { fates }: Facts): number => {
@@ -172,7 +172,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
       !facts.outlivesInstance(set) && !facts.mayFailWithNested(set.run) && isCaptured
     const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).some(isStart) ||
       facts.faults.onProcess(set.target, since(set.startMs), [...ROUGH, "restartAll"]).length > 0
-    return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && rivalsOf(set, facts).length === 0 &&
+    return !facts.program.durable && isSure && !isAtRisk && rivalsOf(set, facts).length === 0 &&
       set.runs.length === 0 && "it has never fired"
   }),
   unless: DISCARDED_TIMERS

@@ -1,0 +1,122 @@
+/** Checks and encodes the keys and values of one collection. */
+import { Exit } from "effect"
+import {
+  decodeKey,
+  encodeKey,
+  endOfPrefix,
+  type EntryKey,
+  keyAfter,
+  MAX_KEY_BYTES,
+  MAX_PAGE_ENTRIES,
+  MAX_VALUE_BYTES
+} from "./rules.ts"
+import { msgpack } from "../../protocol/wire/codec.ts"
+import type { RangeEntry } from "../../model/rows/transactions.ts"
+import { compareUtf8 } from "../../util/compareUtf8.ts"
+import { describe } from "../../util/describe.ts"
+import { untagVersion } from "../../protocol/wire/versionTag.ts"
+import type { DeclaredCollection, EntryAccess } from "../../model/hosted/declaredCollections.ts"
+import type { PlainCodec } from "../../model/hosted/hostedSworm.ts"
+import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
+
+/** The error for a key, a value or a range that is invalid for its collection. */
+export class InvalidEntryError extends Error {}
+
+interface EntryRange {
+  readonly prefix?: string | undefined
+  readonly after?: EntryKey | undefined
+  readonly before?: EntryKey | undefined
+  readonly reverse?: boolean | undefined
+  readonly limit?: number | undefined
+}
+
+const encoder = new TextEncoder()
+
+const formatKey = (key: unknown): string => typeof key === "string" ? JSON.stringify(key.slice(0, 60)) : String(key)
+
+/** Encodes and decodes the entries of one collection. All methods throw `InvalidEntryError` for invalid input. */
+export class EntryCoder {
+  readonly #collection: DeclaredCollection
+  /**
+   * The codec with which each process writes its entries. After a process has read an entry of a later schema version,
+   * the process writes that version under all keys, because it may copy a value from one key to another.
+   */
+  readonly #codecsByOwner = new WeakMap<object, PlainCodec>()
+
+  constructor(collection: DeclaredCollection) {
+    this.#collection = collection
+  }
+
+  key(key: EntryKey): string {
+    if (this.#collection.keys === "integer") {
+      if (!Number.isSafeInteger(key)) throw new InvalidEntryError(`the key ${formatKey(key)} is not a safe integer`)
+    } else if (typeof key !== "string" || !key.isWellFormed()) {
+      throw new InvalidEntryError(`the key ${formatKey(key)} is not a well-formed string`)
+    } else if (3 * key.length > MAX_KEY_BYTES && encoder.encode(key).length > MAX_KEY_BYTES) {
+      throw new InvalidEntryError(`the key that begins with ${formatKey(key)} takes more than ${MAX_KEY_BYTES} bytes`)
+    }
+    return encodeKey(key)
+  }
+
+  keys(keys: ReadonlyArray<EntryKey>): ReadonlyArray<string> {
+    if (keys.length > MAX_PAGE_ENTRIES) {
+      throw new InvalidEntryError(`at most ${MAX_PAGE_ENTRIES} keys can be read at once, not ${keys.length}`)
+    }
+    return keys.map((key) => this.key(key))
+  }
+
+  range({ after, before, limit = 100, prefix, reverse }: EntryRange): Parameters<EntryAccess["list"]>[1] {
+    if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_ENTRIES) {
+      throw new InvalidEntryError(`the limit of a page is from 1 to ${MAX_PAGE_ENTRIES}, not ${limit}`)
+    }
+    const start = prefix === undefined ? "" : this.key(prefix)
+    const from = [start, ...after === undefined ? [] : [keyAfter(this.key(after))]].sort(compareUtf8).at(-1)!
+    const to = [endOfPrefix(start) ?? "~", ...before === undefined ? [] : [this.key(before)]].sort(compareUtf8)[0]!
+    return { from, to, limit, isReversed: reverse }
+  }
+
+  #codecOf(owner: object): PlainCodec {
+    return this.#codecsByOwner.get(owner) ?? this.#collection.codec
+  }
+
+  encode(key: EntryKey, value: unknown, owner: object): Uint8Array {
+    const encoded = this.#codecOf(owner).encode(value)
+    if (encoded._tag === "Failure") {
+      throw new InvalidEntryError(`the value of ${formatKey(key)} does not encode: ${describe(encoded)}`)
+    }
+    const bytes = msgpack.encode(encoded.value)
+    if (bytes.length > MAX_VALUE_BYTES) {
+      throw new InvalidEntryError(
+        `the value of ${formatKey(key)} takes ${bytes.length} bytes, more than ${MAX_VALUE_BYTES}`
+      )
+    }
+    return new Uint8Array(bytes)
+  }
+
+  decode(key: EntryKey, bytes: Uint8Array, owner?: object): unknown {
+    let decoded: Exit.Exit<unknown, unknown>
+    try {
+      // The bytes are copied, because binary fields are decoded as views of them, and later reads may share the
+      // original.
+      const data = msgpack.decode(new Uint8Array(bytes))
+      decoded = this.#collection.codec.decode(data)
+      if (owner !== undefined && this.#collection.codec.versions !== undefined) {
+        this.#codecsByOwner.set(owner, codecAfterReading(this.#codecOf(owner), untagVersion(data)[0]))
+      }
+    } catch (error) {
+      decoded = Exit.fail(error)
+    }
+    if (decoded._tag === "Success") return decoded.value
+    throw new InvalidEntryError(
+      `the stored value of ${formatKey(key)} can't be read by this program: ${describe(decoded)}`
+    )
+  }
+
+  entry([encoded, bytes]: RangeEntry, owner?: object): { readonly key: EntryKey; readonly value: unknown } {
+    const key = decodeKey(encoded)
+    if ((typeof key === "number") !== (this.#collection.keys === "integer")) {
+      throw new InvalidEntryError(`the stored key ${formatKey(key)} is no ${this.#collection.keys}`)
+    }
+    return { key, value: this.decode(key, bytes, owner) }
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * The durable kind of process (`kinds/kind.ts`). The truth is the process's row in the store, and its instance is a cache
+ * of that row. The name's record says that the process exists, and when it has to wake. Nothing here uses replicas.
+ *
+ * A node without a store has no durable processes, but still asks the hosts for sleeping ones.
+ */
+import { Effect } from "effect"
+import { DedupPruner } from "../kinds/dedupPruner.ts"
+import { Exits } from "../kinds/exits.ts"
+import type { Kind } from "../kinds/kind.ts"
+import { Core } from "../node/core.ts"
+import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
+import { SnapshotStore } from "../SnapshotStore.ts"
+import { LateBound } from "../util/lateBound.ts"
+import { DurableStarts } from "./begin.ts"
+import { type CommitterParts, RowCommitter } from "./commit/committer.ts"
+import { RecordWriter } from "./commit/recordWriter.ts"
+import { RejectedInstances, type RemoveDeleted } from "./commit/rejectedInstances.ts"
+import { RowWriter } from "./commit/rowWriter.ts"
+import { RowConflicts } from "./conflicts.ts"
+import { storedEnd } from "./end.ts"
+import { durableExit } from "./exit.ts"
+import { DurableNames } from "./names/durableNames.ts"
+import { Lives } from "./names/lives.ts"
+import { NameLookups } from "./names/nameLookups.ts"
+import { SleepScheduler } from "./names/sleep.ts"
+import { wakeOnGossip } from "./names/wakeOnGossip.ts"
+import { type StartWoken, wakeOnStrictBackend } from "./names/wakeOnStrictBackend.ts"
+import { Waker } from "./names/waker.ts"
+import { RowPrefetch } from "./restore/rowPrefetch.ts"
+import { RowRestorer } from "./restore/rowRestorer.ts"
+import { RowStore } from "./store/rowStore.ts"
+import { Sweeper } from "./store/sweeper.ts"
+
+/** The durable kind, with the parts that the features and the listeners of the node use. */
+export interface DurableParts {
+  /** The kind and its rows are `undefined` on a node without a store. */
+  readonly kind: Kind | undefined
+  readonly rows: RowStore | undefined
+  readonly sweeper: Sweeper | undefined
+  readonly durable: DurableNames
+  readonly lives: Lives
+  readonly nameLookups: NameLookups
+  readonly waker: Waker
+  readonly sleepScheduler: SleepScheduler
+  /** What this kind needs from the modules that are built on it. */
+  readonly upcalls: {
+    readonly startWoken: LateBound<StartWoken>
+    readonly markSends: CommitterParts["markSends"]
+    readonly removeDeleted: RemoveDeleted
+  }
+}
+
+export interface DurableDependencies {
+  readonly store: SnapshotStore | undefined
+  readonly exits: Exits
+  readonly snapshotQueue: SnapshotQueue
+  /** The kind from which processes come when their sworm gets a database. */
+  readonly inMemory: Kind
+}
+
+export const makeDurable = (core: Core, dependencies: DurableDependencies): DurableParts => {
+  const { exits, store } = dependencies
+  const rows = store && new RowStore(core, store)
+  const durable = new DurableNames(core, store)
+  rows?.readRecord.connect(({ name, sworm }) => Effect.mapError(durable.read(sworm, name), (detail) => ({ detail })))
+  const upcalls: DurableParts["upcalls"] = {
+    startWoken: new LateBound(),
+    markSends: new LateBound(),
+    removeDeleted: new LateBound()
+  }
+  const lives = new Lives(core, durable, rows)
+  const prefetch = new RowPrefetch(core)
+  const nameLookups = new NameLookups(core, durable, prefetch, rows)
+  const { authority } = core.parts
+  const backend = authority === undefined
+    ? wakeOnGossip(core)
+    : wakeOnStrictBackend(core, authority, { durable, lives, nameLookups, startWoken: upcalls.startWoken })
+  const waker = new Waker(core, backend, durable, nameLookups)
+  const sleepScheduler = new SleepScheduler(core, durable, exits)
+  const parts = { rows, durable, lives, nameLookups, waker, sleepScheduler, upcalls }
+  return {
+    ...parts,
+    sweeper: rows && new Sweeper(core, rows),
+    kind: rows && makeKind(core, dependencies, { ...parts, rows, prefetch })
+  }
+}
+
+const makeKind = (
+  core: Core,
+  { exits, inMemory, snapshotQueue }: DurableDependencies,
+  parts: Omit<DurableParts, "kind" | "sweeper"> & { readonly rows: RowStore; readonly prefetch: RowPrefetch }
+): Kind => {
+  const { durable, rows, sleepScheduler, upcalls } = parts
+  const rejected = new RejectedInstances(core, exits, rows, upcalls.removeDeleted)
+  durable.onRefusal.connect((...rejection) => rejected.onRecordRejected(...rejection))
+  const records = new RecordWriter({ core, durable })
+  const rowWriter = new RowWriter({ ...parts, core, records, rejected })
+  const pruner = new DedupPruner(core.parts)
+  const starts = new DurableStarts({ ...parts, core, pruner })
+  return {
+    begin: (command, steps) => starts.begin(command, steps),
+    commit: new RowCommitter({ ...parts, core, records, rowWriter, snapshotQueue, markSends: upcalls.markSends }),
+    restore: new RowRestorer({ ...parts, core, pruner, inMemory: inMemory.restore }),
+    conflicts: new RowConflicts(core),
+    exit: durableExit(inMemory.exit, sleepScheduler),
+    end: storedEnd({ ...parts, core, rowWriter })
+  }
+}

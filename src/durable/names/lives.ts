@@ -1,0 +1,223 @@
+/**
+ * Begins and ends lives (`protocol/rules/lives.ts`). A life is one registration of a durable name, until the process is
+ * deleted. One transaction writes both the process's row and the name's record, so the store decides whether a process
+ * exists. The registry's claim or tombstone is written afterwards, and only notifies the other nodes.
+ *
+ * Failures:
+ * - The response to a transaction is lost: the transaction is retried under the same id, which does no harm.
+ * - The node is lost before it writes the claim: the next message wakes the process.
+ * - The node is lost before it writes the tombstone: the failover finds the deletion in the store.
+ */
+import { Effect, Exit, Schedule } from "effect"
+import type { EndOfLife } from "../../kinds/kind.ts"
+import type { WrittenName } from "../../model/rows/nameRecords.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
+import type { Core } from "../../node/core.ts"
+import { bytesOf } from "../../process/image/packedState.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
+import { endedRegistrationsOfRecord, recordProvesDeleted } from "../../protocol/rules/durableNames.ts"
+import { haveRegistrationsEnded, isTransactional, withLife, withoutLives } from "../../protocol/rules/lives.ts"
+import { commitId, firstRow, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { indexEntriesOf } from "../store/indexEntries.ts"
+import { commitEmptyRow, erase, MAX_READS, writeDeletion } from "../store/rowDeletion.ts"
+import type { RowStore } from "../store/rowStore.ts"
+import type { NamedProcess } from "../store/storedResponses.ts"
+import type { StoreRequestFailure } from "../store/storeRequests.ts"
+import { type DurableNames, type RecordDraft, STORE_WAIT_MS } from "./durableNames.ts"
+
+/**
+ * The result of storing a new life: the process's first row, `"refused"` if the name's stored data has changed since it
+ * was read, or `"over"` if this registration has already been deleted.
+ */
+export type Beginning = RowBase | "refused" | "over"
+
+/** The row that a registration replaces. `isContinued` means that the new process takes over the state in that row. */
+export interface ReplacedRow {
+  readonly base: RowBase
+  readonly isContinued: boolean
+}
+
+type DeletionCommit = Effect.Effect<RowBase | "outdated" | undefined, StoreRequestFailure>
+
+const RETRY_SCHEDULE = Schedule.exponential(50, 1.5)
+
+/** Registers and deletes durable processes with transactions in the store. Such a registration is called a life. */
+export class Lives {
+  readonly #core: Core
+  readonly #durable: DurableNames
+  readonly #rows: RowStore | undefined
+
+  constructor(core: Core, durable: DurableNames, rows: RowStore | undefined) {
+    this.#core = core
+    this.#durable = durable
+    this.#rows = rows
+  }
+
+  /**
+   * Whether this node is the home of a name on a strict backend, and would register a process of this type with a
+   * transaction in the store.
+   */
+  wouldCreateHere(sworm: string, name: string, type: string): boolean {
+    const { nodeSelector, parts: { authority, node, processes } } = this.#core
+    const hosted = processes.hosted(sworm)
+    // A sticky placement has no home, and may select another node each time.
+    if (authority === undefined || hosted === undefined || hosted.placement.isSticky === true) return false
+    return this.#durable.storesNamesOf(sworm) && hosted.types.has(type) &&
+      nodeSelector.target(hosted, name, type, node.id)?.id === node.id
+  }
+
+  /**
+   * Gives a life to a process that has come from a host without the store, which keeps it from returning there. The process has just
+   * committed under `epoch`, so every later life of the name gets a higher number. A process that is being moved or
+   * merged is skipped, since its claim must stay as it was sent to the other node.
+   */
+  convert(process: LocalProcess, epoch: number): void {
+    const { names, nameLocks } = this.#core
+    const { name, sworm } = process
+    const claim = names.claimOf(process)
+    if (
+      claim?.epoch !== epoch || isTransactional(claim) || !process.isServing || nameLocks.isLocked(sworm, name)
+    ) return
+    const registrations = withLife(claim.registrations, epoch)
+    names.apply(sworm, name, { _tag: "RaiseEpoch", epoch, registrations, isRunning: true })
+  }
+
+  // ---- beginning
+
+  /**
+   * Stores a new life with a transaction, provided that the name is free, and the stored row is still the one from
+   * which the process has started.
+   */
+  readonly begin = Effect.fnUntraced({ self: this }, function* (
+    this: Lives,
+    process: LocalProcess,
+    claim: Claim,
+    stored: ReplacedRow
+  ): Effect.fn.Return<Beginning, StoreRequestFailure> {
+    const [rows, { directory }] = [this.#rows!, this.#core.parts]
+    const withRetries = this.#makeRetrier()
+    const { isContinued } = stored
+    for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
+      const { after, known } = yield* withRetries(this.#readRecordDraft(process))
+      if (haveRegistrationsEnded(withoutLives(claim.registrations), endedRegistrationsOfRecord(known))) return "over"
+      // The name also counts as free if the registry shows that the stored registration has been deleted. For a
+      // registration without a life, the deletion reaches the name store only later.
+      const ended = known?.claim?.registrations ?? []
+      const isNameFree = haveRegistrationsEnded(ended, directory.view(process.sworm, process.name).deletedIds)
+      if (!isNameFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
+      let row: ProcessRow | undefined
+      if (reads > 0 || isContinued) {
+        row = yield* withRetries(rows.read(process, base.over))
+        if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
+        if (reads > 0) base = rows.baseOf(process, row, base.over)
+      }
+      const record = after({ claim, ended, deletedEpoch: 0 })
+      const firstBase = yield* withRetries(
+        this.#commitRegistration(process, claim, base, record, isContinued ? row : undefined)
+      )
+      if (firstBase === undefined) continue
+      this.#durable.rememberWrittenRecord(record, claim)
+      return firstBase
+    }
+    return "refused"
+  })
+
+  /**
+   * Returns the transaction that stores a new registration, with an empty row or with the state of the row `continued`.
+   * The transaction is safe to retry.
+   */
+  #commitRegistration(
+    process: LocalProcess,
+    claim: Claim,
+    base: RowBase,
+    record: WrittenName,
+    continued: ProcessRow | undefined
+  ): Effect.Effect<RowBase | undefined, StoreRequestFailure> {
+    const [rows, { node, wallMs }] = [this.#rows!, this.#core.parts]
+    const stamp = { holder: node.section, id: commitId(rows.newId(), 0), wallMs: wallMs() }
+    const row = firstRow(base.head, continued, claim, stamp)
+    if (continued === undefined) {
+      return commitEmptyRow(rows, process, base, withFirstState(process, claim, row), { items: [], record })
+    }
+    return Effect.map(
+      rows.commit(process, base, { snapshot: row, head: row.head, items: [], parts: [], unused: [], record }),
+      (committed) => committed && rows.baseOf(process, { ...row, head: committed.head })
+    )
+  }
+
+  /** Returns a function that retries failed requests. All retries share one deadline, `STORE_WAIT_MS` from now. */
+  #makeRetrier(): <A>(request: Effect.Effect<A, StoreRequestFailure>) => Effect.Effect<A, StoreRequestFailure> {
+    const { nowMs } = this.#core.parts
+    const untilMs = nowMs() + STORE_WAIT_MS
+    const isRetryable = ({ isDamaged, refused }: StoreRequestFailure): boolean =>
+      refused === undefined && isDamaged !== true && nowMs() < untilMs
+    return (request) =>
+      Effect.catchIf(
+        request,
+        isRetryable,
+        () => Effect.retry(request, { while: isRetryable, schedule: RETRY_SCHEDULE })
+      )
+  }
+
+  // ---- ending
+
+  /**
+   * Commits a deletion that an instance has decided on, provided that the store still has the row `base`. Returns
+   * `undefined` if the store has another row. Returns `"outdated"` if the name's record belongs to a later instance,
+   * whose lease may have been renewed without a commit.
+   */
+  commitDeletionIfRowUnchanged(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
+    return Effect.flatMap(this.#readRecordDraft(process), (draft): DeletionCommit => {
+      const { known } = draft
+      if (recordProvesDeleted(known, claim.registrations)) {
+        return writeDeletion(this.#core, this.#rows!, process, base, claim)
+      }
+      if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
+      return writeDeletion(this.#core, this.#rows!, process, base, claim, recordAfterDeletion(draft, claim))
+    })
+  }
+
+  /**
+   * Deletes the registration of `claim` with a transaction, whatever the process's stored row is. With `isForced`, the
+   * process is deleted even if it may have pending sends.
+   */
+  end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, StoreRequestFailure> {
+    const record = Effect.flatMap(this.#readRecordDraft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
+      if (recordProvesDeleted(draft.known, claim.registrations)) return Exit.fail("over")
+      const mayHaveSends = draft.known?.claim?.extras?.hasSends === true && !isForced
+      return mayHaveSends ? Exit.fail("bound") : Exit.succeed(recordAfterDeletion(draft, claim))
+    })
+    const { name, sworm } = process
+    const base = this.#core.parts.processes.get(sworm, name)?.snapshots?.row?.base
+    return Effect.matchEffect(erase(this.#core, this.#rows!, process, claim, base, record), {
+      onFailure: (failure) => {
+        // If the record's `hasSends` flag has blocked the deletion, this node writes the record again. That write
+        // clears a stale flag, or reveals an instance that this node doesn't know yet.
+        if (failure === "bound") this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
+        return typeof failure === "string" ? Exit.succeed(failure) : Exit.fail(failure)
+      },
+      onSuccess: (after) => Exit.succeed<EndOfLife>(after === undefined ? "over" : "ended")
+    })
+  }
+
+  #readRecordDraft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, StoreRequestFailure> {
+    return Effect.mapError(Effect.suspend(() => this.#durable.draft(sworm, name)), (detail) => ({ detail }))
+  }
+}
+
+/** Adds the first state of a process to the row of its registration, if an index or a timer depends on that state. */
+const withFirstState = (process: LocalProcess, { continuity }: Claim, row: ProcessRow): ProcessRow => {
+  const { snapshots, type } = process
+  if (snapshots?.packed === undefined) return row
+  const state = bytesOf(snapshots.packed)
+  const head = { ...row.head, indexed: indexEntriesOf(process, type, state) }
+  return { ...row, continuity, isComplete: true, type: type.name, state, head }
+}
+
+/**
+ * Returns the name's record as it is after the process is deleted. The registrations in the stored record are marked as
+ * deleted, too, because this instance may not know them all.
+ */
+const recordAfterDeletion = ({ after, known }: RecordDraft, { epoch, registrations }: Claim): WrittenName =>
+  after({ claim: undefined, ended: [...known?.claim?.registrations ?? [], ...registrations], deletedEpoch: epoch })

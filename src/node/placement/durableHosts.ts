@@ -1,0 +1,47 @@
+/**
+ * While a running cluster gets a database, some hosts of a sworm keep it in memory, and the others are durable. Processes
+ * then move in one direction only: a process that may have a row runs only on a durable host, and so does a new process,
+ * since its name may belong to one that sleeps.
+ */
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import { isTransactional } from "../../protocol/rules/lives.ts"
+import { Directory } from "../directory/directory.ts"
+import { Hosts } from "./hosts.ts"
+
+type Stores = Pick<Directory, "isStored" | "storeOf" | "view">
+
+/** Whether only a durable host may run the process with this name. */
+export const needsDurableHost = (directory: Stores, sworm: string, name: string): boolean => {
+  if (!directory.isStored(sworm)) return false
+  const [top] = directory.view(sworm, name).claims
+  const isDurable = (section: SectionId | undefined): boolean =>
+    section !== undefined && directory.storeOf(sworm, section) !== undefined
+  return top === undefined || isTransactional(top.claim) || isDurable(top.section) || isDurable(top.claim.successor)
+}
+
+/** Returns the reason if a host of the sworm can't take a process, because it isn't durable. */
+export const whyHostIsNotDurable = (
+  directory: Stores & Pick<Directory, "offer">,
+  sworm: string,
+  name: string,
+  section: SectionId
+): string | undefined =>
+  directory.offer(sworm, section) !== undefined && directory.storeOf(sworm, section) === undefined &&
+    needsDurableHost(directory, sworm, name)
+    ? `it is durable, and that node keeps "${sworm}" in memory`
+    : undefined
+
+/** Returns the reason if there are hosts other than `excludedId`, but none can take a process, because none is durable. */
+export const whyNoHostIsDurable = (
+  hosts: Hosts,
+  directory: Stores,
+  sworm: string,
+  name: string,
+  excludedId?: string
+): string | undefined => {
+  const otherHosts = hosts.of(sworm).filter(({ id }) => id !== excludedId)
+  return otherHosts.length === 0 || otherHosts.some(({ section }) => directory.storeOf(sworm, section) !== undefined) ||
+      !needsDurableHost(directory, sworm, name)
+    ? undefined
+    : `it is durable, and the other hosts keep "${sworm}" in memory. Start a node that hosts it with durable: true`
+}

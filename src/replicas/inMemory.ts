@@ -1,0 +1,54 @@
+/**
+ * The kind of process that lives in memory (`kinds/kind.ts`). The truth is the running instance. If its type has the
+ * option `snapshot`, other nodes hold replicas of its state. Nothing here uses a store.
+ */
+import { Exits } from "../kinds/exits.ts"
+import type { Kind } from "../kinds/kind.ts"
+import { Core } from "../node/core.ts"
+import { tryAgain } from "../node/retries.ts"
+import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
+import { SnapshotTable } from "../protocol/rules/snapshots.ts"
+import { FinalStates } from "./finalStates.ts"
+import { HeldReplicas } from "./heldReplicas.ts"
+import { ReplicaCommitter } from "./replicaCommitter.ts"
+import { SnapshotReplication } from "./replication.ts"
+import { SnapshotCollector } from "./snapshotCollector.ts"
+import { SnapshotMerger } from "./snapshotMerger.ts"
+import { StateMerges } from "./stateMerges.ts"
+import { StateRestorer } from "./stateRestorer.ts"
+
+/** The kind in memory, with the parts that listen to the events of the node. */
+export interface InMemoryParts {
+  readonly kind: Kind
+  readonly collector: SnapshotCollector
+  readonly heldReplicas: HeldReplicas
+  readonly replication: SnapshotReplication
+}
+
+export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQueue): InMemoryParts => {
+  const { nameLocks, parts: { directory, options } } = core
+  const table = new SnapshotTable(options.snapshotBytes)
+  const finalStates = new FinalStates(core, table)
+  const collector = new SnapshotCollector(core, table, finalStates)
+  const merger = new SnapshotMerger(core, exits, collector)
+  const heldReplicas = new HeldReplicas(core, table, (...unmerged) => merger.mergeDeadDuplicate(...unmerged))
+  const replication = new SnapshotReplication(core)
+
+  const begin: Kind["begin"] = (command, steps) => {
+    const { name, sworm } = command.registration
+    // Once the sworm has had a durable host, the name may belong to a sleeping process, which only such a host can find.
+    if (directory.isStored(sworm)) return tryAgain
+    const start = () =>
+      steps.awaitAcceptance(steps.refusal(command) ?? steps.initialize(command, undefined, steps.publish))
+    return nameLocks.run(sworm, name, start) ?? tryAgain
+  }
+  const kind: Kind = {
+    begin,
+    commit: new ReplicaCommitter(core, replication, snapshotQueue),
+    restore: new StateRestorer(core, collector),
+    conflicts: new StateMerges(core, merger),
+    exit: finalStates,
+    end: undefined
+  }
+  return { kind, collector, heldReplicas, replication }
+}

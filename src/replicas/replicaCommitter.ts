@@ -1,0 +1,59 @@
+/** Commits the snapshots of processes in memory: first to their replicas, and then as a list of those in the claim. */
+import * as Fiberless from "../util/effect/fiberless.ts"
+import { Effect, Exit } from "effect"
+import { listSnapshot, snapshotOfCommit } from "../kinds/snapshots.ts"
+import { Core } from "../node/core.ts"
+import { LocalProcess } from "../process/localProcess.ts"
+import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
+import { type CommitOutcome, type Committer, FAILED, STORED, type TakenSnapshot } from "../process/state/storage.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
+import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import { SnapshotReplication } from "./replication.ts"
+
+const storedExit = Exit.succeed(STORED)
+const failedExit = Exit.succeed(FAILED)
+
+interface SentSnapshot {
+  readonly process: LocalProcess
+  readonly snapshot: Snapshot
+  readonly replicas: ReadonlyArray<SectionId>
+}
+
+/** Sends each snapshot of a process to its replicas. */
+export class ReplicaCommitter implements Committer<LocalProcess> {
+  readonly store = undefined
+  readonly #core: Core
+  readonly #replication: SnapshotReplication
+  readonly #snapshotQueue: SnapshotQueue
+
+  constructor(core: Core, replication: SnapshotReplication, snapshotQueue: SnapshotQueue) {
+    this.#core = core
+    this.#replication = replication
+    this.#snapshotQueue = snapshotQueue
+  }
+
+  commit(process: LocalProcess, taken: TakenSnapshot): Effect.Effect<CommitOutcome> {
+    const claim = this.#core.names.claimOf(process)
+    if (claim === undefined || taken.isVoid() || !this.mayCommit(process)) return failedExit
+    const snapshot = snapshotOfCommit(this.#core, process, claim, taken)
+    const replicas = this.#replication.replicasOf(process)
+    const replicated = this.#replication.replicate(process, replicas, snapshot, taken)
+    return Fiberless.andThen(replicated, this, this.#listReplicas, { process, snapshot, replicas })
+  }
+
+  #listReplicas(outcome: CommitOutcome, { process, replicas, snapshot }: SentSnapshot): Effect.Effect<CommitOutcome> {
+    if (outcome !== STORED) return Exit.succeed(outcome)
+    if (!listSnapshot(this.#core, process, snapshot, replicas)) return failedExit
+    this.#replication.resendIfReplicasChanged(process, replicas)
+    return storedExit
+  }
+
+  /** A side of a network partition that has no quorum acknowledges nothing. */
+  mayCommit({ hosted }: LocalProcess): boolean {
+    return this.#core.quorum.doLiveMembersFormQuorum(hosted)
+  }
+
+  schedule(process: LocalProcess, inMs: number): void {
+    this.#snapshotQueue.add(process, inMs)
+  }
+}

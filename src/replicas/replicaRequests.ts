@@ -1,0 +1,114 @@
+/**
+ * Asks the members for their snapshots of a name. A node that may have the newest snapshot is asked until it responds,
+ * is gone, or reaches the backstop. Its silence never counts as "no snapshot", and is reported to the caller.
+ */
+import { Effect } from "effect"
+import { withProgressTimeout } from "../membership/strict/progressTimeout.ts"
+import { type BodyOf, Method } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import type { Alarms } from "../util/time/alarms.ts"
+
+/** How long a request for snapshots waits for a member that can't be a replica of the process. */
+const MEMBER_TIMEOUT_MS = 1000
+/** How long one request waits for a replica, which may have to send a large state over a slow link. */
+export const RECALL_TIMEOUT_MS = 20_000
+/** A possible replica may be silent for this long, even if the failure detector is quicker. */
+const MIN_SILENCE_MS = 5000
+export const RECALL_RETRY_MS = 100
+
+type Recall = BodyOf<typeof Method.recall>
+
+/** The nodes to ask, and which of them may have the newest snapshot. */
+export interface AskedNodes {
+  readonly all: ReadonlyArray<SectionId>
+  /** The replicas that a claim lists. */
+  readonly listed: ReadonlyArray<SectionId>
+  /** The nodes that may be replicas although no claim lists them. They count as replicas until they fall silent. */
+  readonly possible: ReadonlyArray<SectionId>
+}
+
+export interface Recalled {
+  readonly found: ReadonlyArray<Snapshot>
+  /** The living nodes that may have a newer snapshot, and have not responded. */
+  readonly silent: ReadonlyArray<SectionId>
+}
+
+type RecallOutcome = ReadonlyArray<Snapshot> | "gone" | "silent"
+
+/** Sends the requests with which a failover or a merge collects snapshots. */
+export class ReplicaRequests {
+  readonly #core: Core
+  readonly #deadlines: Alarms
+  /** How many requests for snapshots each member has responded to. */
+  readonly #responseCounts = new Map<SectionId, number>()
+
+  constructor(core: Core, deadlines: Alarms) {
+    this.#core = core
+    this.#deadlines = deadlines
+  }
+
+  /**
+   * Asks all these nodes. If a replica goes away instead of responding, the others are asked again, because a leaving
+   * node passes its snapshots on, perhaps to a node that has already responded.
+   */
+  askAll(nodes: AskedNodes, body: Recall): Effect.Effect<Recalled> {
+    const requests = Effect.forEach(nodes.all, (node) => this.#ask(node, nodes, body), { concurrency: "unbounded" })
+    return Effect.flatMap(requests, (outcomes) => {
+      const found = outcomes.flatMap((outcome) => typeof outcome === "string" ? [] : outcome)
+      const silent = nodes.all.filter((_, at) => outcomes[at] === "silent")
+      if (!outcomes.includes("gone")) return Effect.succeed({ found, silent })
+      const responsive = nodes.all.filter((_, at) => typeof outcomes[at] !== "string")
+      return Effect.map(
+        this.askAll({ ...nodes, all: responsive }, body),
+        (later) => ({ found: [...found, ...later.found], silent: [...silent, ...later.silent] })
+      )
+    })
+  }
+
+  #ask(section: SectionId, { listed, possible }: AskedNodes, body: Recall): Effect.Effect<RecallOutcome> {
+    if (listed.includes(section)) return this.#askReplica(section, body)
+    if (!possible.includes(section)) {
+      return Effect.orElseSucceed(this.#request(section, body, MEMBER_TIMEOUT_MS), () => [])
+    }
+    // A busy node that responds to other requests for snapshots gets more time.
+    const limit = {
+      deadlines: this.#deadlines,
+      responseCount: () => this.#responseCounts.get(section) ?? 0,
+      limitMs: Math.max(MIN_SILENCE_MS, this.#core.parts.members.backstopMs),
+      orElse: () => "silent" as const
+    }
+    return Effect.catch(withProgressTimeout(this.#askReplica(section, body), limit), Effect.succeed)
+  }
+
+  #askReplica(section: SectionId, body: Recall): Effect.Effect<RecallOutcome> {
+    const { members, nowMs, options } = this.#core.parts
+    const untilMs = nowMs() + Math.max(options.handoffTimeoutMs, this.#core.parts.members.backstopMs)
+    const isGone = (): boolean => members.isGone(section)
+    const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RECALL_RETRY_MS), { until: isGone }), "gone" as const)
+    const attempt: Effect.Effect<RecallOutcome> = Effect.catch(
+      Effect.raceFirst(this.#request(section, body, RECALL_TIMEOUT_MS), awaitGone),
+      (): Effect.Effect<RecallOutcome> =>
+        isGone()
+          ? Effect.succeed("gone")
+          : nowMs() >= untilMs
+          ? Effect.succeed("silent")
+          : Effect.delay(attempt, RECALL_RETRY_MS)
+    )
+    return attempt
+  }
+
+  #request(section: SectionId, body: Recall, timeoutMs: number): Effect.Effect<ReadonlyArray<Snapshot>, unknown> {
+    const response = this.#core.parts.requests.ask(nodeOf(section), Method.recall, body, timeoutMs)
+    return Effect.tap(response, () => Effect.sync(() => this.#countResponse(section)))
+  }
+
+  #countResponse(section: SectionId): void {
+    const counts = this.#responseCounts
+    if (!counts.has(section)) {
+      for (const other of counts.keys()) if (this.#core.parts.members.isGone(other)) counts.delete(other)
+    }
+    counts.set(section, (counts.get(section) ?? 0) + 1)
+  }
+}

@@ -1,0 +1,224 @@
+/**
+ * Replicates the snapshots of this node's processes. The replicas of a name are the next nodes in its placement order.
+ * Once all of them have a snapshot, the claim lists these nodes, so that a failover waits for their responses
+ * (`stateRestorer.ts`), even if the members have changed since (failure history H23 in protocol.md).
+ */
+import { Effect, Exit, Metric } from "effect"
+import { Method } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
+import type { Host } from "../node/placement/hosts.ts"
+import type { Candidate } from "../Placement.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../process/state/storage.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
+import { hash32, rendezvous } from "../protocol/rules/hash.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import { areSameItems } from "../util/areSameItems.ts"
+import { makeRescan } from "../util/pacing/timeSlicing.ts"
+import { prepareSending, REPLICA_TIMEOUT_MS, SnapshotSender, type SnapshotSending } from "./snapshotSender.ts"
+
+const sentCounter = Metric.counter("sworm_snapshots_sent", {
+  description: "Snapshots that this node has sent to other nodes"
+})
+const sentBytesCounter = Metric.counter("sworm_snapshots_sent_bytes", {
+  description: "Bytes of the states in these snapshots"
+})
+
+export const notReplicated = Metric.counter("sworm_snapshots_not_kept", {
+  description: "Snapshots that no other node has stored: each is sent again",
+  incremental: true
+})
+
+/**
+ * A node that had no room for a snapshot, or didn't respond, is avoided for this long if other nodes are available. On a
+ * strict backend, a silent node is probed at this interval instead, and is avoided until it responds.
+ */
+export const SKIP_REPLICA_MS = 10_000
+
+interface AvoidedNode {
+  readonly untilMs: number
+  readonly isFull: boolean
+}
+
+/** Selects the replicas of this node's processes, and sends the snapshots to them. */
+export class SnapshotReplication {
+  readonly #core: Core
+  readonly #avoidedNodes = new Map<string, AvoidedNode>()
+  readonly #sender: SnapshotSender
+  /** The selected replicas of each process, with the list of hosts that they were selected from. */
+  readonly #selectedReplicas = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
+
+  /** Replicates states to new replicas after a change of members. */
+  readonly look: () => void
+  /** Replicates the states that have too few replicas. */
+  readonly #addMissingReplicas: () => void
+
+  constructor(core: Core) {
+    this.#core = core
+    this.#sender = new SnapshotSender(core.parts.requests)
+    const { fork, processes } = core.parts
+    const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
+    this.look = makeRescan(withSnapshots, (process) => this.#checkReplicas(process), fork)
+    this.#addMissingReplicas = makeRescan(withSnapshots, (process) => {
+      const listedCount = this.#listedReplicas(process)?.length ?? Infinity
+      if (listedCount < (process.snapshots?.plan.replicas ?? 0)) this.#checkReplicas(process)
+    }, fork)
+  }
+
+  /** Sends a snapshot to these replicas. */
+  replicate(
+    process: LocalProcess,
+    replicas: ReadonlyArray<SectionId>,
+    snapshot: Snapshot,
+    taken: TakenSnapshot
+  ): Effect.Effect<CommitOutcome> {
+    if (replicas.length === 0) return Exit.succeed(STORED)
+    const sending = prepareSending(process, snapshot, taken)
+    const sendToAll = Effect.forEach(replicas, (replica) => this.#sendToReplica(process, replica, sending), {
+      concurrency: "unbounded"
+    })
+    return Effect.flatMap(
+      Effect.andThen(recordSentMetrics(replicas.length, taken.state.byteLength), sendToAll),
+      (outcomes) => {
+        if (outcomes.every((outcome) => outcome === STORED)) return Exit.succeed(STORED)
+        return Effect.as(Metric.update(notReplicated, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
+      }
+    )
+  }
+
+  /** Returns the replicas for the next commit. */
+  replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
+    const selected = this.#select(process)
+    return selected.length < (process.snapshots?.plan.replicas ?? 0)
+      ? this.#padWithCurrentReplicas(process, selected)
+      : selected
+  }
+
+  /** Selects the replicas: the next nodes in placement order. */
+  #select(process: LocalProcess): ReadonlyArray<SectionId> {
+    const { hosted, name, snapshots, type } = process
+    const hosts = this.#core.hosts.of(hosted.id, type.name)
+    const cachedSelection = this.#selectedReplicas.get(process)
+    if (cachedSelection?.[0] === hosts && this.#avoidedNodes.size === 0) return cachedSelection[1]
+    const { node, nowMs } = this.#core.parts
+    for (const [id, { untilMs }] of this.#avoidedNodes) if (untilMs < nowMs()) this.#avoidedNodes.delete(id)
+    const others = hosts.filter(({ id }) => id !== node.id)
+    const chosenReplicas: Array<SectionId> = []
+    // If there are too few other nodes, cordoned nodes are used, and finally avoided nodes.
+    const penaltyOf = ({ id, isCordoned }: Host): number => (this.#avoidedNodes.has(id) ? 2 : 0) + (isCordoned ? 1 : 0)
+    for (let rank = 0; rank < 4; rank++) {
+      let candidates = others.filter((other) => penaltyOf(other) === rank)
+      while (chosenReplicas.length < (snapshots?.plan.replicas ?? 0) && candidates.length > 0) {
+        const next = this.#pickNextReplica(process, name, candidates)
+        chosenReplicas.push(next.section)
+        candidates = candidates.filter((other) => other !== next)
+      }
+    }
+    if (this.#avoidedNodes.size === 0) this.#selectedReplicas.set(process, [hosts, chosenReplicas])
+    return chosenReplicas
+  }
+
+  /**
+   * Adds the process's current replicas to a selection that has too few nodes, since the shortage of nodes may be
+   * temporary.
+   */
+  #padWithCurrentReplicas(process: LocalProcess, chosenReplicas: ReadonlyArray<SectionId>): ReadonlyArray<SectionId> {
+    const { members, node } = this.#core.parts
+    const listedNodes = this.#listedReplicas(process) ?? []
+    const others = listedNodes.filter((candidate) =>
+      candidate !== node.section && !chosenReplicas.includes(candidate) && !members.isGone(candidate)
+    )
+    return [...chosenReplicas, ...others].slice(0, process.snapshots?.plan.replicas ?? 0)
+  }
+
+  /** Picks the next replica by the sworm's placement, or by hashing if the placement is sticky or picks no node. */
+  #pickNextReplica({ hosted }: LocalProcess, name: string, candidates: ReadonlyArray<Host>): Host {
+    const picked: Candidate | undefined = hosted.placement.isSticky === true
+      ? undefined
+      : this.#core.nodeSelector.pick(hosted, name, candidates)
+    return candidates.find((candidate) => candidate === picked) ?? rendezvous(hash32(name), candidates) ??
+      candidates[0]!
+  }
+
+  #sendToReplica(process: LocalProcess, section: SectionId, sending: SnapshotSending): Effect.Effect<CommitOutcome> {
+    const node = nodeOf(section)
+    if (this.#avoidedNodes.get(node)?.isFull === true) return Effect.succeed(FAILED)
+    return Effect.map(this.#sender.send(section, sending), ({ outcome, promised }) => {
+      if (outcome === "full") this.#avoid(node, true)
+      if (outcome === "promised") return this.#raiseEpoch(process, promised) ? FAILED : SUPERSEDED
+      return outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED
+    }).pipe(Effect.catchCause(() => {
+      if (this.#core.parts.authority === undefined) this.#avoid(node, false)
+      else this.#avoidWhileSilent(section)
+      return Effect.succeed(FAILED)
+    }))
+  }
+
+  #avoid(node: string, isFull: boolean): void {
+    this.#avoidedNodes.set(node, { untilMs: this.#core.parts.nowMs() + SKIP_REPLICA_MS, isFull })
+    if (isFull) {
+      this.#core.reports.warn(`"${node}" has no more room for snapshots of other nodes: raise its snapshotBytes`)
+    }
+  }
+
+  /**
+   * Avoids a node until it responds to a probe, or is gone. A strict backend keeps an unreachable member for as long as
+   * that member has its lease, and each snapshot that tried the node again would cost a write to the store.
+   */
+  #avoidWhileSilent(section: SectionId): void {
+    const { fork, members, requests } = this.#core.parts
+    const node = nodeOf(section)
+    if (this.#avoidedNodes.get(node)?.untilMs === Infinity) return
+    const avoided: AvoidedNode = { untilMs: Infinity, isFull: false }
+    this.#avoidedNodes.set(node, avoided)
+    const isCurrent = (): boolean => this.#avoidedNodes.get(node) === avoided
+    fork(Effect.gen({ self: this }, function* () {
+      while (isCurrent() && !members.isGone(section)) {
+        yield* Effect.sleep(SKIP_REPLICA_MS)
+        if (yield* Effect.isSuccess(requests.ask(node, Method.contact, undefined, REPLICA_TIMEOUT_MS))) break
+      }
+      if (isCurrent()) this.#avoidedNodes.delete(node)
+      this.#addMissingReplicas()
+    }))
+  }
+
+  /**
+   * Raises the epoch of a running process above `promised`, the epoch below which a replica has promised a failover to
+   * reject snapshots. Returns `false` if another node's instance outranks this one. A process that is being moved keeps
+   * its epoch, because a higher epoch would invalidate the move while this node releases the process. The target node
+   * replicates the process again.
+   */
+  #raiseEpoch(process: LocalProcess, promised: number): boolean {
+    const { name, status, sworm } = process
+    // A frozen process is skipped unless a call is running. With a running call, the process needs the new epoch: the
+    // call may wait for this snapshot, and the move waits for the call.
+    if (status === "closed" || (status === "frozen" && process.isFree)) return true
+    const { directory, node } = this.#core.parts
+    const claim = this.#core.names.claimOf(process)
+    if (claim === undefined || directory.view(sworm, name).claims[0]?.section !== node.section) return false
+    const epoch = Math.max(this.#core.names.nextEpoch(sworm, name), promised + 1)
+    this.#core.names.apply(sworm, name, { _tag: "RaiseEpoch", epoch, isRunning: true })
+    return true
+  }
+
+  #listedReplicas(process: LocalProcess): ReadonlyArray<SectionId> | undefined {
+    return extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes
+  }
+
+  #checkReplicas(process: LocalProcess): void {
+    if (process.snapshots?.packed === undefined || process.snapshots.plan.replicas === 0) return
+    const listedNodes = this.#listedReplicas(process)
+    if (listedNodes !== undefined) this.resendIfReplicasChanged(process, listedNodes)
+  }
+
+  /** Schedules another snapshot if `nodes` are no longer the replicas that the process should have. */
+  resendIfReplicasChanged(process: LocalProcess, nodes: ReadonlyArray<SectionId>): void {
+    if (areSameItems(nodes, this.replicasOf(process))) return
+    process.snapshots?.expire()
+    process.snapshots?.schedule(0)
+  }
+}
+
+const recordSentMetrics = (count: number, bytes: number): Effect.Effect<void> =>
+  Effect.andThen(Metric.update(sentCounter, count), Metric.update(sentBytesCounter, count * bytes))

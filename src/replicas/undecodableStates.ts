@@ -1,0 +1,51 @@
+/**
+ * Saves the states that no other node can decode. When their node leaves, it replicates them to other nodes in encoded
+ * form. The node that takes over the name resumes from such a state, or waits for a node that can decode it (rule R4 in
+ * protocol.md).
+ */
+import { Effect } from "effect"
+import type { Core } from "../node/core.ts"
+import { encodeState, packImage } from "../process/image/formats.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { hash32, score } from "../protocol/rules/hash.ts"
+import { claimId, type SectionId } from "../protocol/rules/ids.ts"
+import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import { finalSnapshot } from "../kinds/snapshots.ts"
+import { SnapshotSender } from "./snapshotSender.ts"
+
+/** Replicates the state of a process to other nodes, and lists those nodes in the process's claim. */
+export const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
+  const { node } = core.parts
+  const { name, snapshots, sworm } = process
+  const replicateTo = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
+    const sending = { whole: () => ({ sworm, name, snapshot }), changes: undefined, bytes: snapshot.state.byteLength }
+    const isReplicated = Effect.map(sender.send(section, sending), ({ outcome }) => outcome === "kept")
+    return Effect.orElseSucceed(isReplicated, () => false)
+  }
+  const replicate = Effect.gen(function* () {
+    const claim = core.names.entry(sworm, name)?.claim
+    const image = process.image.capture()
+    const encoded = encodeState(process.type, image)
+    if (!process.lifecycle.isStopped || claim?.mode !== "live" || encoded._tag === "Failure") return
+    process.lifecycle.noteFinalImage()
+    // The snapshot gets an epoch above that of the running instance, so that it supersedes every earlier snapshot.
+    const epoch = core.names.nextEpoch(sworm, name)
+    const id = { epoch, continuity: claim.continuity, holder: node.section }
+    const snapshot = finalSnapshot(core, process, "entrusted", packImage(encoded.value, image), id)
+    const hash = hash32(name)
+    const otherHosts = core.hosts.of(sworm).filter(({ id }) => id !== node.id)
+      .sort((a, b) => score(hash, b.hash) - score(hash, a.hash))
+    const replicaCount = Math.max(1, snapshots?.plan.replicas ?? 1)
+    const nodes: Array<string> = []
+    for (const { section } of otherHosts) {
+      if (nodes.length < replicaCount && (yield* replicateTo(section, snapshot))) nodes.push(section)
+    }
+    if (nodes.length === 0 || core.names.entry(sworm, name)?.claim?.mode !== "live") return
+    // If the process type takes no snapshots, the claim lists this snapshot as superseded now, because no later
+    // snapshot would do so.
+    const superseded = snapshots === undefined ? [claimId(epoch, node.section)] : snapshot.after
+    const change = { _tag: "Replicated", replicas: { epoch, seq: snapshot.seq, nodes, after: superseded } } as const
+    core.names.apply(sworm, name, { _tag: "Change", change })
+  })
+  return Effect.andThen(process.lifecycle.freeze("eviction"), replicate)
+}
