@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect, Option, Schema, Stream } from "effect"
 import { SnapshotStore, States } from "@sworm/sworm"
-import { ITEMS, transactionsOf } from "../../../../src/model/rows/transactions.ts"
+import { ITEMS } from "../../../../src/model/rows/transactions.ts"
 import { type Code, ONE, programOf, upTo } from "./shelves.ts"
 
 const same = assert.deepStrictEqual
@@ -31,7 +31,7 @@ export const readsAllInParts = Effect.gen(function* () {
   same((yield* Stream.runCollect(States.stream(Shelves, Shelf))).map(({ name }) => name), [..."abc", ONE])
   same(yield* States.check(Shelves), { states: 4, entries: 70, failures: 0, unreadable: [] })
 
-  const { items, range } = transactionsOf(yield* SnapshotStore.SnapshotStore)!
+  const { items, range } = yield* SnapshotStore.SnapshotStore
   const all = { from: "entry ", to: "entry!", limit: 1000 }
   const first = yield* range({ ...all, sworm: ITEMS })
   const last = (yield* items("Shelves", ONE, { ...all, isReversed: true })).items

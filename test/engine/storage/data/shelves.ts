@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, type Memory, Process, Sends, SnapshotStore, Sworm, type Versions } from "@sworm/sworm"
 import { isFullPage } from "../../../../src/model/rows/pages.ts"
-import { ITEMS, type ItemWrite, transactionsOf } from "../../../../src/model/rows/transactions.ts"
+import { ITEMS, type ItemWrite } from "../../../../src/model/rows/transactions.ts"
 import type { StoreArrival } from "../../../../src/testing/simulation/StoreNetwork.ts"
 import { EngineCluster, type NodeSettings } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
@@ -105,7 +105,7 @@ export const plainProgram = (options?: Process.TypeOptions) =>
 
 /** The keys of the items in a store that begin with a word. */
 export const itemKeys = Effect.fnUntraced(function* (word: string) {
-  const { range } = transactionsOf(yield* SnapshotStore.SnapshotStore)!
+  const { range } = yield* SnapshotStore.SnapshotStore
   const keys = new Set<string>()
   for (let from = `${word} `;;) {
     const page = yield* range({ sworm: ITEMS, from, to: `${word}!`, limit: 1e6 })
@@ -118,7 +118,7 @@ export const itemKeys = Effect.fnUntraced(function* (word: string) {
 export const putItems = (items: ReadonlyArray<ItemWrite>) =>
   SnapshotStore.SnapshotStore.use((store) => {
     const row = { sworm: ITEMS, name: "test items", version: 1, id: "test", over: undefined, data: new Uint8Array() }
-    return transactionsOf(store)!.commit({ ...row, items })
+    return store.commit({ ...row, items })
   })
 
 interface Program {
@@ -127,7 +127,7 @@ interface Program {
 }
 type Asked<A, E> = Effect.Effect<A, E, "Shelves" | Memory.Services | SnapshotStore.SnapshotStore>
 
-/** Simulated nodes on one store with transactions. Unless a node is given, the first that runs is asked. */
+/** Simulated nodes on one store. Unless a node is given, the first that runs is asked. */
 export class Depot extends EngineCluster<"Shelves", unknown> {
   readonly #deployed: { program: Program }
 

@@ -5,7 +5,7 @@ import { Array, Effect } from "effect"
 import { vi } from "vitest"
 import { Index, SnapshotStore } from "@sworm/sworm"
 import { Method } from "../../../../src/messaging/requests/table.ts"
-import { type ItemWrite, transactionsOf } from "../../../../src/model/rows/transactions.ts"
+import { type ItemWrite } from "../../../../src/model/rows/transactions.ts"
 import { encodeIndexEntry, indexPrefix } from "../../../../src/durable/indexes/rules.ts"
 import { open, refusal } from "./cluster.ts"
 import { bySite, indexed, listed, onceBuilt } from "./twins.ts"
@@ -43,7 +43,7 @@ describe.each(["strict", "gossip"] as const)(
       const [prefix, data] = [indexPrefix("Fleet", "Twin", "bySite"), Uint8Array.of(0)]
       const items = Array.makeBy(10_100, (at): ItemWrite => [encodeIndexEntry(prefix, ["bern", at], `${at}`), data])
       const filler = { sworm: "Filler", name: "", version: 1, id: "1", over: undefined, data, items }
-      await run("a", SnapshotStore.SnapshotStore.use((store) => transactionsOf(store)!.commit(filler)))
+      await run("a", SnapshotStore.SnapshotStore.use((store) => store.commit(filler)))
       world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "snapshots" })
       const replies = vi.spyOn(Method.index.reply, "encode")
       same(await run("web", Index.count(indexed.Fleet, bySite)), 10_100)

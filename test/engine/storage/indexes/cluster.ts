@@ -14,7 +14,6 @@ export const open = async (backend: "strict" | "gossip", ...ids: ReadonlyArray<s
   const cluster = makeWorld<Services, unknown>({
     seed: 1,
     promises: false,
-    database: true,
     node: (id, seeds, _, stores) => {
       const strict = Engine.layerOnStore(stores.strict, {}).pipe(
         Layer.provide(VirtualNetwork.layerTransportOn(id)),

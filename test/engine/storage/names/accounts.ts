@@ -1,13 +1,12 @@
-/** Three simulated nodes with shared stores, and one account that has a sum and a log. */
+/** Three simulated nodes with a shared store, and one account that has a sum and a log. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Memory, Process, Sworm } from "@sworm/sworm"
 import { makeWorld } from "../../../support/world.ts"
 
-export const bankOf = ({ isDurable = true, sleeps = false } = {}) => {
+export const bankOf = ({ sleeps = false } = {}) => {
   const Account = Process.make("Account", {
     state: Schema.Struct({ sum: Schema.Int, notes: Log.schema }),
-    snapshot: "eachCall",
     ...sleeps ? { idleTimeout: 10_000 } : {},
     protocol: [
       Rpc.make("Deposit", {
@@ -19,18 +18,18 @@ export const bankOf = ({ isDurable = true, sleeps = false } = {}) => {
       Rpc.make("Balance", { success: Schema.Int })
     ]
   })
-  const notes = isDurable ? Log.of(Account, "notes") : undefined
+  const notes = Log.of(Account, "notes")
   class Bank extends Sworm.Service<Bank>()("Bank", {
     processes: [Account],
     metadata: Schema.String,
-    ...isDurable ? { durable: true as const } : {}
+    durable: true
   }) {}
   const AccountLayer = Bank.toLayer(Account, {
     init: () => Effect.succeed({ sum: 0, notes: Log.empty }),
     handlers: {
       Deposit: ({ cents }, { state }) =>
         Ref.modify(state, (old) => [old.sum + cents, { ...old, sum: old.sum + cents }]),
-      Note: ({ text }, self) => notes!.append(self, [text]),
+      Note: ({ text }, self) => notes.append(self, [text]),
       Balance: (_, { state }) => Effect.map(Ref.get(state), ({ sum }) => sum)
     }
   })

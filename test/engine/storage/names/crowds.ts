@@ -1,4 +1,4 @@
-/** Many durable names that only the stores know, and a store of snapshots that reads one state at a time. */
+/** Many durable names that only the store knows, and a store that reads one state at a time. */
 import { assert } from "@effect/vitest"
 import { Effect, Exit, Metric, Semaphore } from "effect"
 import type { SnapshotStore } from "@sworm/sworm"
@@ -23,7 +23,7 @@ export const populate = async (cluster: RoomCluster, names: ReadonlyArray<string
     }, { concurrency: "unbounded" }))
 }
 
-/** Leaves rooms in the stores, from a cluster that is lost. */
+/** Leaves rooms in the store, from a cluster that is lost. */
 export const leaveBehind = async (stores: Stores, names: ReadonlyArray<string>, armMs?: number): Promise<void> => {
   const cluster = clusterOn(stores)
   await cluster.form("a")
@@ -31,14 +31,14 @@ export const leaveBehind = async (stores: Stores, names: ReadonlyArray<string>, 
   crashAll(cluster)
 }
 
-/** A store whose reads take `readMs` each, one after the other. */
+/** A store whose reads of rows take `readMs` each, one after the other. */
 export class SerialStore {
   readMs = 0
   /** The highest number of reads that were under way at once. */
   most = 0
   readonly store: SnapshotStore.SnapshotStore
 
-  constructor({ snapshots }: Stores) {
+  constructor(store: SnapshotStore.SnapshotStore) {
     const turn = Semaphore.makeUnsafe(1)
     let underWay = 0
     const serial = <A, E>(read: Effect.Effect<A, E>): Effect.Effect<A, E> =>
@@ -47,11 +47,12 @@ export class SerialStore {
         this.most = Math.max(this.most, ++underWay)
         return Effect.ensuring(turn.withPermits(1)(Effect.delay(read, this.readMs)), Effect.sync(() => underWay--))
       })
-    const fenced = snapshots.fenced!
     this.store = {
-      ...snapshots,
-      get: (sworm, name) => sworm === "" ? snapshots.get(sworm, name) : serial(snapshots.get(sworm, name)),
-      fenced: { ...fenced, fence: (...args) => serial(fenced.fence(...args)) }
+      ...store,
+      get: (sworm, name) => sworm === "" ? store.get(sworm, name) : serial(store.get(sworm, name)),
+      fence: (...args) => serial(store.fence(...args)),
+      // A store may leave the row out of a lookup, so that `get` has to read it.
+      lookUp: (sworm, name) => store.lookUp(sworm, name, false)
     }
   }
 }
@@ -60,8 +61,8 @@ export class SerialStore {
 export const withLine = ({ snapshots }: Stores, names: ReadonlyArray<string>, line: string): ReadonlyArray<string> =>
   names.filter((name) => {
     const stored = Effect.runSync(snapshots.get("Rooms", name))
-    if (stored === undefined) return false
-    return (unpack(joinedBytes(decodeSnapshot(msgpack.decode(stored)).state)).state as Array<string>).includes(line)
+    const state = stored && joinedBytes(decodeSnapshot(msgpack.decode(stored)).state)
+    return state !== undefined && state.byteLength > 0 && (unpack(state).state as Array<string>).includes(line)
   })
 
 export const warningsOf = (cluster: RoomCluster): string =>

@@ -8,7 +8,6 @@ import { clusterOptions, Stores } from "./rooms.ts"
 
 export const Desk = Process.make("Desk", {
   state: Schema.Int,
-  snapshot: "eachCall",
   idleTimeout: "1 second",
   protocol: [
     Rpc.make("Add", { success: Schema.Int }),

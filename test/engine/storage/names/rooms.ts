@@ -1,7 +1,7 @@
-/** Durable rooms in simulated time, and stores of names and states that outlive the cluster. */
+/** Durable rooms in simulated time, and a store that outlives the cluster. */
 import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import { Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
@@ -17,10 +17,10 @@ const protocol = [
 ] as const
 
 const state = Schema.Array(Schema.String)
-/** Stays in memory. */
-export const Room = Process.make("Room", { state, protocol, snapshot: "eachCall" })
+/** Leaves memory after the default idle timeout of a minute. */
+export const Room = Process.make("Room", { state, protocol })
 /** Leaves memory after a second without a message. */
-export const Sleeper = Process.make("Sleeper", { state, protocol, snapshot: "eachCall", idleTimeout: "1 second" })
+export const Sleeper = Process.make("Sleeper", { state, protocol, idleTimeout: "1 second" })
 
 export class Rooms extends Sworm.Service<Rooms>()("Rooms", {
   processes: [Room, Sleeper],
@@ -44,9 +44,7 @@ const implementation = {
     Join: ({ group }: { readonly group: string }, { name }: Self) =>
       Effect.flatMap(Rooms, (rooms) => Effect.orDie(rooms.join(group, name))),
     Close: (_: unknown, self: Self) => self.stop
-  },
-  resolveConflict: (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) =>
-    [...new Set([...mine, ...theirs])].sort()
+  }
 }
 
 export const layer = Rooms.layer.pipe(
@@ -59,94 +57,74 @@ export const withSlowInit = Rooms.layer.pipe(Layer.provide([
   Rooms.toLayer(Sleeper, implementation)
 ]))
 
-/** The same sworm in a program that has lost a process type, and in one without the option. */
+/** The same sworm in a program that has lost a process type, and in one that keeps it in memory. */
 class Sleepers extends Sworm.Service<Rooms>()("Rooms", { processes: [Sleeper], placement: steer, durable: true }) {}
-class MemoryRooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room, Sleeper], placement: steer }) {}
+class MemoryRooms
+  extends Sworm.Service<Rooms>()("Rooms", { processes: [Room, Sleeper], placement: steer, durable: false }) {}
 export const withoutRoom = Sleepers.layer.pipe(Layer.provide(Sleepers.toLayer(Sleeper, implementation)))
 export const inMemory = MemoryRooms.layer.pipe(
   Layer.provide([MemoryRooms.toLayer(Room, implementation), MemoryRooms.toLayer(Sleeper, implementation)])
 )
 
-/** Stores whose operations take time, and fail where a test says so. */
+type Store = SnapshotStore.SnapshotStore
+type Request<A> = Effect.Effect<A, SwormError.SnapshotStoreError>
+
+/** A store whose operations take time, and fail where a test says so. */
 export class Stores {
-  readonly snapshots: SnapshotStore.SnapshotStore
-  readonly names: NameStore.NameStore
-  /** Nodes that can't reach them. */
+  /** The store itself, without delays and failures. */
+  readonly snapshots: Store = SnapshotStore.makeMemory("names")
+  readonly names: Store["names"] = this.snapshots.names
+  /** The nodes that can't reach the store. "all" stands for every node. */
   readonly cut = new Set<string>()
   /** Runs between a node's read of a name and its result. */
   afterRead: (node: string) => Effect.Effect<void> = () => Effect.void
-  /** Number of operations of the store of names. */
-  operations = 0
-  snapshotReads = 0
   readonly #random: () => number
 
   constructor(seed = 1) {
-    this.snapshots = SnapshotStore.makeMemory()
-    this.names = NameStore.makeMemory("names")
     this.#random = seededRandom(seed)
   }
 
-  #slowly<A>(work: Effect.Effect<A, SwormError.SnapshotStoreError>, isCut: () => boolean) {
+  #slowly<A>(node: string, work: Request<A>): Request<A> {
     const pause = Effect.suspend(() => Effect.sleep(Math.floor(this.#random() * 5)))
     return Effect.suspend(() => {
-      if (isCut()) {
+      if (this.cut.has(node) || this.cut.has("all")) {
         return Effect.andThen(pause, Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is away" })))
       }
-      // a node that is lost meanwhile may have written, or not
+      // A node that is lost meanwhile may have written, or not.
       return Effect.andThen(pause, Effect.flatMap(work, (value) => Effect.as(pause, value)))
     })
   }
 
-  /** The store of names as a node sees it. */
-  namesFor(node: string): NameStore.NameStore {
-    const { names } = this
-    const via = <A>(work: Effect.Effect<A, SwormError.SnapshotStoreError>) => {
-      this.operations++
-      return this.#slowly(work, () => this.cut.has(node))
-    }
+  /** Returns the store as a node sees it. Without a node, only a cut of "all" applies. */
+  storeFor(node = "all"): Store {
+    const slow = <Methods extends object>(methods: Methods): Methods =>
+      Object.fromEntries(
+        Object.entries(methods).map(([key, method]) => [
+          key,
+          typeof method === "function" ? (...args: Array<unknown>) => this.#slowly(node, method(...args)) : method
+        ])
+      ) as Methods
+    const [store, names] = [slow(this.snapshots), slow(this.names)]
+    const afterRead = () => this.afterRead(node)
     return {
-      id: names.id,
-      read: (...args) => Effect.tap(via(names.read(...args)), () => this.afterRead(node)),
-      withAlias: (...args) => via(names.withAlias(...args)),
-      write: (...args) => via(names.write(...args)),
-      list: (...args) => via(names.list(...args)),
-      due: (...args) => via(names.due(...args)),
-      forget: (...args) => via(names.forget(...args))
-    }
-  }
-
-  /** The store of snapshots, which all nodes can reach unless it is away for all. */
-  slowSnapshots(isFenced: boolean): SnapshotStore.SnapshotStore {
-    const { snapshots } = this
-    const fenced = snapshots.fenced!
-    const via = <A>(work: Effect.Effect<A, SwormError.SnapshotStoreError>) =>
-      this.#slowly(work, () => this.cut.has("all"))
-    return {
-      put: (...args) => via(snapshots.put(...args)),
-      get: (...args) => (this.snapshotReads++, via(snapshots.get(...args))),
-      remove: (...args) => via(snapshots.remove(...args)),
-      fenced: isFenced
-        ? { fence: (...args) => via(fenced.fence(...args)), put: (...args) => via(fenced.put(...args)) }
-        : undefined
+      ...store,
+      isInMemory: false,
+      lookUp: (...args) => Effect.tap(store.lookUp(...args), afterRead),
+      names: { ...names, read: (...args) => Effect.tap(names.read(...args), afterRead) }
     }
   }
 }
 
 export type RoomCluster = EngineCluster<Rooms, RoomsClient>
 
-/** `isFenced`: the store of snapshots has conditional writes. */
-export const clusterOptions = (stores: Stores, seed: number, isFenced = true): EngineClusterOptions => ({
+export const clusterOptions = (stores: Stores, seed: number): EngineClusterOptions => ({
   seed,
-  store: stores.slowSnapshots(isFenced),
-  names: (id) => stores.namesFor(id)
+  store: (id) => stores.storeFor(id)
 })
 
-/** A new cluster with these stores. */
-export const clusterOn = (stores: Stores, options: EngineClusterOptions = {}, isFenced = true): RoomCluster =>
-  new EngineCluster<Rooms, RoomsClient>({ service: Rooms, layer }, {
-    ...clusterOptions(stores, 1, isFenced),
-    ...options
-  })
+/** A new cluster on this store. */
+export const clusterOn = (stores: Stores, options: EngineClusterOptions = {}): RoomCluster =>
+  new EngineCluster<Rooms, RoomsClient>({ service: Rooms, layer }, { ...clusterOptions(stores, 1), ...options })
 
 /** Starts nodes whose clocks are ahead of the simulated time, as those of a later cluster are. */
 export const startLater = async (

@@ -1,7 +1,7 @@
 /** Accounts that send to each other, and whose handlers do what their message lists. */
 import { Effect, Layer, Ref, Schema, Stream, Tracer } from "effect"
 import { Rpc } from "effect/rpc"
-import { type NameStore, Process, Sends, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
+import { Process, Sends, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
 import { Dispatch } from "../../../../src/Dispatch.ts"
 import type { LedgerMessage } from "../../../../src/messaging/calls/storedSendMessages.ts"
 import { decodeAttachments } from "../../../../src/process/image/formats.ts"
@@ -9,7 +9,7 @@ import { unpack } from "../../../../src/process/image/packedState.ts"
 import { EMPTY_LEDGER, isInUse, type SendLedger } from "../../../../src/durable/sends/rules.ts"
 import { decodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
-import { clusterOptions, Stores } from "../names/rooms.ts"
+import { Stores } from "../names/rooms.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
@@ -34,7 +34,7 @@ const protocol = [
  * | `code name` | runs the function of that name in `code` |
  * | `stop`, `fail`, `die`, `interrupt` | |
  */
-export const Account = Process.make("Account", { state: Lines, snapshot: "eachCall", protocol })
+export const Account = Process.make("Account", { state: Lines, protocol })
 
 export class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], placement: steer, durable: true }) {}
 
@@ -43,10 +43,9 @@ const releases = {
   usual: Account,
   otherPayload: Process.make("Account", {
     state: Lines,
-    snapshot: "eachCall",
     protocol: [Rpc.make("Do", { payload: { ...payload, memo: Schema.String }, error }), protocol[1], protocol[2]]
   }),
-  otherState: Process.make("Account", { state: Schema.Array(Schema.Int), snapshot: "eachCall", protocol })
+  otherState: Process.make("Account", { state: Schema.Array(Schema.Int), protocol })
 }
 
 /** The sworm in a later program, which lacks the accounts. Node "z" runs it. */
@@ -64,7 +63,7 @@ export const [ADA, BO, CY] = ["ada@a", "bo@b", "cy@b"]
 type Receivers = Sends.Receiver<typeof Account, string>
 export type Self = Process.Self<ReadonlyArray<string>, typeof protocol[number]> & Sends.Sender<Receivers>
 
-/** A write of a snapshot, or of records of names. */
+/** A commit of a row, which may include the record of its name, or a write of records alone. */
 export interface Write {
   readonly store: "snapshots" | "names"
   readonly name: string
@@ -77,7 +76,7 @@ export interface TellersOptions {
   readonly releases?: Readonly<Record<string, keyof typeof releases>>
   /** Leaves out `Sends.from`. */
   readonly sendsNothing?: boolean
-  /** A node that hosts the sworm without durable names, and so without sends. */
+  /** A node that keeps the sworm in memory, and so has no sends. */
   readonly plainHost?: string
   readonly tracer?: Tracer.Tracer
 }
@@ -93,7 +92,7 @@ export class Tellers {
   readonly code = new Map<string, (self: Self) => Effect.Effect<unknown>>()
   /** The steps of `returned`, given a line that describes the send. */
   onReturn = (line: string, _send: Sends.Returned<Receivers>): ReadonlyArray<string> => [`+${line}`]
-  /** Stands between the nodes and the stores. */
+  /** Stands between the nodes and the store. */
   onWrite = <A, E>(_write: Write, apply: Effect.Effect<A, E>): Effect.Effect<A, E> => apply
   /** Runs in each `init` that is given a state. */
   onInit: Effect.Effect<void> = Effect.void
@@ -102,39 +101,30 @@ export class Tellers {
 
   constructor(backend: Backend, seed = 1, options: TellersOptions = {}) {
     const stores = this.stores = new Stores(seed)
-    const usual = clusterOptions(stores, seed)
-    const fenced = usual.store!.fenced!
     const write = <A, E>(one: Write, apply: () => Effect.Effect<A, E>): Effect.Effect<A, E> =>
       Effect.suspend(() => (this.written.push(one), this.onWrite(one, Effect.suspend(apply))))
-    const store: SnapshotStore.SnapshotStore = {
-      ...usual.store!,
-      fenced: {
-        ...fenced,
-        put: (sworm, name, bytes, writer) => {
-          if (sworm === "") return fenced.put(sworm, name, bytes, writer)
-          const node = decodeSnapshot(msgpack.decode(bytes)).holder.split("/")[1]!
-          const one = { store: "snapshots", name, node, bytes: bytes.byteLength } as const
-          return write(one, () => fenced.put(sworm, name, bytes, writer))
-        }
-      }
-    }
-    const names = (node: string): NameStore.NameStore => {
-      const own = stores.namesFor(node)
+    const storeOf = (node: string): SnapshotStore.SnapshotStore => {
+      const store = stores.storeFor(node)
       return {
-        ...own,
-        write: (records) => {
-          const bytes = records.reduce((sum, { data }) => sum + data.byteLength, 0)
-          return write(
-            { store: "names", name: records.map(({ name }) => name).join(), node, bytes },
-            () => own.write(records)
-          )
+        ...store,
+        commit: (commit) => {
+          const { data, name, sworm } = commit
+          if (sworm === "") return store.commit(commit)
+          return write({ store: "snapshots", name, node, bytes: data.byteLength }, () => store.commit(commit))
+        },
+        names: {
+          ...store.names,
+          write: (records) => {
+            const bytes = records.reduce((sum, { data }) => sum + data.byteLength, 0)
+            const name = records.map(({ name }) => name).join()
+            return write({ store: "names", name, node, bytes }, () => store.names.write(records))
+          }
         }
       }
     }
     this.cluster = new EngineCluster((id) => ({ service: Bank, layer: this.#layerOf(id, options) }), {
-      ...usual,
-      store,
-      names,
+      seed,
+      store: storeOf,
       ...backend === "strict" ? { strict: () => ({}) } : {}
     })
   }
@@ -145,8 +135,8 @@ export class Tellers {
       ({ events }) => Effect.forkScoped(Stream.runForEach(events, (one) => Effect.sync(() => this.events.push(one))))
     ))
     const type = releases[given?.[id] ?? "usual"] as typeof Account
-    const names = id === plainHost ? undefined : "durable"
-    const Release = Sworm.Service<Bank>()("Bank", { processes: [type], placement: steer, names })
+    const durable = id !== plainHost
+    const Release = Sworm.Service<Bank>()("Bank", { processes: [type], placement: steer, durable })
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) => this.#run(steps, self)
     const sender = Sends.from(type, [type])
     const accounts = Release.toLayer(sendsNothing || id === plainHost ? type as typeof sender : sender, {
@@ -243,7 +233,7 @@ export class Tellers {
     >
   }
 
-  // ---- the stores
+  // ---- the store
 
   snapshot(name: string): Uint8Array | undefined {
     return Effect.runSync(this.stores.snapshots.get("Bank", name))
