@@ -3,7 +3,7 @@
  * has just come from a host without the store, and has made no commit yet. Its state is still kept as one in memory.
  */
 import { Effect } from "effect"
-import type { FinalStateKeeper } from "../kinds/kind.ts"
+import type { FinalStateKeeper } from "../kinds/finalStateKeeper.ts"
 import { holdsState } from "../kinds/stateLoss.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import { SleepScheduler } from "./names/sleep.ts"

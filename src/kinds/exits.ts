@@ -8,7 +8,7 @@ import { Core } from "../node/core.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { CLOSE_POLICIES, type CloseCause, type ClosePolicy } from "./closePolicies.ts"
-import type { Departure, FinalStateKeeper } from "./kind.ts"
+import type { Departure, FinalStateKeeper } from "./finalStateKeeper.ts"
 
 const LOCK_RETRY_MS = 50
 

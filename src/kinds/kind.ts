@@ -19,20 +19,17 @@ import type { MergeReply, SupersededImage } from "../messaging/requests/messages
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Attachments } from "../process/image/image.ts"
-import type { PackedState } from "../process/image/packedState.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import type { CommitOutcome, Committer } from "../process/state/storage.ts"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
-import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { ProcessRef } from "../SwormError.ts"
-import type { ClosePolicy } from "./closePolicies.ts"
 import { Exits } from "./exits.ts"
+import type { FinalStateKeeper } from "./finalStateKeeper.ts"
 import type { RestoredState, UndecodableSnapshot } from "./restoredState.ts"
 import type { SleepingNames } from "./sleepingNames.ts"
 import type { StartAttempt, StartCommand, StartSteps } from "./startCommand.ts"
-import type { Backup, Loss, Survivor } from "./stateLoss.ts"
 
 /** What a kind does in the life of its processes, in the order of that life. */
 export interface Kind {
@@ -144,32 +141,6 @@ export interface Conflicts {
    * changes it may lack. The work needs the name's lock.
    */
   catchUp(slot: NameSlot): (() => Effect.Effect<unknown>) | undefined
-}
-
-// ---- exits
-
-/** The target node of a move, and the snapshot that it has received, if any. */
-export interface Departure {
-  readonly target: SectionId
-  readonly snapshot: Snapshot | undefined
-}
-
-/** Keeps the states of instances that close while their processes continue elsewhere or later (`exits.ts`). */
-export interface FinalStateKeeper {
-  /** Returns how much of a state would survive its instance. `packed` is the result of `finalImage`. */
-  backupOf(process: LocalProcess, packed?: PackedState, survivor?: Survivor): Backup
-  /** Is called just before an instance closes. */
-  keep(process: LocalProcess, policy: ClosePolicy, move?: Departure): void
-  /** Is called when a process has become passive. */
-  onPassive(process: LocalProcess): void
-  /** Whether this node keeps a state of the sworm from which no later instance has continued, but one still can. */
-  hasUnclaimedStates(sworm: string): boolean
-  /** Saves the state of a process that no other node can decode, before this node leaves. */
-  entrust(process: LocalProcess): Effect.Effect<void>
-  /** Drops the states that this node keeps for a sworm, or for all sworms, and returns those that are lost. */
-  abandon(sworm?: string): ReadonlyArray<Loss>
-  /** Waits, for a limited time, until a leaving node has passed on the states that it keeps for other nodes. */
-  readonly passOn: Effect.Effect<void>
 }
 
 // ---- deletions

@@ -9,8 +9,8 @@
  */
 import { Effect } from "effect"
 import type { ClosePolicy } from "../kinds/closePolicies.ts"
+import type { Departure, FinalStateKeeper } from "../kinds/finalStateKeeper.ts"
 import { mayReturn } from "../kinds/formerHolders.ts"
-import type { Departure, FinalStateKeeper } from "../kinds/kind.ts"
 import { finalSnapshot } from "../kinds/snapshots.ts"
 import { type Backup, finalImage, holdsState, type Loss, reportLoss, type Survivor } from "../kinds/stateLoss.ts"
 import { Method } from "../messaging/requests/table.ts"

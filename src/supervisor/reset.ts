@@ -157,7 +157,7 @@ export class Resetter {
     if (snapshots === undefined) return "restarts"
     snapshots.ancestry.discardUnseenStates(process.epoch)
     // A waiting reset also discards a stored state that the process has not read yet.
-    snapshots.waitingResetCount++
+    const endWait = snapshots.beginResetWait()
     const isStored = (): boolean => {
       snapshots.schedule(0)
       // A deletion also ends the wait, because a process that calls `stop` or is unregistered may never store another
@@ -166,7 +166,7 @@ export class Resetter {
     }
     const stored = yield* Effect.repeat(Effect.sleep(POLL_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),
-      Effect.ensuring(Effect.sync(() => snapshots.waitingResetCount--))
+      Effect.ensuring(Effect.sync(endWait))
     )
     return stored._tag === "Some" ? "restarts" : "not stored"
   })

@@ -8,10 +8,10 @@ import { isTransactional } from "../../protocol/rules/lives.ts"
 import { Directory } from "../directory/directory.ts"
 import { Hosts } from "./hosts.ts"
 
-type Stores = Pick<Directory, "isStored" | "storeOf" | "view">
+type StoreIds = Pick<Directory, "isStored" | "storeOf" | "view">
 
 /** Whether only a durable host may run the process with this name. */
-export const needsDurableHost = (directory: Stores, sworm: string, name: string): boolean => {
+export const needsDurableHost = (directory: StoreIds, sworm: string, name: string): boolean => {
   if (!directory.isStored(sworm)) return false
   const [top] = directory.view(sworm, name).claims
   const isDurable = (section: SectionId | undefined): boolean =>
@@ -21,7 +21,7 @@ export const needsDurableHost = (directory: Stores, sworm: string, name: string)
 
 /** Returns the reason if a host of the sworm can't take a process, because it isn't durable. */
 export const whyHostIsNotDurable = (
-  directory: Stores & Pick<Directory, "offer">,
+  directory: StoreIds & Pick<Directory, "offer">,
   sworm: string,
   name: string,
   section: SectionId
@@ -34,7 +34,7 @@ export const whyHostIsNotDurable = (
 /** Returns the reason if there are hosts other than `excludedId`, but none can take a process, because none is durable. */
 export const whyNoHostIsDurable = (
   hosts: Hosts,
-  directory: Stores,
+  directory: StoreIds,
   sworm: string,
   name: string,
   excludedId?: string

@@ -60,8 +60,6 @@ export class Cluster implements Environment {
   readonly #program: Program
   readonly #counts = new Map<object, Map<string, number>>()
   readonly #failOver: ((lagMs: number) => void) | undefined
-  /** When the first node has given the store its id. */
-  #storeIdMs: number | undefined
   /** The faults that have not ended yet. */
   readonly #active = new Set<Fault>()
   #latest: Release = []
@@ -76,9 +74,6 @@ export class Cluster implements Environment {
       node: (id, seeds, _, stores) => this.#layerOf(id, seeds, stores)
     })
     this.#failOver = hasFault(program, "lostWrites") ? this.world.stores.addStandby() : undefined
-    this.world.stores.observe(({ args, method }) => {
-      if (method === "fenced.put" && args[1] === "store id") this.#storeIdMs ??= Math.ceil(this.nowMs) + 1
-    })
     this.#applyConditions()
     const ids = this.#add(program.nodes)
     ids.forEach((id, at) => this.world.nodes.get(id)!.machine.jump(program.clocksAheadMs?.[at] ?? 0))
@@ -370,8 +365,7 @@ export class Cluster implements Environment {
         return this.after(forMs, () => fault.startMs < this.crowdDueMs ? this.#command(node, countWoken, end) : end())
       }
       case "lostWrites":
-        // A standby that lacks even the id of the store would be another store.
-        this.#failOver!(Math.min(forMs / 10, this.nowMs - (this.#storeIdMs ?? 0)))
+        this.#failOver!(Math.min(forMs / 10, this.nowMs))
         return end()
       case "deploySchedule":
       case "deployIndex":

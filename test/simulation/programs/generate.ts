@@ -164,13 +164,11 @@ type Setup = Omit<P.Program, "hooks" | "clients">
 const setupOf = (seed: number, theme: Theme, dice: Dice): Setup => {
   const { backend, durable } = dice.pick(SETUPS.filter((one) => one.durable === (theme.durable ?? one.durable)))
   const chosen = Object.entries({ ...OPTIONS, ...theme.options }).filter(([, [share]]) => dice.chance(share))
-  const { eviction, index, placement, snapshot, ...others }: P.Options = Object.fromEntries(
+  const { eviction, index, placement, ...others }: P.Options = Object.fromEntries(
     chosen.map(([name, [, ...values]]) => [name, dice.pick<unknown>(values)])
   )
   const options = {
     ...others,
-    // A durable sworm has neither periodic snapshots nor replicas.
-    ...snapshot && (!durable || snapshot.groupCommit === true) && { snapshot },
     ...index && durable && { index },
     ...eviction && backend === "strict" && { eviction },
     ...placement && backend !== "alone" && { placement }
@@ -402,10 +400,12 @@ const themeOf = (seed: number, dice: Dice): Theme => {
 export const generate = (seed: number): P.Program => {
   // The choice of a scenario has its own dice, so that a new scenario doesn't change the programs of the other seeds.
   const scenarioDice = new Dice(`scenario ${seed}`)
-  if (scenarioDice.chance(SCENARIO_SHARE)) return scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed)
+  if (scenarioDice.chance(SCENARIO_SHARE)) {
+    return P.withOptionsOfKind(scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed))
+  }
   const dice = new Dice(seed)
   const theme = themeOf(seed, dice)
-  const setup = setupOf(seed, theme, dice)
+  const setup = P.withOptionsOfKind(setupOf(seed, theme, dice))
   const writer = new ScriptWriter(setup, theme, dice)
   const hasService = dice.chance(0.12)
   const hooks = HOOKS.flatMap(([place, share]): ReadonlyArray<P.Hook> => {

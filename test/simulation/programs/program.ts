@@ -207,6 +207,12 @@ export const NEVER_MS = 86_400_000
 
 export const isOneOf = <A>(value: A, list: ReadonlyArray<NoInfer<A>>): boolean => list.includes(value)
 
+/** Drops the option `snapshot` if the program is durable, and the option asks for a period or for replicas. */
+export const withOptionsOfKind = <A extends Pick<Program, "durable" | "options">>(program: A): A => {
+  const { snapshot, ...options } = program.options
+  return program.durable && snapshot?.groupCommit !== true ? { ...program, options } : program
+}
+
 /** The number of nodes that the placement `"quorum"` needs. */
 export const QUORUM = 2
 

@@ -37,7 +37,7 @@ it("a process keeps the changes of a short wake while it leaves memory", async (
   const program: Program = {
     ...ONE_NODE,
     storeMs: 100,
-    options: { idleTimeout: 30, snapshot: { every: 500 } },
+    options: { idleTimeout: 30 },
     clients: [{
       node: 0,
       atMs: 0,
@@ -69,29 +69,6 @@ it("a start does not fail because its host begins to leave", async () => {
     ]
   }
   expect(await violationsOf(program)).toEqual([])
-})
-
-it("the last node reports no loss of a state that it stores when it stops", async () => {
-  const program: Program = {
-    ...ONE_NODE,
-    options: { snapshot: { every: 500 } },
-    clients: [{ node: 0, atMs: 0, body: [{ kind: "call", body: [{ kind: "mark" }] }, RESTART_ALL] }]
-  }
-  expect(await violationsOf(program)).toEqual([])
-  expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("StateLost")
-})
-
-it("the last node reports the loss of a state that it fails to store when it stops", async () => {
-  const program: Program = {
-    ...ONE_NODE,
-    options: { snapshot: { every: 60_000 } },
-    clients: [{
-      node: 0,
-      atMs: 0,
-      body: [{ kind: "call", body: [{ kind: "mark" }] }, OUTAGE, { ...RESTART_ALL, ms: 5 }]
-    }]
-  }
-  expect((await play(program)).reports.filter(({ tag }) => tag === "StateLost")).toHaveLength(1)
 })
 
 it("the last node reports no loss of a process that stores each turn and has had none", async () => {
@@ -156,7 +133,7 @@ it("`alias` and `unregister` reach a process that keeps falling asleep", async (
     nodes: 2,
     storeMs: 100,
     names: ["w", "x"],
-    options: { idleTimeout: 30, snapshot: { every: 500 } },
+    options: { idleTimeout: 30 },
     hooks: [],
     clients: [{ node: 0, atMs: 1500, body: [{ kind: "alias", target: "w", key: 0 }] }, {
       node: 0,

@@ -270,8 +270,7 @@ export class Faults {
   }
 
   get #hasReplicas(): boolean {
-    const { durable, options: { snapshot } } = this.#program
-    return snapshot !== undefined && (!durable || snapshot.replicas !== undefined || snapshot.every !== "call")
+    return !this.#program.durable && this.#program.options.snapshot !== undefined
   }
 
   /** The faults that can delay the work of a process. */

@@ -24,7 +24,7 @@ const delayOf = (firing: Run): Period => {
  */
 const onlyDelaysWaking = ({ kind, node, sparesNode }: Fault, { node: holder }: Run, { program }: Facts): boolean =>
   (sparesNode ? node === holder : kind === "partition" && program.backend === "strict") &&
-  program.durable && !P.hasQuorum(program) && program.options.snapshot?.replicas === undefined
+  program.durable && !P.hasQuorum(program)
 
 /** When a send was delivered, returned or rolled back, or `Infinity` if the history doesn't show that. */
 const finishedMsOf = (send: Step, { fates }: Facts): number => {
