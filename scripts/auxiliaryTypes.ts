@@ -26,6 +26,8 @@ const byModule: Readonly<Record<string, ReadonlyArray<string>>> = {
     "ABackendSuchAsMemoryLayerOrSetupLayer",
     "AcquireContextOf",
     "CheckedImplementation",
+    "DeclaredClass",
+    "DurableClient",
     "HandlersOf",
     "ImplementationOf",
     "Implemented",
