@@ -209,7 +209,8 @@ const makePoolLayer = <E, R>(
       placement,
       redistribution: "active",
       maxChildren: Infinity,
-      maxResident: Infinity
+      maxResident: Infinity,
+      durable: false
     })
     const indexes = Array.from({ length: size }, (_, index) => index)
     const isMissing = (index: number) => Effect.map(registry.whereis(sworm, String(index)), Option.isNone)

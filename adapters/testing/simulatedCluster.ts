@@ -29,6 +29,7 @@ export interface ClusterPlan {
   readonly backend: NodeStart["backend"]
   readonly nodes: ReadonlyArray<string>
   readonly hasDatabase: boolean
+  readonly demandsKind: boolean
   readonly settings: TestNodeSettings
   readonly seed: number
   readonly timeLimitMs: number

@@ -63,6 +63,7 @@ export type JournalsClient = SwormClient<typeof Journal>
  */
 export const makeJournalSworm = (id: string, options: JournalOptions = {}): JournalSworm =>
   Sworm.Service<Journals>()(`conformance/${id}` as string, {
+    durable: false,
     placement: preferredNodesPlacement,
     redistribution: "passive",
     ...options,

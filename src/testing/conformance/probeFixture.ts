@@ -82,6 +82,7 @@ export type ProbesClient = SwormClient<typeof Probe>
  */
 export const makeProbeSworm = (id: string, options: ProbeOptions = {}): ProbeSworm =>
   Sworm.Service<Probes>()(`conformance/${id}` as string, {
+    durable: false,
     placement: preferredNodesPlacement,
     ...options,
     processes: [Probe]

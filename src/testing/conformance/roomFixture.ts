@@ -26,6 +26,7 @@ export const Closet = Process.make("Closet", { protocol: [Rpc.make("Where", { su
 
 export class Rooms extends Sworm.Service<Rooms>()("conformance/Rooms", {
   processes: [Room, Closet],
+  durable: false,
   key: RoomKey,
   metadata: RoomMetadata
 }) {}
@@ -33,6 +34,7 @@ export class Rooms extends Sworm.Service<Rooms>()("conformance/Rooms", {
 /** The sworm `Rooms` as an older version of the program would declare it, without the process type `Room`. */
 class OlderRooms extends Sworm.Service<OlderRooms>()("conformance/Rooms", {
   processes: [Closet],
+  durable: false,
   key: RoomKey,
   metadata: RoomMetadata
 }) {}

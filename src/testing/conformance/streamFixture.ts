@@ -73,6 +73,7 @@ export const Member = Process.make("Member", {
 
 export class Sources extends Sworm.Service<Sources>()("conformance/Sources", {
   processes: [Source, Loop, Straight, Member],
+  durable: false,
   placement: namedNodePlacement,
   mailboxCapacity: 3
 }) {}

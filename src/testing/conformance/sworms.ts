@@ -112,12 +112,14 @@ const counterTypes = [Counter, Permanent, Temporary, Limited, Narrow, Stateless]
 
 export class Workers extends Sworm.Service<Workers>()("conformance/Workers", {
   processes: [...counterTypes, Journal, Echo, Starter, Hasty, Sleeper],
+  durable: false,
   placement: namedNodePlacement
 }) {}
 
 /** A second sworm, whose processes are not rebalanced. */
 export class Settled extends Sworm.Service<Settled>()("conformance/Settled", {
   processes: [Counter],
+  durable: false,
   placement: namedNodePlacement,
   redistribution: "passive"
 }) {}
