@@ -47,7 +47,6 @@ export const apiSections: Readonly<Record<string, ReadonlyArray<ApiModule>>> = {
     entryPoint("Etcd", "etcd/index"),
     { name: "Etcd.EtcdMemory", page: "etcd/namespaces/EtcdMemory" },
     entryPoint("WebSocketTransport", "websocket"),
-    entryPoint("Snapshots"),
     ...namespaces("sworm", "Tally", "Fenced", "Node", "Transport"),
     entryPoint("Backend", "backend/index", "type { SharedStore }"),
     ...namespaces("testing", "Conformance")
@@ -59,7 +58,8 @@ export const apiSections: Readonly<Record<string, ReadonlyArray<ApiModule>>> = {
     entryPoint("Inbox"),
     entryPoint("Workflows", "workflow"),
     entryPoint("Sql"),
-    ...namespaces("sworm", "SnapshotStore", "NameStore")
+    entryPoint("Snapshots"),
+    ...namespaces("sworm", "SnapshotStore")
   ],
   "Web": [
     entryPoint("Web"),

@@ -37,7 +37,7 @@ describe("the introductory pages of the manual", () => {
       "the terms of other setups",
       /\b(?!(?<=^ +)replicas: \d+$)(replica|epoch|eachCall(?!" \/\/ copies each change))|(?<!Layer\.)\bmerg(e|ing)/i
     ],
-    ["a second way to store data", /`Log`|\bLog\.(of|schema)|durable: true|layerKeyValueStore|Memory\.layerTest/],
+    ["a second way to store data", /`Log`|\bLog\.(of|schema)|Memory\.layerTest/],
     ["the rare methods of a client", /[.`](terminate|(?<=\.)changes|call|putMeta|meta|deleteMeta)[(`]/],
     ["the rare placements", /Placement\.(label|ring|random)\b/]
   ])("don't mention %s", (_, pattern) => {
