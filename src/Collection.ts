@@ -150,9 +150,8 @@ const count = Effect.fnUntraced(function* (access: EntryAccess, name: string, ra
 })
 
 /**
- * Declares a collection for a process type that has a state. The sworm needs `durable: true` and either a SQL store or
- * the in-memory store; otherwise the sworm's layer dies. Throws `InvalidInput` if the type already has a collection
- * with this name.
+ * Declares a collection for a process type that has a state. The sworm must have `durable: true`, or its layer dies.
+ * Throws `InvalidInput` if the type already has a collection with this name.
  */
 export const of = <T extends Process.Any, S extends Schema.Top, const Keys extends "text" | "integer" = "text">(
   type: T,

@@ -144,8 +144,8 @@ const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log
 })
 
 /**
- * Declares a log for a state field that has the schema `Log.schema`. The sworm must have `durable: true` or the
- * equivalent options, and the type must not have `resolveConflict`. Otherwise the sworm's layer dies.
+ * Declares a log for a state field that has the schema `Log.schema`. The sworm must have `durable: true`, or
+ * its layer dies.
  */
 export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["Type"]>): LogOf<T["state"]["Type"]> => {
   type Self = LogOwner<T["state"]["Type"]>

@@ -62,8 +62,7 @@ export interface Sending<out To extends ReadonlyArray<Declared>> {
 
 /**
  * Declares the process types to which a type's handlers can send. Pass the result to `toLayer`. The sender and each
- * receiver must have a state, belong to a sworm with `durable: true` or the equivalent options, and have no
- * `resolveConflict`. Otherwise the sworm's layer dies.
+ * receiver must have a state, and belong to a sworm with `durable: true`. Otherwise the sworm's layer dies.
  */
 export const from = <Type extends Process.Any, const To extends ReadonlyArray<Declared>>(
   sender: Type,

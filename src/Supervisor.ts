@@ -83,7 +83,7 @@ export type SupervisorEvent =
   /** The process restarts because a linked process has crashed. */
   | { readonly _tag: "Followed"; readonly ref: ProcessRef }
   /**
-   * The process exceeded its restart limit and failed permanently, which frees its name. A process with a durable name,
+   * The process exceeded its restart limit and failed permanently, which frees its name. A durable process,
    * or one that has failed to start after a move, is paused for `pauseMs` instead.
    */
   | {
@@ -287,9 +287,9 @@ export interface Supervisor {
   /** Lists the processes that failed permanently and have not been started since. Each node keeps the latest 1,000. */
   readonly givenUp: (sworm: string) => Effect.Effect<ReadonlyArray<GivenUp>>
   /**
-   * Restarts a process that has failed permanently, with its metadata, its groups and a fresh restart budget. The
-   * process continues from its stored snapshot, or otherwise starts from its args. Aliases, the lease and the link are
-   * not restored. A process with a durable name keeps all of these, so `reset` only ends its pause.
+   * Restarts a process that has failed permanently, with its metadata, its groups and a fresh restart budget. A
+   * process in memory starts from its args, without its aliases, its lease and its link. A durable process keeps its
+   * state and all of these, so `reset` only ends its pause.
    *
    * If the process is waiting because no node can decode its state, **`reset` deletes that state**, even without
    * `dropState`.

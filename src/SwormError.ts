@@ -602,8 +602,8 @@ const SnapshotStoreErrorBase: ErrorClass<
 /**
  * A request to the snapshot store failed. Sworm retries a failed write with the next snapshot.
  *
- * If `isDamaged` is set, the store is working, but the requested snapshot is corrupted. The state from a replica, or a
- * `reset`, replaces the corrupted snapshot.
+ * If `isDamaged` is set, the store is working, but the requested snapshot is corrupted. Restore the snapshot from a
+ * backup, or replace it with `reset`.
  */
 export class SnapshotStoreError extends SnapshotStoreErrorBase {
   override get message(): string {

@@ -144,7 +144,7 @@ const makeRemoteExtension = (
  * browsers share this declaration. Implement it with `Room.handlers`, and let clients join with the option `room` of
  * `Remote.expose`.
  *
- * The type needs a state, and its sworm needs `durable: true` and a store that supports collections. Throws
+ * The type needs a state, and its sworm needs `durable: true`. Throws
  * `InvalidInput` if an option is invalid.
  *
  * @example

@@ -18,7 +18,8 @@ export const Worker = Process.make("Worker", {
 })
 
 /** A sworm is a supervisor and a registry in one: there is no child spec, and the id of a child is its name. */
-export class MySupervisor extends Sworm.Service<MySupervisor>()("MySupervisor", { processes: [Worker] }) {}
+export class MySupervisor
+  extends Sworm.Service<MySupervisor>()("MySupervisor", { processes: [Worker], durable: false }) {}
 
 export const WorkerLayer = MySupervisor.toLayer(Worker, {
   init: Effect.fnUntraced(function* ({ handoff, timers }) {

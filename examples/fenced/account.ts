@@ -21,7 +21,7 @@ export const Account = Process.make("Account", {
   ]
 })
 
-export class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Account] }) {}
+export class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Account], durable: false }) {}
 
 export const AccountLayer = Accounts.toLayer(Account, {
   init: () => Effect.void,

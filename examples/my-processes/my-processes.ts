@@ -22,6 +22,7 @@ export const Scratchpad = Process.make("Scratchpad", { state: Lines, protocol, h
 // `:begin_handoff` and `:end_handoff`; `beginHandoff` and `init` can change that.
 export class MyProcesses extends Sworm.Service<MyProcesses>()("MyProcesses", {
   processes: [Notebook, Scratchpad],
+  durable: false,
   handoff: true
 }) {}
 

@@ -12,7 +12,7 @@ export const Numbers = Process.make("Numbers", {
   ]
 })
 
-export class Invoices extends Sworm.Service<Invoices>()("Invoices", { processes: [Numbers] }) {}
+export class Invoices extends Sworm.Service<Invoices>()("Invoices", { processes: [Numbers], durable: false }) {}
 
 export const NumbersLayer = Invoices.toLayer(Numbers, {
   init: () => Effect.void,

@@ -42,7 +42,7 @@ export const Worker = Process.make("Worker", {
   restart: "transient"
 })
 
-export class Workers extends Sworm.Service<Workers>()("Workers", { processes: [Worker] }) {}
+export class Workers extends Sworm.Service<Workers>()("Workers", { processes: [Worker], durable: false }) {}
 
 export const WorkerLayer = Workers.toLayer(Worker, {
   // `init/1`, and `{:swarm, :end_handoff, delay}`: after a move, the process continues with the moved state, whatever

@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Stream } from "effect"
 import { RpcClient } from "effect/rpc"
-import { NameStore, SnapshotStore } from "@sworm/sworm"
+import { SnapshotStore } from "@sworm/sworm"
 import { Bidding, Lot, Statement, Wallet } from "../../examples/auction/api.ts"
 import { AuctionHouse, Lots, Wallets } from "../../examples/auction/auction.ts"
 import { tokenOf } from "../../examples/auction/login.ts"
@@ -35,13 +35,9 @@ class Sale {
     const layer = Layer.provide(AuctionHouse, payments)
     const memory = SnapshotStore.makeMemory()
     const step = Effect.andThen(Effect.sync(() => this.writeSteps++), Effect.sleep(2))
-    const put: NonNullable<typeof memory.fenced>["put"] = (...args) =>
-      step.pipe(Effect.andThen(memory.fenced!.put(...args)), Effect.tap(step))
-    const store = { ...memory, fenced: { ...memory.fenced!, put } }
-    this.cluster = new EngineCluster<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, {
-      store,
-      names: NameStore.makeMemory()
-    })
+    const commit: typeof memory.commit = (row) => step.pipe(Effect.andThen(memory.commit(row)), Effect.tap(step))
+    const store = { ...memory, commit }
+    this.cluster = new EngineCluster<Lots | Wallets, Lots["Service"]>({ service: Lots, layer }, { store })
   }
 
   async open(): Promise<this> {

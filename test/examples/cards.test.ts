@@ -1,7 +1,7 @@
 // The rules of the card game, and the grace period of its table, in virtual time.
 import { Context, Effect, Layer } from "effect"
 import { assert, it } from "vitest"
-import { Memory, NameStore, SnapshotStore } from "@sworm/sworm"
+import { Memory, SnapshotStore } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 import { Table, TableApi } from "../../examples/cards/api.ts"
@@ -46,7 +46,7 @@ itVirtual(
       const node = yield* Layer.build(Tables.layer.pipe(
         Layer.provide(TableLayer),
         Layer.provide(Memory.layerTest),
-        Layer.provide([SnapshotStore.layerMemory, NameStore.layerMemory])
+        Layer.provide(SnapshotStore.layerMemory)
       ))
       yield* Context.get(node, Tables).register("t", Table, {})
       const routes = Web.layer(Tables, TableApi, { path: "/rooms", allow: () => Effect.succeed(true) })
