@@ -46,7 +46,7 @@ import { backUpUndecodable } from "../store/backUpUndecodable.ts"
 import { type LoadedRow, RowStore } from "../store/rowStore.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
 import { contestOver } from "./contestedRows.ts"
-import { type RowLoad, RowPrefetch } from "./rowPrefetch.ts"
+import { type RowLoad, RowPrefetch } from "../names/rowPrefetch.ts"
 
 export interface RowRestorerParts {
   readonly core: Core
