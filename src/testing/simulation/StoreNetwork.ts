@@ -4,12 +4,14 @@
  * killed meanwhile, and a later request can overtake it.
  */
 import { Effect, Exit } from "effect"
+import type { SharedStore } from "../../membership/strict/sharedStore.ts"
 import { seededRandom } from "../../protocol/rules/random.ts"
 import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { Machine } from "./Machine.ts"
 import type { Timeline } from "./Timeline.ts"
 
-/** Identifies a simulated store: the snapshot store, the name store, or the store of a strict backend. */
+/** Identifies what a request is for: rows and items, the records of names, or the store of a strict backend. */
 export type StoreKind = "snapshots" | "names" | "strict"
 
 /** Describes how a store behaves. `{}` is a healthy store. */
@@ -46,8 +48,11 @@ export interface StoreScope {
 export interface StoreRequest {
   readonly node: string
   readonly store: StoreKind
-  /** The name of the method, like `"write"` or `"fenced.put"`. */
-  readonly method: string
+  /** The name of the method, like `"commit"`, `"write"` or `"txn"`. */
+  readonly method: Exclude<
+    keyof SnapshotStore | keyof SnapshotStore["names"] | keyof SharedStore,
+    "id" | "isInMemory" | "name" | "names"
+  >
   readonly args: ReadonlyArray<unknown>
 }
 
