@@ -82,8 +82,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
 ]
 
 const uncheckedModules: Exemptions = {
-  "Discovery Memory NameStore Node SnapshotStore Transport":
-    "They make up a backend, which the simulated world provides.",
+  "Discovery Memory Node SnapshotStore Transport": "They make up a backend, which the simulated world provides.",
   Sworm: "It only declares sworms, whose client and daemons are listed above.",
   "SwormError Tally": "They are plain data with pure functions."
 }

@@ -5,11 +5,11 @@ import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Activity, DurableClock, Workflow } from "effect/workflow"
 import v8 from "node:v8"
-import { Collection, Memory, NameStore, Node, Process, Sends, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Collection, Memory, Node, Process, Sends, SnapshotStore, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
-import { ITEMS, transactionsOf } from "../../src/model/rows/transactions.ts"
+import { ITEMS } from "../../src/model/rows/transactions.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import { usedBytes } from "../support/heap.ts"
 import { needing, onNode } from "../support/needs.ts"
@@ -55,7 +55,7 @@ const App = Layer.merge(
   Layer.provide(Shop.layer, [TillLayer, CartLayer]),
   Layer.provideMerge(OrderLayer, Workflows.layer())
 )
-type Services = Layer.Success<typeof App> | SnapshotStore.SnapshotStore | NameStore.NameStore
+type Services = Layer.Success<typeof App> | SnapshotStore.SnapshotStore
 
 const idsOf = (day: number) => upTo(CARTS_A_DAY).map((n) => `${day}/${n}`)
 
@@ -72,8 +72,7 @@ const workOf = Effect.fnUntraced(function* (day: number) {
 })
 
 const sizeOfStores = Effect.gen(function* () {
-  const { range } = transactionsOf(yield* SnapshotStore.SnapshotStore)!
-  const names = yield* NameStore.NameStore
+  const { names, range } = yield* SnapshotStore.SnapshotStore
   const rows = yield* Effect.forEach(
     [ITEMS, "Shop", "workflow/Order"],
     (sworm) => range({ sworm, from: "", to: undefined, limit: 1e6 })

@@ -1,9 +1,10 @@
 /** The simulated stores keep the contracts of real ones, and fail as they are told to. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Exit, Layer, Stream } from "effect"
-import { NameStore, SnapshotStore } from "@sworm/sworm"
+import { SnapshotStore } from "@sworm/sworm"
 import type { SharedStore, WatchBatch } from "@sworm/sworm/backend"
 import { Simulation } from "@sworm/sworm/testing"
+import { ITEMS } from "../../src/model/rows/transactions.ts"
 import { calm, inflict } from "../support/faultScripts.ts"
 import { makeWorld } from "../support/world.ts"
 
@@ -28,7 +29,7 @@ const ONE = Uint8Array.of(1)
 const put: Use<void> = ({ snapshots }) => snapshots.put("S", "ada", ONE)
 const get: Use<Uint8Array | undefined> = ({ snapshots }) => snapshots.get("S", "ada")
 
-describe("the simulated stores of snapshots and names", () => {
+describe("the simulated stores of rows and names", () => {
   it("lose the latest writes with each failover to a standby, and keep the earlier ones", async () => {
     const { ask, pass, world } = await twoNodes()
     const failOver = world.stores.addStandby()
@@ -42,14 +43,24 @@ describe("the simulated stores of snapshots and names", () => {
     }
   })
 
-  it("behave like the in-memory stores in each method", async () => {
+  it("behave like the store in memory in each method", async () => {
     const record = { sworm: "S", name: "ada", revision: 1, data: ONE, aliases: ["x"], groups: ["g"], dueMs: 5 }
-    const history = ({ names, snapshots }: Pick<Simulation.NodeStores, "names" | "snapshots">) =>
+    const row = { sworm: "S", name: "ada", version: 1, id: "x", over: undefined, data: ONE, items: [] }
+    const rows = { sworm: "S", from: "", to: undefined, limit: 5 }
+    const history = ({ names, ...snapshots }: SnapshotStore.SnapshotStore) =>
       Effect.all([
-        snapshots.fenced!.put("S", "ada", ONE, { epoch: 1, copy: "x" }),
-        snapshots.fenced!.put("S", "ada", Uint8Array.of(2), { epoch: 1, copy: "y" }),
-        snapshots.fenced!.fence("S", "ada", 2),
-        snapshots.fenced!.put("S", "ada", Uint8Array.of(3), { epoch: 1, copy: "x" }),
+        snapshots.commit({ ...row, items: [["line", ONE]] }),
+        snapshots.commit({ ...row, id: "y" }),
+        snapshots.fence("S", "ada", 3),
+        snapshots.commit({ ...row, version: 2, id: "z", over: "x" }),
+        snapshots.lookUp("S", "ada", true),
+        snapshots.items("S", "ada", { keys: ["line"] }),
+        snapshots.firstSworm("A"),
+        snapshots.removeRow("S", "ada", "y"),
+        snapshots.range(rows),
+        snapshots.removeRow("S", "ada", "x"),
+        snapshots.range(rows),
+        snapshots.removeRange({ ...rows, sworm: ITEMS }),
         snapshots.put("S", "ada", Uint8Array.of(4)),
         snapshots.get("S", "ada"),
         snapshots.remove("S", "ada"),
@@ -64,9 +75,9 @@ describe("the simulated stores of snapshots and names", () => {
         names.forget(2),
         names.read("S", ["ada"])
       ])
-    const model = history({ names: NameStore.makeMemory(), snapshots: SnapshotStore.makeMemory() })
+    const model = history(SnapshotStore.makeMemory())
     const { ask } = await twoNodes()
-    assert.deepStrictEqual(await ask("a", history), Effect.runSync(model))
+    assert.deepStrictEqual(await ask("a", ({ snapshots }) => history(snapshots)), Effect.runSync(model))
   })
 
   it.each([{ requests: 10 }, { bytes: 100_000 }])(
@@ -83,13 +94,6 @@ describe("the simulated stores of snapshots and names", () => {
       assert.lengthOf(all.filter(({ exit }) => exit !== undefined), 20)
     }
   )
-
-  it("show the same content through `unfencedSnapshots`, which has no conditional writes", async () => {
-    const { ask } = await twoNodes()
-    await ask("a", put)
-    assert.isUndefined(await ask("b", ({ unfencedSnapshots }) => Effect.succeed(unfencedSnapshots.fenced)))
-    assert.deepStrictEqual(await ask("b", ({ unfencedSnapshots }) => unfencedSnapshots.get("S", "ada")), ONE)
-  })
 
   it("execute a write whose node was killed after it had sent it", async () => {
     const { ask, begin, pass, world } = await twoNodes()
@@ -119,7 +123,7 @@ describe("the simulated stores of snapshots and names", () => {
     assert.closeTo(world.timeline.nowMs, afterMs, 20)
     assert.deepStrictEqual(outcomes, [outcome])
     assert.deepStrictEqual(await ask("b", get), outcome === "answerLost" ? ONE : undefined)
-    assert.strictEqual((await exitOf("a", ({ names }) => names.read("S", ["ada"])))._tag, "Success")
+    assert.strictEqual((await exitOf("a", ({ snapshots }) => snapshots.names.read("S", ["ada"])))._tag, "Success")
     calm(world)
     assert.strictEqual((await exitOf("a", put))._tag, "Success")
   })

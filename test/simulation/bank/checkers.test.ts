@@ -20,13 +20,12 @@ const showing = (books: Books): Showing => ({ by: "view", node: "n1", atMs: 5000
 interface Case {
   /** What the audits find. Default: everything. */
   readonly found?: ReadonlyArray<Audit["found"]>
-  readonly merges?: boolean
   readonly change?: (account: AccountRecord, ledger: Ledger) => unknown
 }
 
 /** Judges an account with an acknowledged deposit, which a client has seen, and a timer of two turns. */
-const kindsOf = (checker: string, { change, found = [WHOLE], merges = false }: Case): ReadonlyArray<string> => {
-  const ledger = new Ledger(merges)
+const kindsOf = (checker: string, { change, found = [WHOLE] }: Case): ReadonlyArray<string> => {
+  const ledger = new Ledger()
   const account = ledger.account("ada")
   ledger.auditMs = AUDIT_MS
   account.isOpened = true
@@ -90,8 +89,7 @@ const cases: ReadonlyArray<readonly [checker: string, what: string, kind: string
     change: (_, { storedMs }) => storedMs.set(DEPOSIT, 5001)
   }],
   ["shown", "an entry whose handler died", "undead", { change: (_, { died }) => died.add(DEPOSIT) }],
-  ["shown", "an entry that is lost, though its deposit is made again", "undone", { found: [[RERUN]] }],
-  ["shown", "a replaced entry where a merge may keep either", undefined, { found: [[RERUN]], merges: true }]
+  ["shown", "an entry that is lost, though its deposit is made again", "undone", { found: [[RERUN]] }]
 ]
 
 describe("the checkers of the bank", () => {

@@ -12,7 +12,7 @@
  * for the end of the minute in which reads may be stale.
  */
 import type { Judge } from "../tally.ts"
-import { type Books, subjectOf, subjects, timeOf, turnsOf, withSubject } from "./entries.ts"
+import { type Books, subjects, timeOf, turnsOf, withSubject } from "./entries.ts"
 import type { AccountRecord, Audit, Ledger, Showing } from "./ledger.ts"
 
 export interface Checker {
@@ -76,7 +76,7 @@ const ROUNDING_MS = 2
 /** A timer exists if the turn that set it has committed, and then each of its turns commits once, without a call. */
 const timers: Checker = {
   name: "timers",
-  check: (account, { auditMs, merges, writtenMs }, judge) =>
+  check: (account, { auditMs }, judge) =>
     [...account.timers.values()].flatMap(({ afterMs, id, isAcknowledged, turns }) => {
       const what = `timer ${id} of ${account.name}`
       const violations = resultsOf(account).flatMap((audit) => {
@@ -91,9 +91,7 @@ const timers: Checker = {
         }
         if (again.length > 0) return wrong("doubled", "was set twice with one key")
         if (fired.length > turns) return wrong("refired", `has committed ${fired.length} turns of ${turns}`)
-        // a merge may keep the timer of one run and the entry of another
-        const armedMs = (merges ? writtenMs.get(subjects.armed(id)) : undefined) ?? timeOf(armed)
-        const early = fired.findIndex((atMs, index) => atMs + ROUNDING_MS < armedMs + (index + 1) * afterMs)
+        const early = fired.findIndex((atMs, index) => atMs + ROUNDING_MS < timeOf(armed) + (index + 1) * afterMs)
         if (early > 0) return wrong("refired", `has committed ${early + 1} turns in fewer periods`)
         const inTime = fired.filter((atMs) => atMs < auditMs).length
         return inTime < turns ? wrong("unfired", `has committed ${inTime} turns of ${turns} by itself`) : []
@@ -102,22 +100,18 @@ const timers: Checker = {
     })
 }
 
-/** Identifies an entry. A merge keeps any one of the runs that have handled a message. */
-const identityIn = ({ merges }: Ledger) => (entry: string): string => merges ? subjectOf(entry) : entry
-
-const missingFrom = (books: Books, ledger: Ledger): (entry: string) => boolean => {
-  const identityOf = identityIn(ledger)
-  const present = new Set(books.map(identityOf))
-  return (entry) => !present.has(identityOf(entry))
+const missingFrom = (books: Books): (entry: string) => boolean => {
+  const present = new Set(books)
+  return (entry) => !present.has(entry)
 }
 
 /** Each value of a followed view has all entries of the one before. */
 const followers: Checker = {
   name: "followers",
-  check: (account, ledger, judge) =>
+  check: (account, _, judge) =>
     account.followers.flatMap((values, follower) =>
       values.slice(1).flatMap((value, index) => {
-        const violations = values[index]!.books.filter(missingFrom(value.books, ledger))
+        const violations = values[index]!.books.filter(missingFrom(value.books))
           .map((entry) => `went back: the ${described(value)} of ${account.name} no longer has ${entry}`)
         return judge({
           unit: "changes of views",
@@ -136,7 +130,7 @@ const shown: Checker = {
     for (const showing of account.showings) {
       for (const entry of showing.books) if (!firstShown.has(entry)) firstShown.set(entry, showing)
     }
-    const results = resultsOf(account).map((audit) => ({ audit, lacks: missingFrom(audit.books, ledger) }))
+    const results = resultsOf(account).map((audit) => ({ audit, lacks: missingFrom(audit.books) }))
     return [...firstShown].flatMap(([entry, showing]) => {
       const what = `the ${described(showing)} shows ${entry} of ${account.name}`
       const wrong = ledger.died.has(entry)

@@ -10,7 +10,7 @@ describe("the bank simulation", () => {
   it.each(["gossip", "strict"] as const)(
     "is deterministic, and keeps its guarantees without faults and without %s",
     async (other) => {
-      const without = [...faults, "blackout", "deaths", "impatience", "distant", "merges", "safes", other] as const
+      const without = [...faults, "blackout", "deaths", "impatience", "distant", "safes", other] as const
       const plan = planOf(1, { nodes: 2, steps: 30, without })
       const { counts, hash, violations } = await simulate(plan)
       assert.deepStrictEqual(violations, [])

@@ -72,8 +72,6 @@ export class Ledger {
   readonly accounts = new Map<string, AccountRecord>()
   /** When the store first had each entry. */
   readonly storedMs = new Map<string, number>()
-  /** When a handler first wrote each subject, whether it committed or not. */
-  readonly writtenMs = new Map<string, number>()
   /** Entries whose handler has died. */
   readonly died = new Set<string>()
   /** By their numbers, in the order of their sends. */
@@ -87,12 +85,6 @@ export class Ledger {
   remains: ReadonlyArray<Remains> = []
   /** When the first audit began. It wakes all accounts, so timers have to fire before. */
   auditMs = Infinity
-  /** Whether accounts merge their books, keeping one entry of each subject. */
-  readonly merges: boolean
-
-  constructor(merges: boolean) {
-    this.merges = merges
-  }
 
   account(name: string): AccountRecord {
     const account = this.accounts.get(name) ?? new AccountRecord(name)

@@ -19,7 +19,6 @@ const timer = { ...manner, afterMs: Schema.Int, turns: Schema.Int }
 
 export const Account = Process.make("Account", {
   state: Entries,
-  snapshot: "eachCall",
   protocol: [
     Rpc.make("Deposit", { payload: manner, success: Entries, primaryKey: ({ id }) => `${id}` }),
     Rpc.make("Arm", { payload: timer, success: Entries, primaryKey: ({ id }) => `${id}` }),
@@ -58,12 +57,6 @@ type Self = Pick<Process.Self<Books>, "epoch" | "name" | "state" | "stop">
 const Sender = Sends.from(Account, [Account, Till])
 type SendingSelf = Self & Sends.SenderOf<typeof Sender, string>
 
-/** Keeps one entry of each subject, since both copies may have handled one message. */
-const union = (mine: Books, theirs: Books): Books => {
-  const known = new Set(mine.map(subjectOf))
-  return [...mine, ...theirs.filter((entry) => !known.has(subjectOf(entry)))]
-}
-
 const limits = { shutdownTimeout: "5 seconds", handoffTimeout: "3 seconds" } as const
 
 /** Returns the program of each node. `trace` is a function, since the world is created with the result. */
@@ -76,7 +69,6 @@ export const nodesOf = (
 ): Simulation.WorldOptions<Bank, unknown>["node"] => {
   const { Host, statement, type } = declare(setup)
   let runs = 0
-  let starts = 0
   const diedOnce = new Set<string>()
 
   return (id, seeds, machine, stores) => {
@@ -94,7 +86,6 @@ export const nodesOf = (
     const append = ({ epoch, name, state }: Self, subject: string): Effect.Effect<string> =>
       Ref.modify(state, (books) => {
         const entry = entryOf(subject, ++runs, machine.nowMs)
-        if (!ledger.writtenMs.has(subject)) ledger.writtenMs.set(subject, machine.nowMs)
         note(name, epoch, `writes ${entry} after ${books.length} entries`)
         return [entry, [...books, entry]]
       })
@@ -215,7 +206,6 @@ export const nodesOf = (
         note(self.name, self.epoch, `has ${entry} back as ${send.reason}: ${send.detail}`)
         yield* finish(self, entry, payment)
       }),
-      resolveConflict: setup.merges ? union : undefined,
       stop: (why, { epoch, name }) => Effect.sync(() => note(name, epoch, `stops: ${why}`))
     })
 
@@ -228,7 +218,6 @@ export const nodesOf = (
         )
     )
 
-    const sleepingNames = setup.sleepingNames === "some" ? ++starts % 3 !== 0 : setup.sleepingNames === "all"
     const backend = backendNow() === "gossip"
       ? Memory.layerNode({
         id,
@@ -237,7 +226,7 @@ export const nodesOf = (
         ...setup.safes?.forgets ? FORGETFUL : {},
         ...limits
       })
-      : Engine.layerOnStore(stores.strict, { ...limits, sleepingNames }).pipe(
+      : Engine.layerOnStore(stores.strict, limits).pipe(
         Layer.provide(VirtualNetwork.layerTransport),
         Layer.provideMerge(Node.layer({ id }))
       )

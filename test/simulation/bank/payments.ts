@@ -47,7 +47,6 @@ export const Credit = Rpc.make("Credit", {
 export const Till = Process.make("Till", {
   args: { opener: Schema.Int },
   state: Schema.Array(Schema.String),
-  snapshot: "eachCall",
   protocol: [Credit]
 })
 

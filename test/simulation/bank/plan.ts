@@ -18,9 +18,7 @@
  * - `tills`: the sends with args, which start their receiver.
  * - `rivals`: a network partition in which all nodes open the same account concurrently.
  * - `sleep`: an `idleTimeout`.
- * - `merges`: a `resolveConflict` that keeps the entries of both instances.
  * - `strict`, `gossip`: that backend; without it, all seeds use the other backend.
- * - `option`: `sleepingNames`.
  * - `switch`: a change of the backend between the audits.
  * - `crash`: the loss of one node.
  * - `blackout`: the loss of all nodes, including the loss between the audits.
@@ -31,7 +29,7 @@
  * - `part`: a network partition.
  * - `weather`: delayed, lost and duplicated frames.
  * - `store`: stores that are slow, fail, are unavailable or lose their responses, for one node or all.
- * - `transactions`, `groupCommit`, `statements`: the fields of `Setup` with these names.
+ * - `groupCommit`, `statements`: the fields of `Setup` with these names.
  * - `streams`: streams that change accounts.
  */
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
@@ -85,7 +83,7 @@ export type Step = FaultScripts.Step<Operation | SafeOperation>
 /** The features that a seed chooses by its first dice, in this order. */
 const firstFeatures = [
   ...["timers", "repeated", "distant", "slow", "impatience", "deaths", "giveups", "closes", "views", "reads"],
-  ...["sleep", "merges", "strict", "gossip", "option", "switch"],
+  ...["sleep", "statements", "strict", "gossip", "tills", "switch"],
   ...["crash", "blackout", "leave", "roll", "hold", "cut", "part", "weather", "store"]
 ] as const
 
@@ -93,11 +91,8 @@ const firstFeatures = [
 export const features = [
   ...firstFeatures,
   "transfers",
-  "tills",
   "rivals",
-  "transactions",
   "groupCommit",
-  "statements",
   "streams",
   ...safeFeatures
 ] as const
@@ -105,16 +100,10 @@ export type Feature = typeof features[number]
 
 export interface Setup {
   readonly backend: "gossip" | "strict"
-  /** Which runs of nodes on the strict backend have the option `sleepingNames`. */
-  readonly sleepingNames: "all" | "some" | "none"
   /** Whether the nodes start with the other backend after all were killed between the audits. */
   readonly switches: boolean
-  /** Whether accounts have a `resolveConflict`. */
-  readonly merges: boolean
-  /** Whether accounts send, which they can't with a `resolveConflict`. */
+  /** Whether accounts send. */
   readonly sends: boolean
-  /** Whether the stores have transactions, as those in SQL have. Only `--without` turns them off. */
-  readonly transactions: boolean
   readonly groupCommit: boolean
   /** Whether accounts also keep their entries in a collection. */
   readonly statements: boolean
@@ -158,13 +147,16 @@ type Has = (feature: Feature) => boolean
 const diceOf = (seed: number, part: number): FaultScripts.Dice =>
   new FaultScripts.Dice(seededRandom(mix32(mix32(seed) ^ part)))
 
+/** Discards a roll. The scripts of the regression seeds depend on the position of each later roll. */
+const skipRoll = (dice: FaultScripts.Dice): void => void dice.chance(0)
+
 export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [] }: Shape = {}): Plan => {
   const nodes = Array.from({ length: count }, (_, index) => `n${index + 1}`)
   const dice = diceOf(seed, 0)
   // each seed leaves some features out, so that a frequent fault doesn't hide a rare one
   const shares: Partial<Record<Feature, number>> = {
     giveups: 0.2,
-    merges: 0.3,
+    statements: 0.7,
     distant: 0.4,
     deaths: 0.6,
     slow: 0.6,
@@ -172,32 +164,27 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
   }
   const chosen = new Set<Feature>(firstFeatures.filter((feature) => dice.chance(shares[feature] ?? 0.85)))
   const laterDice = diceOf(seed, 3)
-  for (const feature of ["transfers", "tills"] as const) if (laterDice.chance(0.85)) chosen.add(feature)
+  if (laterDice.chance(0.85)) chosen.add("transfers")
+  skipRoll(laterDice)
   if (laterDice.chance(0.25)) chosen.add("rivals")
-  if (laterDice.chance(1)) chosen.add("transactions")
+  skipRoll(laterDice)
   if (laterDice.chance(0.5)) chosen.add("groupCommit")
   if (laterDice.chance(0.85)) chosen.add("streams")
   const isAllowed: Has = (feature) => !without.includes(feature)
   const has: Has = (feature) => chosen.has(feature) && isAllowed(feature)
   const isStrict = (dice.chance(STRICT_SHARE) && isAllowed("strict")) || !isAllowed("gossip")
-  const withOption = dice.pick(["all", "all", "some"] as const)
-  const sleepingNames = has("option") ? withOption : "none"
-  // accounts with a `resolveConflict` may lose what a forgotten node has acknowledged
-  const suitsSafes: Has = (feature) => isAllowed(feature) && (feature !== "forget" || !(isStrict || has("merges")))
+  skipRoll(dice)
+  const suitsSafes: Has = (feature) => isAllowed(feature) && (feature !== "forget" || !isStrict)
   const safes = safePlanOf((part) => diceOf(seed, 10 + part), nodes, suitsSafes)
   const hasFaults = safes?.replacesFaults !== true
   // safes take the place of half of the requests, so that a seed costs about the same
   const requests = safes === undefined ? steps : Math.ceil(steps / 2)
   const setup: Setup = {
     backend: isStrict ? "strict" : "gossip",
-    sleepingNames,
-    // the store of names has all names of a strict backend only if all nodes have used it
-    switches: has("switch") && (!isStrict || sleepingNames === "all") && isAllowed(isStrict ? "gossip" : "strict"),
-    merges: has("merges"),
-    sends: has("transfers") && !has("merges"),
-    transactions: has("transactions"),
+    switches: has("switch") && isAllowed(isStrict ? "gossip" : "strict"),
+    sends: has("transfers"),
     groupCommit: has("groupCommit"),
-    statements: has("transactions") && !has("merges") && isAllowed("statements"),
+    statements: has("statements"),
     sleeps: has("sleep"),
     givesUp: has("giveups") && has("deaths"),
     restartsNodes: dice.chance(0.7),

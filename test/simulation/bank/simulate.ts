@@ -1,6 +1,6 @@
 /**
- * The bank tests stored data. Six accounts have durable names and `"eachCall"` snapshots in simulated stores, on gossip
- * or on a strict backend (as with PostgreSQL and etcd). A run has three phases:
+ * The bank tests stored data. Six durable accounts run on gossip or on a strict backend (as with PostgreSQL and etcd),
+ * with a simulated store. A run has three phases:
  *
  * 1. During 14 s of faults, clients make and retry deposits with idempotency keys, order transfers, set timers, follow
  *    views, read streams that change accounts, and close accounts.
@@ -28,7 +28,6 @@ import { Simulation } from "@sworm/sworm/testing"
 import * as FaultScripts from "../../support/faultScripts.ts"
 import { QUIET_MS, type Result } from "../simulate.ts"
 import { Tally } from "../tally.ts"
-import { inParts } from "./arrivals.ts"
 import { checkers } from "./checkers.ts"
 import { AUDIT_MS, Clients } from "./client.ts"
 import { entriesIn, subjectOf, subjects } from "./entries.ts"
@@ -39,6 +38,7 @@ import { safeCheckers } from "./safes/checkers.ts"
 import { Safes } from "./safes/safes.ts"
 import { SETTLE_MS, StoredSends } from "./storedSends.ts"
 import { transferCheckers } from "./transferCheckers.ts"
+import { writesOf } from "./writes.ts"
 
 const SILENCE_MS = 4000
 /** The id of the first deposit after the calm: above those of any script. */
@@ -96,7 +96,7 @@ class History {
     const { seed, setup } = plan
     this.#plan = plan
     this.#backend = setup.backend
-    this.ledger = new Ledger(setup.merges)
+    this.ledger = new Ledger()
     const node = nodesOf(
       setup,
       this.ledger,
@@ -104,20 +104,14 @@ class History {
       () => this.#backend,
       (machine) => this.safes?.layerOn(machine)
     )
-    this.world = new Simulation.World({
-      seed,
-      node,
-      silenceTimeoutMs: SILENCE_MS,
-      promises: false,
-      transactions: setup.transactions
-    })
+    this.world = new Simulation.World({ seed, node, silenceTimeoutMs: SILENCE_MS, promises: false })
     this.world.trace.isVerbose = verbose
     this.world.trace.remark(0, JSON.stringify(setup))
-    this.world.stores.observe(inParts((arrival) => this.#onArrival(arrival)))
+    this.world.stores.observe((arrival) => this.#onArrival(arrival))
     this.#sends = new StoredSends(this.ledger)
-    if (setup.sends) this.world.stores.observe(inParts((arrival) => this.#sends.onArrival(arrival)))
+    if (setup.sends) this.world.stores.observe((arrival) => this.#sends.onArrival(arrival))
     this.#clients = new Clients(this.world, this.ledger, setup)
-    this.safes = setup.safes && new Safes(setup.safes, this.world, setup.transactions, (nodes) => {
+    this.safes = setup.safes && new Safes(setup.safes, this.world, (nodes) => {
       this.#inflictOnAll("Crash", nodes)
       this.#inflictOnAll("Start", nodes)
     })
@@ -249,7 +243,6 @@ class History {
   #inflict(fault: FaultScripts.Fault): void {
     const { world } = this
     world.trace.note(this.#nowMs, JSON.stringify(fault))
-    this.safes?.rows.onFault(fault, this.#nowMs)
     if (fault._tag === "Part" || fault._tag === "Heal") this.#isSplit = fault._tag === "Part"
     if (fault._tag === "Leave" && this.#isSplit && this.#backend === "gossip") this.#leftInSplit.add(fault.node)
     if (fault._tag === "Start") {
@@ -276,12 +269,12 @@ class History {
 
   // ---- stores
 
-  /** Records which entries the store has, and traces what is done to snapshots and to the records of names. */
-  #onArrival({ args, method, node, outcome, result, store }: Simulation.StoreArrival): void {
+  /** Records which entries the store has, and traces what is done to rows and to the records of names. */
+  #onArrival(arrival: Simulation.StoreArrival): void {
+    const { args, method, node, outcome, result, store } = arrival
     const { ledger, world } = this
-    const written = store === "snapshots" && args[2] instanceof Uint8Array ? entriesIn(args[2]) : []
-    if (outcome !== "notExecuted" && result !== false) {
-      for (const entry of written) if (!ledger.storedMs.has(entry)) ledger.storedMs.set(entry, this.#nowMs)
+    for (const entry of writesOf(arrival).flatMap(([, , data]) => data === undefined ? [] : entriesIn(data))) {
+      if (!ledger.storedMs.has(entry)) ledger.storedMs.set(entry, this.#nowMs)
     }
     if (!world.trace.isVerbose || store === "strict" || method === "due") return
     const text = JSON.stringify([args, result], (_, value) => {

@@ -3,21 +3,20 @@ import type { Simulation } from "@sworm/sworm/testing"
 import { decodeEntry } from "../../../src/membership/strict/keyLayout.ts"
 import { decodeAttachments } from "../../../src/process/image/formats.ts"
 import { unpack } from "../../../src/process/image/packedState.ts"
-import type { StoredName } from "../../../src/NameStore.ts"
 import type { NameEntry } from "../../../src/protocol/rules/claims.ts"
 import { decodeDurableName } from "../../../src/protocol/rules/durableNames.ts"
 import { isInUse, type SendLedger as SendsLedger } from "../../../src/durable/sends/rules.ts"
+import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
 import { decodeSnapshot } from "../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { joinedBytes } from "../../../src/protocol/wire/patchedBytes.ts"
 import { nameKey } from "../../../src/protocol/wire/wire.ts"
 import type { Books } from "./entries.ts"
-import { LastBooks } from "./lastBooks.ts"
 import type { Ledger, Remains } from "./ledger.ts"
 import type { World } from "./nodes.ts"
 import { TILLS } from "./payments.ts"
 import type { Setup } from "./plan.ts"
-import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
+import { recordsOf, writesOf } from "./writes.ts"
 
 /** The time in which sends have to be settled after the calm: a receiver asks a sender that was away once a minute. */
 export const SETTLE_MS = 180_000
@@ -53,42 +52,36 @@ export class StoredSends {
   readonly #ledgers = new Map<string, SendsLedger | undefined>()
   /** Names whose record in the store of names has the mark. */
   readonly #marked = new Set<string>()
-  readonly #lastBooks: LastBooks
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger
-    this.#lastBooks = new LastBooks(ledger)
   }
 
-  onArrival({ args, method, outcome, result, store }: Simulation.StoreArrival): void {
-    if (outcome === "notExecuted") return
-    if (store === "names" && method === "write") {
-      const written = (args[0] as ReadonlyArray<StoredName>).filter((_, at) => (result as ReadonlyArray<boolean>)[at])
-      for (const { data, name } of written) {
-        if (isMarked(data)) this.#marked.add(name)
-        else this.#marked.delete(name)
-      }
+  onArrival(arrival: Simulation.StoreArrival): void {
+    for (const { data, name } of recordsOf(arrival)) {
+      if (isMarked(data)) this.#marked.add(name)
+      else this.#marked.delete(name)
     }
-    const name = args[1] as string
-    if (store !== "snapshots" || !this.#names.includes(name)) return
-    if (method === "remove") this.#onEnd(name)
-    if (method === "fenced.put" && result === true) this.#onSnapshot(name, args[2] as Uint8Array)
+    for (const [, name, data] of writesOf(arrival)) {
+      if (!this.#names.includes(name)) continue
+      const content = data && contentOf(data)
+      this.#ledgers.set(name, content?.sends)
+      if (content !== undefined) this.#keepBooks(name, content.state as Books)
+    }
   }
 
   get #names(): ReadonlyArray<string> {
     return [...this.#ledger.accounts.keys(), ...TILLS]
   }
 
-  #onEnd(name: string): void {
-    this.#ledgers.delete(name)
-    this.#lastBooks.onEnd(name)
-  }
-
-  #onSnapshot(name: string, bytes: Uint8Array): void {
-    const content = contentOf(bytes)
-    if (content === undefined) return this.#onEnd(name)
-    this.#ledgers.set(name, content.sends)
-    this.#lastBooks.onStored(name, content.state as Books)
+  /** Keeps the last stored books of each life, which are all that is left of a deleted process. */
+  #keepBooks(name: string, books: Books): void {
+    const { storedBooks } = this.#ledger
+    const lives = storedBooks.get(name) ?? new Map<string, Books>()
+    const life = TILLS.includes(name) ? books[0]! : ""
+    // the life that was written last comes last
+    lives.delete(life)
+    storedBooks.set(name, lives.set(life, books))
   }
 
   async remains(world: World, backend: Setup["backend"]): Promise<ReadonlyArray<Remains>> {

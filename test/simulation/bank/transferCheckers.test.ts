@@ -23,7 +23,7 @@ interface Case {
 
 /** Judges two transfers from ada to bob. */
 const kindsOf = ({ ada = SENT, bob = [credited(1), credited(2)], change, reason, second }: Case): Array<string> => {
-  const ledger = new Ledger(false)
+  const ledger = new Ledger()
   for (const number of [1, 2]) {
     const payment = {
       id: 7,

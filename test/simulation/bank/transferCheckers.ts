@@ -1,5 +1,5 @@
 /**
- * Accounts without a `resolveConflict` make _transfers_ with `self.send`. Transfers go to other accounts, to closed and
+ * Accounts make _transfers_ with `self.send`. Transfers go to other accounts, to closed and
  * missing accounts, and to two _tills_, which are processes that a transfer starts and may stop. Some receivers fail,
  * die, or forward the money. These checkers require that each transfer is stored before it is delivered, and is then
  * either handled once and in order, or returned once for a true reason. The books must add up to zero, and 180 s after

@@ -22,7 +22,7 @@ describe("the bank simulation with transfers", () => {
     ["wakes a process whose record has reached the store long after its due time", 2911025, 2]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual(
-      (await simulate(planOf(seed, { nodes, without: ["rivals", "safes", "transactions", "groupCommit", "streams"] })))
+      (await simulate(planOf(seed, { nodes, without: ["rivals", "safes", "groupCommit", "streams"] })))
         .violations,
       []
     )
@@ -30,7 +30,7 @@ describe("the bank simulation with transfers", () => {
 
   it("keeps its guarantees if a merge overrides the stop of a receiver", async () => {
     assert.deepStrictEqual(
-      (await simulate(planOf(5910777, { nodes: 5, without: ["safes", "transactions", "groupCommit", "streams"] })))
+      (await simulate(planOf(5910777, { nodes: 5, without: ["safes", "groupCommit", "streams"] })))
         .violations,
       []
     )

@@ -128,7 +128,7 @@ export const simulateChurn = async (seed: number): Promise<void> => {
     { service: Boxes, layer: Layer.provide(Boxes.layer, BoxLive) },
     {
       seed,
-      transactions: true,
+      database: true,
       strict: () => ({}),
       weather: { delay: { minMs: 1, maxMs: dice.pick([5, 30, 100]) } }
     }

@@ -283,7 +283,7 @@ class History implements Hooks {
     })
     const rows = { requests: 0, bytes: 0 }
     const stop = stores.observe(({ args, method }) => {
-      if (journal.overload === undefined || (method !== "commit" && method !== "fenced.put")) return
+      if (journal.overload === undefined || method !== "commit") return
       rows.requests++
       rows.bytes += estimateBytes(args)
     })

@@ -21,9 +21,7 @@ const expiredAt = (ms: number): Facts => ({
   changes: [{ ...change, field: "lease", confirmedBy: TWO }],
   erasedMs: new Map([[life, ms]])
 })
-const left = (isPart: boolean, mayBeOrphan: boolean): Facts => ({
-  remnants: [{ key: "", isPart, writtenMs: 0, mayBeOrphan }]
-})
+const left = (isPart: boolean): Facts => ({ remnants: [{ key: "", isPart, writtenMs: 0 }] })
 
 const cases: ReadonlyArray<readonly [what: string, kind: string | undefined, Partial<Content> | undefined, Facts]> = [
   ["a correct history", undefined, { logged: [1, 2] }, {}],
@@ -43,9 +41,8 @@ const cases: ReadonlyArray<readonly [what: string, kind: string | undefined, Par
   ["a timely expiry", undefined, GONE, expiredAt(LEASE_MS + 150)],
   ["a missing line", "wrong log", { logged: [2] }, {}],
   ["a cleared line that is back", "wrong log", { logged: [1, 2] }, { clears: [{ life, count: 1, doneMs: 150 }] }],
-  ["a state after the deletion", "state left", {}, left(false, false)],
-  ["a part after the deletion", "part left", {}, left(true, false)],
-  ["an orphan", undefined, {}, left(true, true)]
+  ["a state after the deletion", "state left", {}, left(false)],
+  ["a part after the deletion", "part left", {}, left(true)]
 ]
 
 describe("the checkers of safes", () => {

@@ -3,13 +3,10 @@
  * changes of metadata, groups, aliases and leases must stay too. An acknowledged deletion or reset is final, and 75 s
  * after the last deletion, the store must have no state, responses or log lines of the safe.
  *
- * A change or a renewal counts as committed once the same instance has acknowledged a later put. In a store without
- * transactions, part of a safe's data may remain if it was written just before a kill or during an outage. If the store
- * was unavailable, the deletion of a non-durable process may take effect late, or be lost with all nodes
- * (docs/state.md#delete-a-process-or-erase-a-user-gdpr).
+ * A change or a renewal counts as committed once the same instance has acknowledged a later put.
  */
 import type { Judge } from "../../tally.ts"
-import { type Field, isVolatile, LEASE_MS, LEASED } from "./plan.ts"
+import { type Field, LEASE_MS, LEASED } from "./plan.ts"
 import type { Audit, Put, SafeRecord, Stop } from "./records.ts"
 
 export interface Checker {
@@ -17,12 +14,7 @@ export interface Checker {
   readonly check: (safe: SafeRecord, judge: Judge) => ReadonlyArray<string>
 }
 
-const excuses = {
-  ended: "an order, its run or its lease may have ended the safe",
-  registered: "the name is not durable, and was registered again",
-  forgotten: "the name is not durable, and all nodes were killed before the store could take its end",
-  orphan: "the part was written just before a kill or in an outage"
-}
+const ENDED = "an order, its run or its lease may have ended the safe"
 
 const at = (ms: number): string => `at ${Math.round(ms)} ms`
 const first = (violations: ReadonlyArray<string>): ReadonlyArray<string> => violations.slice(0, 1)
@@ -35,10 +27,6 @@ const isVoid = ({ puts }: SafeRecord, stop: Stop, life: string): boolean =>
   (stop.life !== life && stop.life !== "") ||
   puts.some((put) => put.life === life && put.count > stop.count && put.doneMs < stop.atMs)
 
-/** The end of a name that isn't durable succeeds without the store, which alone could tell a copy behind a split. */
-const isUntold = ({ name, troubledEndsMs }: SafeRecord, doneMs: number): boolean =>
-  isVolatile(name) && troubledEndsMs?.includes(doneMs) === true
-
 const stopsBefore = ({ stops }: SafeRecord, { atMs }: Audit) => stops.filter((stop) => stop.atMs < atMs)
 
 /** An order without an acknowledgement can take effect at any later time. */
@@ -46,15 +34,10 @@ const mayHaveEnded = (safe: SafeRecord, { life, sentMs }: Put, audit: Audit): bo
   audit.content?.life !== life && (
     safe.name === LEASED ||
     safe.ends.some(({ by, doneMs }) =>
-      (doneMs >= sentMs ||
-        (isUntold(safe, doneMs) && safe.puts.some((put) => put.life === life && put.doneMs < doneMs))) &&
-      (by !== "reset" || audit.content !== undefined || stopsBefore(safe, audit).length > 0)
+      doneMs >= sentMs && (by !== "reset" || audit.content !== undefined || stopsBefore(safe, audit).length > 0)
     ) ||
     stopsBefore(safe, audit).some((stop) => !isVoid(safe, stop, life))
   )
-
-const registeredAgain = ({ name, opensMs }: SafeRecord, untilMs: number): string | undefined =>
-  isVolatile(name) && opensMs.filter((ms) => ms <= untilMs).length > 1 ? excuses.registered : undefined
 
 /** After the faults a safe answers, also by its alias and with its log, and can be ended. */
 const safes: Checker = {
@@ -82,7 +65,7 @@ const puts: Checker = {
         const isStopped = audit.content?.life !== life && stopsBefore(safe, audit).length > 0
         return `${isStopped ? "stale stop" : "put lost"}: ${what} is missing ${audit.when}`
       })
-      const excuse = lacking.length > 0 && unexcused === undefined ? excuses.ended : undefined
+      const excuse = lacking.length > 0 && unexcused === undefined ? ENDED : undefined
       return [
         ...judge({ unit: "puts", id, violations: first(wrong) }),
         ...judge({ unit: "puts in the end", id, violations: first(lost), excuse })
@@ -102,7 +85,7 @@ const fieldChecker = (field: Field): Checker => ({
       const violations = values.includes(found)
         ? []
         : [`old ${field}: safe ${safe.name} has ${found} ${when}, and not ${[...new Set(values)].join(" or ")}`]
-      return judge({ unit: "audits", id: `${safe.name} ${when}`, violations, excuse: registeredAgain(safe, atMs) })
+      return judge({ unit: "audits", id: `${safe.name} ${when}`, violations })
     })
   }
 })
@@ -135,17 +118,13 @@ const ends: Checker = {
     const life = safe.puts.find(({ doneMs }) => doneMs < firstMs)?.life
     return safe.ends.filter(({ doneMs }) => life !== undefined && doneMs < Infinity).flatMap(({ by, doneMs }) => {
       const seen = [
-        ...safe.puts.filter((put) => !isUntold(safe, doneMs) && put.life === life && put.sentMs > doneMs).map((put) =>
-          at(put.doneMs)
-        ),
+        ...safe.puts.filter((put) => put.life === life && put.sentMs > doneMs).map((put) => at(put.doneMs)),
         ...contentsOf(safe).filter((audit) => audit.life === life && audit.atMs > doneMs).map(({ when }) => when)
       ]
       const violations = first(seen).map((when) =>
         `revived: safe ${safe.name} has ${life} ${when}, despite ${by} ${at(doneMs)}`
       )
-      const isForgotten = isVolatile(safe.name) && safe.forgottenEndsMs?.includes(doneMs) === true
-      const excuse = isForgotten ? excuses.forgotten : registeredAgain(safe, doneMs)
-      return judge({ unit: "ends", id: `${safe.name} ${doneMs}`, violations, excuse })
+      return judge({ unit: "ends", id: `${safe.name} ${doneMs}`, violations })
     })
   }
 }
@@ -169,12 +148,10 @@ const erased: Checker = {
   name: "erased",
   check: ({ name, remnants }, judge) => {
     if (remnants === undefined) return []
-    const certain = remnants.filter(({ mayBeOrphan }) => !mayBeOrphan)
-    const excuse = remnants.length > 0 && certain.length === 0 ? excuses.orphan : undefined
-    const violations = (excuse === undefined ? certain : remnants).map(({ isPart, key, writtenMs }) =>
+    const violations = remnants.map(({ isPart, key, writtenMs }) =>
       `${isPart ? "part" : "state"} left: safe ${name} has ended, and the store has ${key}, written ${at(writtenMs)}`
     )
-    return judge({ unit: "ended safes", id: name, violations, excuse })
+    return judge({ unit: "ended safes", id: name, violations })
   }
 }
 

@@ -11,7 +11,7 @@
  * - `logs`: a log that `run` may clear.
  * - `keys`: hundreds of keys, or long ones.
  * - `torn`: a kill just after a part of the log or the keys was written.
- * - `volatile`: names that are not durable.
+ * - `others`: a second safe for random orders, and a safe that both sides of a partition register.
  * - `outdated`: a network partition that cuts off the safes' node, mostly in place of other faults.
  * - `forget`: a partition that outlasts `forgetAfter` and `tombAge`.
  * - `late`: requests that reach their store after 3 to 36 s.
@@ -31,7 +31,7 @@ const shares = {
   reset: 0.3,
   run: 0.4,
   logs: 0.35,
-  volatile: 0.35,
+  others: 0.35,
   keys: 0.3,
   chores: 0.3,
   outdated: 0.55,
@@ -67,8 +67,6 @@ export interface SafeOperation {
 
 export interface SafeSetup {
   readonly logs: boolean
-  /** Whether the nodes host the sworm whose names are not durable. */
-  readonly volatile: boolean
   readonly daemons: boolean
   readonly idleMs: number | undefined
   /** Whether nodes on gossip have the options `FORGETFUL`. */
@@ -82,7 +80,6 @@ export const FORGETFUL = { forgetAfter: "15 seconds", tombAge: "31 seconds" } as
 
 export const LEASED = "leased"
 export const LEASE_MS = 8000
-export const isVolatile = (safe: string): boolean => safe.startsWith("volatile")
 
 const OPEN_MS = 2200
 const FROM_MS = 3000
@@ -208,10 +205,10 @@ const reopened: Scene = (dice, stage) => [
   })
 ]
 
-/** Both sides register a name that is not durable, one after the other. */
+/** Both sides register a name, one after the other. */
 const contested: Scene = (dice, { lone, others, splitMs }) =>
   dice.shuffled([lone, dice.pick(others)])
-    .map((node, at) => ask(splitMs + FAILOVER_MS + at * dice.below(2000), node, "volatile2", { _tag: "Open" }))
+    .map((node, at) => ask(splitMs + FAILOVER_MS + at * dice.below(2000), node, "contested", { _tag: "Open" }))
 
 /** A safe has more answers than its row holds: of hundreds of keys, or of a few long ones. Then both sides write. */
 const keyed: Scene = (dice, stage) => {
@@ -246,7 +243,7 @@ const late: Scene = (dice, stage) => {
 /** New scenes go to the end, since the index of each selects its dice. */
 const scenes: ReadonlyArray<readonly [Scene, ...needs: ReadonlyArray<Feature>]> = [
   [mixed("mixed")],
-  [mixed("volatile1"), "volatile"],
+  [mixed("other"), "others"],
   [chores, "chores"],
   [split, "outdated"],
   [renewed, "leases"],
@@ -255,7 +252,7 @@ const scenes: ReadonlyArray<readonly [Scene, ...needs: ReadonlyArray<Feature>]> 
   [changed("group"), "outdated", "groups"],
   [changed("alias"), "outdated", "aliases"],
   [reopened, "outdated", "ends"],
-  [contested, "outdated", "volatile"],
+  [contested, "outdated", "others"],
   [keyed, "keys"],
   [late, "late", "store"]
 ]
@@ -288,7 +285,6 @@ export const safePlanOf = (
   return {
     setup: {
       logs: has("logs"),
-      volatile: has("volatile"),
       daemons: has("daemons"),
       idleMs: has("sleep") ? idleMs : undefined,
       forgets: has("forget"),

@@ -12,41 +12,36 @@ const Ints = Schema.Array(Int)
 const State = Schema.Struct({ life: Text, puts: Ints, touches: Int, lines: Log.schema })
 const Task = Schema.Struct({ task: Schema.Literals(["stop", "clear", "commit"]), afterMs: Int })
 
-const makeType = () =>
-  Process.make("Safe", {
-    state: State,
-    snapshot: "eachCall",
-    rememberKeys: "1 hour",
-    protocol: [
-      Rpc.make("Put", {
-        payload: { id: Int, key: Text },
-        success: Schema.Struct({ life: Text, count: Int, copy: Text }),
-        primaryKey: ({ key }) => key
+export const Safe = Process.make("Safe", {
+  state: State,
+  rememberKeys: "1 hour",
+  protocol: [
+    Rpc.make("Put", {
+      payload: { id: Int, key: Text },
+      success: Schema.Struct({ life: Text, count: Int, copy: Text }),
+      primaryKey: ({ key }) => key
+    }),
+    Rpc.make("Copy", { success: Text }).annotate(Process.Reads, true),
+    Rpc.make("Audit", {
+      success: Schema.Struct({
+        life: Text,
+        puts: Ints,
+        logged: Schema.NullOr(Ints),
+        metadata: Int,
+        group: Int,
+        alias: Int
       }),
-      Rpc.make("Copy", { success: Text }).annotate(Process.Reads, true),
-      Rpc.make("Audit", {
-        success: Schema.Struct({
-          life: Text,
-          puts: Ints,
-          logged: Schema.NullOr(Ints),
-          metadata: Int,
-          group: Int,
-          alias: Int
-        }),
-        error: Text
-      }),
-      Rpc.make("Run", { payload: Task }),
-      Rpc.make("Touch"),
-      Rpc.make("Arm"),
-      Rpc.make("Busy", { payload: { isBusy: Schema.Boolean } }),
-      Rpc.make("Fence"),
-      Rpc.make("Close")
-    ]
-  })
+      error: Text
+    }),
+    Rpc.make("Run", { payload: Task }),
+    Rpc.make("Touch"),
+    Rpc.make("Arm"),
+    Rpc.make("Busy", { payload: { isBusy: Schema.Boolean } }),
+    Rpc.make("Fence"),
+    Rpc.make("Close")
+  ]
+})
 
-export const Safe = makeType()
-/** The same type without a log, which needs durable names. */
-export const VolatileSafe = makeType()
 const log = Log.of(Safe, "lines")
 /** Three lines fill a part. */
 const LINE_LENGTH = 3000
@@ -57,7 +52,6 @@ export const GROUP = "insured"
 export const aliasOf = (safe: string): string => `${safe}'s alias`
 
 class Vault extends Sworm.Service<Vault>()("Vault", { processes: [Safe], durable: true }) {}
-class Lobby extends Sworm.Service<Lobby>()("Lobby", { processes: [VolatileSafe] }) {}
 
 const daemons = Layer.merge(
   Sworm.singleton("porter", Effect.never),
@@ -66,7 +60,6 @@ const daemons = Layer.merge(
 
 const services = Effect.all({
   vault: Vault,
-  lobby: Effect.serviceOption(Lobby),
   registry: Registry.Registry,
   supervisor: Supervisor.Supervisor,
   handoff: Handoff.Handoff,
@@ -74,7 +67,7 @@ const services = Effect.all({
 })
 export type Services = Effect.Success<typeof services>
 
-type Self = Pick<Process.Self<typeof State.Type>, "epoch" | "name" | "node" | "state" | "stop" | "sworm">
+type Self = Pick<Process.Self<typeof State.Type>, "epoch" | "name" | "node" | "state" | "stop">
 
 const touch = ({ state }: Self) => Ref.update(state, (one) => ({ ...one, touches: one.touches + 1 }))
 
@@ -87,7 +80,6 @@ export const safesOn = (
 ) => {
   const bootMs = machine.nowMs
   const copyOf = ({ epoch, node }: Self): string => `${node}/${bootMs}@${epoch}`
-  const hasLog = ({ sworm }: Self): boolean => setup.logs && sworm === "Vault"
 
   const newLife = ({ name }: Self, id: number): string => {
     const life = entryOf(`life${id}`, records.byLife.size, machine.nowMs)
@@ -104,7 +96,7 @@ export const safesOn = (
       record.stops.push({ life, count, atMs: machine.nowMs })
       return yield* self.stop
     }
-    if (!hasLog(self)) return
+    if (!setup.logs) return
     // the last put may belong to a turn that is undone
     const clear = { life, count: count - 1, doneMs: Infinity }
     record.clears.push(clear)
@@ -112,59 +104,53 @@ export const safesOn = (
     clear.doneMs = machine.nowMs
   })
 
-  const layerOf = <S, Id extends string>(sworm: Sworm.ServiceClass<S, Id, typeof Safe>, type: typeof Safe) =>
-    sworm.toLayer(type, () => Queue.unbounded<typeof Task.Type>(), {
-      init: () => Effect.succeed({ life: "", puts: [], touches: 0, lines: Log.empty }),
-      run: (self) =>
-        Effect.forever(Effect.flatMap(Queue.take(self.held), (task) => Effect.ignore(perform(self, task)))),
-      handlers: {
-        // the state, each answer and each line have the life, so that it shows whose data a row has
-        Put: Effect.fnUntraced(function* ({ id }, self) {
-          const before = yield* Ref.get(self.state)
-          const [life, puts] = [before.life || newLife(self, id), [...before.puts, id]]
-          yield* Ref.set(self.state, { ...before, life, puts })
-          if (hasLog(self)) {
-            yield* log.append(self, [`${id} ${life}`.padEnd(puts.length > LONG_LINES ? 0 : LINE_LENGTH)])
-          }
-          return { life, count: puts.length, copy: copyOf(self) }
-        }),
-        Copy: (_, self) => Effect.succeed(copyOf(self)),
-        // it changes the state, since an outdated copy may answer a call that doesn't
-        Audit: Effect.fnUntraced(function* (_, self) {
-          yield* touch(self)
-          const { life, puts } = yield* Ref.get(self.state)
-          const lines = hasLog(self) ? yield* Effect.mapError(log.read(self), ({ message }) => message) : undefined
-          const entry = yield* (yield* Registry.Registry).entry(self.sworm, self.name)
-          if (Option.isNone(entry)) return yield* Effect.fail("its own node has no entry of it")
-          const { groups, metadata, names } = entry.value
-          return {
-            life,
-            puts,
-            logged: lines?.map((line) => parseInt(line)) ?? null,
-            metadata: Number(metadata ?? -1),
-            group: Number(groups.includes(GROUP)),
-            alias: Number(names.includes(aliasOf(self.name)))
-          }
-        }),
-        Run: (task, { held }) => Effect.asVoid(Queue.offer(held, task)),
-        Touch: (_, self) => touch(self),
-        Arm: (_, self) => Effect.clockWith((clock) => self.timers.at("Touch", clock.currentTimeMillisUnsafe() + 2000)),
-        Busy: ({ isBusy }, self) => Process.markBusy(self, isBusy),
-        Fence: (_, self) =>
-          Effect.ignore(Effect.gen(function* () {
-            const fenced = yield* Fenced.make(self, Int)
-            yield* fenced.write(yield* fenced.update((count = 0) => count + 1))
-          })),
-        Close: (_, self) => self.stop
-      }
-    })
+  const SafeLayer = Vault.toLayer(Safe, () => Queue.unbounded<typeof Task.Type>(), {
+    init: () => Effect.succeed({ life: "", puts: [], touches: 0, lines: Log.empty }),
+    run: (self) => Effect.forever(Effect.flatMap(Queue.take(self.held), (task) => Effect.ignore(perform(self, task)))),
+    handlers: {
+      // the state, each answer and each line have the life, so that it shows whose data a row has
+      Put: Effect.fnUntraced(function* ({ id }, self) {
+        const before = yield* Ref.get(self.state)
+        const [life, puts] = [before.life || newLife(self, id), [...before.puts, id]]
+        yield* Ref.set(self.state, { ...before, life, puts })
+        if (setup.logs) {
+          yield* log.append(self, [`${id} ${life}`.padEnd(puts.length > LONG_LINES ? 0 : LINE_LENGTH)])
+        }
+        return { life, count: puts.length, copy: copyOf(self) }
+      }),
+      Copy: (_, self) => Effect.succeed(copyOf(self)),
+      // it changes the state, since an outdated copy may answer a call that doesn't
+      Audit: Effect.fnUntraced(function* (_, self) {
+        yield* touch(self)
+        const { life, puts } = yield* Ref.get(self.state)
+        const lines = setup.logs ? yield* Effect.mapError(log.read(self), ({ message }) => message) : undefined
+        const entry = yield* (yield* Registry.Registry).entry(self.sworm, self.name)
+        if (Option.isNone(entry)) return yield* Effect.fail("its own node has no entry of it")
+        const { groups, metadata, names } = entry.value
+        return {
+          life,
+          puts,
+          logged: lines?.map((line) => parseInt(line)) ?? null,
+          metadata: Number(metadata ?? -1),
+          group: Number(groups.includes(GROUP)),
+          alias: Number(names.includes(aliasOf(self.name)))
+        }
+      }),
+      Run: (task, { held }) => Effect.asVoid(Queue.offer(held, task)),
+      Touch: (_, self) => touch(self),
+      Arm: (_, self) => Effect.clockWith((clock) => self.timers.at("Touch", clock.currentTimeMillisUnsafe() + 2000)),
+      Busy: ({ isBusy }, self) => Process.markBusy(self, isBusy),
+      Fence: (_, self) =>
+        Effect.ignore(Effect.gen(function* () {
+          const fenced = yield* Fenced.make(self, Int)
+          yield* fenced.write(yield* fenced.update((count = 0) => count + 1))
+        })),
+      Close: (_, self) => self.stop
+    }
+  })
 
   return Layer.effectDiscard(Effect.map(services, onBuilt)).pipe(
-    Layer.provide([
-      Layer.provide(Vault.layer, layerOf(Vault, Safe)),
-      setup.volatile ? Layer.provide(Lobby.layer, layerOf(Lobby, VolatileSafe)) : Layer.empty,
-      setup.daemons ? daemons : Layer.empty
-    ]),
+    Layer.provide([Layer.provide(Vault.layer, SafeLayer), setup.daemons ? daemons : Layer.empty]),
     Layer.provide(Fenced.layerMemory)
   )
 }

@@ -52,7 +52,6 @@ export interface Remnant {
   readonly key: string
   readonly isPart: boolean
   readonly writtenMs: number
-  readonly mayBeOrphan: boolean
 }
 
 export class SafeRecord {
@@ -72,10 +71,6 @@ export class SafeRecord {
   readonly erasedMs = new Map<string, number>()
   /** What the store has after the last end; `undefined` if that has failed. */
   remnants: ReadonlyArray<Remnant> | undefined
-  /** When ends were acknowledged while a store was slow or away. */
-  troubledEndsMs?: ReadonlyArray<number>
-  /** The troubled ends after which all nodes were killed before that store was back. */
-  forgottenEndsMs?: ReadonlyArray<number>
 
   constructor(name: string) {
     this.name = name

@@ -1,17 +1,7 @@
 /** Follows which rows of the snapshot store have data of safes. It looks for lives in their bytes, and knows no format. */
-import type { Simulation } from "@sworm/sworm/testing"
-import type { Fault } from "../../../support/faultScripts.ts"
 import { entriesIn } from "../entries.ts"
+import type { Write } from "../writes.ts"
 import type { Records, Remnant, SafeRecord } from "./records.ts"
-
-export type Write = readonly [sworm: string, name: string, data?: Uint8Array]
-
-/** Returns the rows that a request has written, and without data those that it has removed. */
-export const writesOf = ({ args, method, outcome, result, store }: Simulation.StoreArrival): ReadonlyArray<Write> =>
-  store === "snapshots" && outcome !== "notExecuted" && result !== false &&
-    ["put", "fenced.put", "remove"].includes(method)
-    ? [args as Write]
-    : []
 
 interface Row {
   readonly safe: SafeRecord
@@ -21,23 +11,9 @@ interface Row {
   readonly writtenMs: number
 }
 
-/** A time in which a node, or any, may be unable to finish a commit. */
-interface Trouble {
-  readonly node: string | undefined
-  readonly fromMs: number
-  toMs: number
-}
-
-/** The time from a part to its row, or to its removal, in a healthy store. */
-const COMMIT_MS = 200
-
 export class Rows {
   readonly #records: Records
   readonly #rows = new Map<string, Row>()
-  readonly #troubles: Array<Trouble> = []
-  readonly #kills: Array<{ readonly node: string; readonly atMs: number }> = []
-  /** Conditions of stores by their scope. A request can land `delayMs` after the end of one. */
-  readonly #outages = new Map<string, { readonly trouble: Trouble; readonly delayMs: number }>()
 
   constructor(records: Records) {
     this.#records = records
@@ -59,49 +35,9 @@ export class Rows {
     return [before, row]
   }
 
-  onFault(fault: Fault, nowMs: number): void {
-    if (fault._tag === "Crash") this.#kills.push({ node: fault.node, atMs: nowMs })
-    // a node that is held may be killed before it goes on
-    if (fault._tag === "Crash" || fault._tag === "Hold") {
-      this.#troubles.push({ node: fault.node, fromMs: nowMs, toMs: nowMs })
-    }
-    if (fault._tag !== "Store" || fault.scope.store === "strict") return
-    const scope = `${fault.scope.node} ${fault.scope.store}`
-    this.#endOutage(scope, nowMs)
-    if (fault.condition === undefined) return
-    const trouble = { node: fault.scope.node, fromMs: nowMs, toMs: Infinity }
-    this.#troubles.push(trouble)
-    this.#outages.set(scope, { trouble, delayMs: fault.condition.delay?.maxMs ?? 0 })
-  }
-
-  onCalm(nowMs: number): void {
-    for (const scope of this.#outages.keys()) this.#endOutage(scope, nowMs)
-  }
-
-  #endOutage(scope: string, nowMs: number): void {
-    const outage = this.#outages.get(scope)
-    if (outage !== undefined) outage.trouble.toMs = nowMs + outage.delayMs
-    this.#outages.delete(scope)
-  }
-
-  /** Whether a store was slow or away for some node at this time. */
-  hadOutage(atMs: number): boolean {
-    return this.#troubles.some(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs)
-  }
-
-  /** Whether all nodes were killed between this time and the end of its outage. */
-  hadBlackout(atMs: number, nodes: ReadonlyArray<string>): boolean {
-    const endMs = Math.max(...this.#troubles.filter(({ fromMs }) => fromMs <= atMs).map(({ toMs }) => toMs))
-    return nodes.every((node) =>
-      this.#kills.some((kill) => kill.node === node && atMs <= kill.atMs && kill.atMs <= endMs)
+  remnantsOf(safe: SafeRecord): ReadonlyArray<Remnant> {
+    return [...this.#rows].flatMap(([key, { isPart, safe: owner, writtenMs }]) =>
+      owner === safe ? [{ key, isPart, writtenMs }] : []
     )
-  }
-
-  remnantsOf(safe: SafeRecord, hasTransactions: boolean): ReadonlyArray<Remnant> {
-    return [...this.#rows].filter(([, row]) => row.safe === safe).map(([key, { isPart, node, writtenMs }]) => {
-      const isHit = (one: Trouble): boolean =>
-        (one.node ?? node) === node && one.fromMs - COMMIT_MS <= writtenMs && writtenMs <= one.toMs + COMMIT_MS
-      return { key, isPart, writtenMs, mayBeOrphan: isPart && !hasTransactions && this.#troubles.some(isHit) }
-    })
   }
 }

@@ -1,5 +1,5 @@
 /**
- * In most runs of the bank, half of the requests go to _safes_. Safes are `"eachCall"` processes that accept _puts_
+ * In most runs of the bank, half of the requests go to _safes_. Safes are durable processes that accept _puts_
  * with idempotency keys, can be deleted and registered again, and use every feature of a name. They are deleted after
  * the audits. `plan.ts` lists their features.
  *
@@ -9,38 +9,31 @@ import { Cause, Effect, Exit, Schedule } from "effect"
 import type { Simulation } from "@sworm/sworm/testing"
 import { AUDIT_MS } from "../client.ts"
 import type { World } from "../nodes.ts"
-import { inParts } from "../arrivals.ts"
+import { writesOf } from "../writes.ts"
 import { type Client, clientOf } from "./client.ts"
 import type { Order, SafeOperation, SafeSetup } from "./plan.ts"
 import { safesOn, type Services } from "./process.ts"
 import { Records, type SafeRecord } from "./records.ts"
-import { Rows, writesOf } from "./rows.ts"
+import { Rows } from "./rows.ts"
 
 /** The time in which the data of an ended name has to leave the store. */
 const ERASE_MS = 75_000
 
 export class Safes {
   readonly records = new Records()
-  readonly rows = new Rows(this.records)
+  readonly #rows = new Rows(this.records)
   readonly #setup: SafeSetup
   readonly #world: World
-  readonly #hasTransactions: boolean
   readonly #restart: (nodes: ReadonlyArray<string>) => void
   readonly #services = new Map<string, Services>()
   #tear: Extract<Order, { _tag: "Tear" }> & { readonly node: string; readonly safe: string } | undefined
   #lastId = 0
 
-  constructor(
-    setup: SafeSetup,
-    world: World,
-    hasTransactions: boolean,
-    restart: (nodes: ReadonlyArray<string>) => void
-  ) {
-    this.#hasTransactions = hasTransactions
+  constructor(setup: SafeSetup, world: World, restart: (nodes: ReadonlyArray<string>) => void) {
     this.#setup = setup
     this.#world = world
     this.#restart = (nodes) => void world.timeline.at(this.#nowMs, () => restart(nodes))
-    world.stores.observe(inParts((arrival) => this.#onArrival(arrival)))
+    world.stores.observe((arrival) => this.#onArrival(arrival))
   }
 
   layerOn(machine: Simulation.Machine): ReturnType<typeof safesOn> {
@@ -68,11 +61,6 @@ export class Safes {
 
   calm(): void {
     this.#tear = undefined
-    this.rows.onCalm(this.#nowMs)
-    for (const safe of this.records.safes.values()) {
-      safe.troubledEndsMs = safe.ends.map(({ doneMs }) => doneMs).filter((ms) => this.rows.hadOutage(ms))
-      safe.forgottenEndsMs = safe.troubledEndsMs.filter((ms) => this.rows.hadBlackout(ms, [...this.#services.keys()]))
-    }
   }
 
   async audit(node: string, when: string): Promise<void> {
@@ -85,10 +73,9 @@ export class Safes {
     await this.audit(node, "after its puts were repeated")
     const ended = await this.#forEach(node, "immortal", "doesn't end", (client) => client.close)
     const untilMs = this.#nowMs + ERASE_MS
-    const isErased = (safe: SafeRecord) =>
-      this.rows.remnantsOf(safe, this.#hasTransactions).every(({ mayBeOrphan }) => mayBeOrphan)
+    const isErased = (safe: SafeRecord): boolean => this.#rows.remnantsOf(safe).length === 0
     while (this.#nowMs < untilMs && !ended.every(isErased)) await this.#world.timeline.pass(this.#nowMs + 500)
-    for (const safe of ended) safe.remnants = this.rows.remnantsOf(safe, this.#hasTransactions)
+    for (const safe of ended) safe.remnants = this.#rows.remnantsOf(safe)
   }
 
   get #nowMs(): number {
@@ -133,7 +120,7 @@ export class Safes {
   #onArrival(arrival: Simulation.StoreArrival): void {
     const { node } = arrival
     for (const write of writesOf(arrival)) {
-      const [before, row] = this.rows.onWrite(write, node, this.#nowMs)
+      const [before, row] = this.#rows.onWrite(write, node, this.#nowMs)
       const tear = this.#tear
       if (tear?.node !== node || row?.safe.name !== tear.safe || !row.isPart) continue
       if (tear.replaces && (before?.node ?? node) === node) continue
