@@ -41,12 +41,6 @@ const ending = (holder: string, epoch: number, ...ended: ReadonlyArray<string>):
 const after = (...writes: ReadonlyArray<NameWrite>): DurableName =>
   writes.reduce<DurableName | undefined>((before, write) => applyWrite(before, write)[0], undefined)!
 
-it("the first of two registrations keeps the stored record, unless it was deleted", () => {
-  const second = (...deletedIds: Array<string>) =>
-    applyWrite(after(running(A, 1, "1")), { ...running(B, 9, "2"), deletedIds })[1]
-  assert.deepStrictEqual([second(), second("1")], ["outdated", "written"])
-})
-
 describe("a process with pending sends (hasSends)", () => {
   const marked: NameWrite = {
     ...running(A, 5, "1"),

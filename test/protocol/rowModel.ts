@@ -2,7 +2,6 @@
  * An exhaustive model of commits: two copies of one name that never hear of each other.
  * The product's rules decide, and its table in memory accepts or refuses. The model has no record, items or orders.
  */
-import { Effect } from "effect"
 import * as Rows from "../../src/protocol/rules/rows.ts"
 import { MemoryRows } from "../../src/model/rows/memoryRows.ts"
 import { upgradeRow } from "../../src/durable/migrations/upgradeRow.ts"
@@ -15,7 +14,6 @@ export const rowOf = (head: Partial<Rows.RowHead>, more: Partial<Rows.ProcessRow
 })
 
 export interface Setup {
-  readonly hasTransactions: boolean
   /** Whether the store begins with a row without a head, which has one acknowledged deposit. */
   readonly hasOldRow: boolean
   readonly changes: number
@@ -58,7 +56,7 @@ const fenced = (s: State, epoch: number): State => epoch > (s.fence.epoch ?? -1)
 const written = (s: State, [row, over]: Write, version = row.head.version, id = row.head.id): State | undefined => {
   table.set("S", "n", s.fence)
   const commit = { sworm: "S", name: "n", version, id, over, data: row.state, items: [] }
-  if (!Effect.runSync(table.transactions.commit(commit))) return undefined
+  if (!table.commit(commit)) return undefined
   const ended = Rows.isEmptyRow(row)
     ? [...new Set([...s.ended, ...s.row?.head.registrations ?? [], ...row.head.ended])]
     : s.ended
@@ -74,13 +72,8 @@ const loaded = (rules: Rules, row: Rows.ProcessRow | undefined) => ({
 })
 
 const afterRead = (rules: Rules, copy: Copy, row: Rows.ProcessRow | undefined): Copy | undefined => {
-  const facts = {
-    ...copy,
-    holder: copy.writer,
-    type: "T",
-    registrations: [copy.registration],
-    resolution: "take" as const
-  }
+  const { head: { version }, registration } = copy
+  const facts = { ...copy, continuity: -1, registrations: [registration], version, isReset: false }
   const again = {
     ...copy,
     isRefused: false,
@@ -89,14 +82,15 @@ const afterRead = (rules: Rules, copy: Copy, row: Rows.ProcessRow | undefined): 
   }
   if (copy.change === "unregister") return rules.isRowErasedByDeletion(row, facts) ? again : undefined
   switch (rules.verdictOn(row, facts)) {
-    case "replace":
+    // The model has no record, and assumes the worst: that the record never stops an instance.
+    case "ask the record":
+    case "overwrite":
+    case "rewrite":
       return again
     case "end":
       return undefined
-    // the worst policy: it overtakes at once
-    case "yield":
-      return afterRead(rules, { ...copy, epoch: row!.epoch + 1 }, row)
-    default:
+    // The worst policy restarts the process immediately, without waiting for the other instance to become idle.
+    case "restart":
       return { ...again, ...loaded(rules, row), change: undefined }
   }
 }
@@ -134,7 +128,7 @@ function* stepsOfCopy(rules: Rules, s: State, at: number): Steps {
   const head = { ...next.head, version: over.version }
   const write: Write = [
     { ...next, head },
-    s.hasTransactions && over.fence === "none" && over.id !== "" ? over.id : undefined
+    over.fence === "none" && over.id !== "" ? over.id : undefined
   ]
   const sent = { ...copy, seq: copy.seq + 1, included: [...copy.included, Rows.commitOf(head)] }
   if (s.faults > 0) {

@@ -41,24 +41,39 @@ describe("the precondition of a commit", () => {
 describe("an instance's verdict on a stored row", () => {
   const copy: Rows.InstanceFacts = {
     epoch: 4,
-    holder: "5/b",
-    type: "T",
+    continuity: 1,
     registrations: ["r"],
     included: [],
-    resolution: "take"
+    version: 7,
+    isReset: false
   }
+  const registered = rowOf({ version: 8, id: "n.0", registrations: ["r"] }, { type: "" })
+  const laterLife = rowOf({ version: 8, id: "w.2", registrations: ["s", "#6"] })
   it.each<[string, Rows.RowVerdict, Found, Partial<Rows.InstanceFacts>]>([
-    ["no row", "replace", undefined, {}],
-    ["an unknown commit", "take", live, { included: [["w", 1, 1], ["w", 3, 4], ["v", 2, 2]] }],
-    ["an unknown commit, for a type that merges", "merge", live, { resolution: "merge" }],
-    ["an included commit of any epoch", "replace", live, { epoch: 1, included: [["w", 2, 2]] }],
-    ["a higher epoch", "yield", live, { epoch: 2 }],
-    ["the same epoch of another node", "yield", live, { epoch: 3 }],
-    ["the same epoch of its own node", "take", live, { epoch: 3, holder: "5/a" }],
-    ["another type", "replace", live, { type: "U" }],
+    ["an unknown commit", "restart", live, { included: [["w", 1, 1], ["w", 3, 4], ["v", 2, 2]] }],
+    ["an unknown commit of a higher epoch", "restart", live, { epoch: 2 }],
+    ["an unknown commit of the version that it knows", "restart", live, { version: 8 }],
+    ["an unknown commit of its lineage", "restart", live, { registrations: ["s"], continuity: 4 }],
+    ["an earlier version from a higher epoch", "restart", live, { version: 9, epoch: 2 }],
+    ["its own commit, whose response was lost", "overwrite", live, { epoch: 1, included: [["w", 2, 2]] }],
+    ["an amendment of its own commit", "overwrite", rowOf({ ...live.head, id: "w.2+x" }), { included: [["w", 1, 2]] }],
+    ["an included commit of another registration", "overwrite", live, {
+      registrations: ["s"],
+      included: [["w", 2, 2]]
+    }],
+    ["the empty row of its registration", "overwrite", registered, {}],
+    ["an unknown commit, after a reset", "overwrite", live, { isReset: true }],
+    ["an earlier version than the store has confirmed", "rewrite", live, { version: 9, epoch: 3 }],
+    ["an earlier commit of its own", "rewrite", live, { version: 9, included: [["w", 1, 3]] }],
+    ["no row", "ask the record", undefined, {}],
+    ["another registration", "ask the record", live, { registrations: ["s"] }],
+    ["another registration, after a reset", "ask the record", live, { registrations: ["s"], isReset: true }],
+    ["an earlier life", "ask the record", laterLife, { registrations: ["t", "#7"] }],
+    ["the deletion of one of its registrations", "ask the record", ended, { registrations: ["q", "r"] }],
     ["its own deletion", "end", ended, { registrations: ["q"] }],
+    ["its own deletion, after a reset", "end", ended, { registrations: ["q"], isReset: true }],
     ["the registration after its deletion", "end", live, { registrations: ["q"], included: [["w", 2, 2]] }],
-    ["the deletion of one of its registrations", "replace", ended, { epoch: 1, registrations: ["q", "r"] }]
+    ["a later life", "end", laterLife, { registrations: ["r", "#5"] }]
   ])("on %s is %s", (_, verdict, row, facts) => assert.strictEqual(Rows.verdictOn(row, { ...copy, ...facts }), verdict))
 })
 
@@ -111,13 +126,10 @@ describe("pending changes of a claim", () => {
     assert.deepStrictEqual(Rows.withPendingChange([join, alias], leave), [alias, leave])
   })
 
-  it.each([["r", ["r"], []], ["s", ["s", "r"], ["own"]]])(
-    "are applied to the row that an instance of the registration %s loads",
-    (own, registrations, groups) => {
-      const after = Rows.claimWithRowDetails(live, claim(1, [own], { metadata: "own", groups: ["own"] }), [leave])
-      assert.deepStrictEqual([after.registrations, Rows.detailsOf(after, 6)], [registrations, { ...details, groups }])
-    }
-  )
+  it("are applied on top of the stored details", () => {
+    const after = Rows.withDetails(claim(1, ["r"], { metadata: "own", groups: ["own"] }), details, [leave])
+    assert.deepStrictEqual(Rows.detailsOf(after, 6), { ...details, groups: [] })
+  })
 
   it("give the row a new id, which still identifies the commit of its state", () => {
     const row = Rows.amendedRow(Rows.amendedRow(live, claim(1, ["r"]), [leave], "u"), claim(1, ["r"]), [], "v")
@@ -164,11 +176,11 @@ describe("the stored format of a row", () => {
 })
 
 describe("in all histories of two instances", () => {
-  const setup = { hasTransactions: false, hasOldRow: false, changes: 3, faults: 1 }
+  const setup = { hasOldRow: false, changes: 3, faults: 1 }
 
   it.each<[string, string, Partial<Rules>]>([
     ["a rejected instance keeps its state", "lost", {
-      verdictOn: (row, copy) => Rows.verdictOn(row, { ...copy, resolution: "replace" })
+      verdictOn: (row, copy) => Rows.verdictOn(row, { ...copy, isReset: true })
     }],
     ["a deletion replaces any row", "lost", { isRowErasedByDeletion: () => true }],
     ["a deletion lists no registration", "back after its end", {

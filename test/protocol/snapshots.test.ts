@@ -10,11 +10,9 @@ import {
   includesState,
   isNewer,
   lineages,
-  mergedStatesOverRow,
   type Snapshot,
   SnapshotTable,
-  withMergedStates,
-  withStoredSnapshotFirst
+  withMergedStates
 } from "../../src/protocol/rules/snapshots.ts"
 
 const A: SectionId = "1/a"
@@ -106,18 +104,6 @@ describe("the independent histories among snapshots", () => {
     const later = snapshot({ seq: 3 })
     assert.deepStrictEqual(lineages([old, next, later]), [next, later])
     assert.deepStrictEqual(lineages([]), [])
-  })
-
-  it("begin with the one that contains a complete stored snapshot", () => {
-    const stored = snapshot({ seq: 2 })
-    const outdated = snapshot({ holder: B, epoch: 5, after: withMergedStates([], [gone(A, 1, 1)]) })
-    const next = snapshot({ holder: "1/c", epoch: 2, after: withMergedStates([], [gone(A, 1, 2)]) })
-    for (const one of [stored, snapshot({ seq: 3 }), next]) {
-      assert.deepStrictEqual(withStoredSnapshotFirst([outdated, one], stored), [one, outdated])
-    }
-    for (const other of [undefined, { ...stored, isComplete: false }]) {
-      assert.deepStrictEqual(withStoredSnapshotFirst([outdated, stored], other), [outdated, stored])
-    }
   })
 
   it.prop("cover every instance, in any order", [Schema.Array(Goner).check(Schema.isMaxLength(6))], ([all]) => {
@@ -285,18 +271,5 @@ describe("a snapshot in a frame", () => {
     const frame = [...encodeSnapshot(snapshot())]
     frame[8] = [1, 300]
     assert.throws(() => decodeSnapshot(frame))
-  })
-})
-
-describe("a snapshot that replaces a row", () => {
-  const next = snapshot({ holder: B, epoch: 7, after: withMergedStates([], [gone(A, 5, 2)]) })
-
-  it("supersedes later snapshots of the row's writer, below its own epoch", () => {
-    const after = mergedStatesOverRow(next, gone(A, 5, 2))
-    assert.deepStrictEqual([5, 6, 7].map((epoch) => includesState(after, gone(A, epoch, 3))), [true, true, false])
-  })
-
-  it("supersedes no further snapshots if it lacks that row's changes", () => {
-    assert.deepStrictEqual(mergedStatesOverRow(next, gone(A, 5, 3)), next.after)
   })
 })

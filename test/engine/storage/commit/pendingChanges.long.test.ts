@@ -2,7 +2,7 @@
 // Renewals, metadata, groups and aliases hold whichever copy gets them, and while the store is away.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { eitherWay, NAME, type Opened } from "./wallets.ts"
+import { NAME, type Opened, start } from "./wallets.ts"
 
 const LEASE_MS = 10_000
 
@@ -23,110 +23,108 @@ const assertRelabelled = async ({ coins, entry }: Opened, expected: Array<number
 const renewForThreeLeases = ({ on }: Opened, at: string) =>
   on(at, (all) => Effect.replicateEffect(Effect.andThen(all.renew(NAME), Effect.sleep(LEASE_MS / 5)), 15))
 
-eitherWay((start) => {
-  describe.each(["holder", "other"] as const)("on one side of a partition (the %s's)", (side) => {
-    it.each([["durable", "heal"], ["memory", "heal"], ["durable", "restart"]] as const)(
-      "changes to a registration survive a later turn and the end of the partition (%s names, ended by a %s)",
-      async (names, then) => {
-        const wallet = await start({ names })
-        await wallet.add("a", 1)
-        await label(wallet, "a", "old")
-        await wallet.split()
-        await wallet.add(wallet.other, 2)
-        await relabel(wallet, wallet[side])
-        await wallet.add(wallet.other, 3)
-        await wallet[then]()
-        await assertRelabelled(wallet, [1, 2, 3])
-      }
-    )
-
-    it("lease renewals override the expiry on the other side, even without durable names", async () => {
-      const wallet = await start({ names: "memory" }, LEASE_MS)
-      await wallet.add("a", 1)
-      await wallet.split()
-      await wallet.add(wallet.other, 2)
-      await renewForThreeLeases(wallet, wallet[side])
-      wallet.world.network.heal()
-      await renewForThreeLeases(wallet, wallet[side])
-      assert.deepStrictEqual(await wallet.coins("a"), [1, 2])
-      await wallet.until(async () => (await wallet.traces()).length === 0, 30)
-    })
-
-    it("unregister ends both instances", async () => {
-      const wallet = await start()
-      await wallet.add("a", 1)
-      await wallet.split()
-      await wallet.add(wallet.other, 2)
-      await wallet.on(wallet[side], (all) => all.unregister(NAME))
-      await wallet.until(async () => (await wallet.entry("a") ?? await wallet.entry("b")) === undefined)
-      assert.isEmpty(await wallet.traces())
-    })
-  })
-
-  it.each(["refusing", "silent"] as const)(
-    "changes to a registration succeed during a store outage (%s), and are stored later",
-    async (away) => {
+describe.each(["holder", "other"] as const)("on one side of a partition (the %s's)", (side) => {
+  it.each(["heal", "restart"] as const)(
+    "changes to a registration survive a later turn and the end of the partition (ended by a %s)",
+    async (then) => {
       const wallet = await start()
       await wallet.add("a", 1)
       await label(wallet, "a", "old")
-      wallet.world.stores.change({ away }, { store: "snapshots" })
-      await relabel(wallet, wallet.other)
-      wallet.world.stores.heal()
-      await wallet.until(async () => (await wallet.row()).head.details?.aliases.join() === "new")
-      await wallet.restart()
-      await assertRelabelled(wallet, [1])
+      await wallet.split()
+      await wallet.add(wallet.other, 2)
+      await relabel(wallet, wallet[side])
+      await wallet.add(wallet.other, 3)
+      await wallet[then]()
+      await assertRelabelled(wallet, [1, 2, 3])
     }
   )
 
-  it("registration changes that aren't stored yet survive a failover", async () => {
+  it("lease renewals override the expiry on the other side", async () => {
+    const wallet = await start({}, LEASE_MS)
+    await wallet.add("a", 1)
+    await wallet.split()
+    await wallet.add(wallet.other, 2)
+    await renewForThreeLeases(wallet, wallet[side])
+    wallet.world.network.heal()
+    await renewForThreeLeases(wallet, wallet[side])
+    assert.deepStrictEqual(await wallet.coins("a"), [1, 2])
+    await wallet.until(async () => (await wallet.traces()).length === 0, 30)
+  })
+
+  it("unregister ends both instances", async () => {
+    const wallet = await start()
+    await wallet.add("a", 1)
+    await wallet.split()
+    await wallet.add(wallet.other, 2)
+    await wallet.on(wallet[side], (all) => all.unregister(NAME))
+    await wallet.until(async () => (await wallet.entry("a") ?? await wallet.entry("b")) === undefined)
+    assert.isEmpty(await wallet.traces())
+  })
+})
+
+it.each(["refusing", "silent"] as const)(
+  "changes to a registration succeed during a store outage (%s), and are stored later",
+  async (away) => {
     const wallet = await start()
     await wallet.add("a", 1)
     await label(wallet, "a", "old")
-    wallet.world.stores.change({ away: "refusing" }, { node: wallet.holder, store: "snapshots" })
+    wallet.world.stores.change({ away }, { store: "snapshots" })
     await relabel(wallet, wallet.other)
-    wallet.world.crash(wallet.holder)
-    await wallet.until(() => wallet.coins(wallet.other))
-    await assertRelabelled(wallet, [1], wallet.other)
-  })
-
-  it("a delayed write of a lease's expiry that reaches the store after a failover does not end the renewed lease", async () => {
-    const wallet = await start({ merges: true }, LEASE_MS)
-    const { holder, other, world } = wallet
-    await wallet.add("a", 1)
-    await wallet.on(holder, (all) => all.renew(NAME))
-    // the holder suspects nobody yet when the lease runs out
-    await wallet.pass(LEASE_MS - 50)
-    world.stores.change({ away: "refusing" }, { node: holder })
-    await wallet.split()
-    assert.isUndefined(await wallet.entry(holder).catch(() => undefined))
-    await wallet.add(other, 2)
-    world.stores.heal()
-    await renewForThreeLeases(wallet, other)
-    world.network.heal()
-    await renewForThreeLeases(wallet, other)
-    await wallet.restart()
-    assert.deepStrictEqual(await wallet.coins("a"), [1, 2])
-    await wallet.until(async () => (await wallet.traces()).length === 0)
-  })
-
-  it("the lease of a process with resolveConflict expires, although a lost instance has written its name record", async () => {
-    const wallet = await start({ merges: true }, LEASE_MS)
-    await wallet.add("a", 1)
-    await wallet.split()
-    await renewForThreeLeases(wallet, wallet.other)
-    wallet.world.crash(wallet.other)
-    await wallet.until(async () => (await wallet.traces()).length === 0, 40)
-  })
-
-  it("while both stores are unavailable, registration changes succeed and no lease expires", async () => {
-    const wallet = await start({}, LEASE_MS)
-    await wallet.add("a", 1)
-    wallet.world.stores.change({ away: "refusing" })
-    await wallet.on("a", (all) => Effect.all([all.setMetadata(NAME, "new"), all.join("new", NAME)]))
-    await renewForThreeLeases(wallet, wallet.other)
-    await wallet.pass(2 * LEASE_MS)
-    assert.deepInclude(await wallet.entry("a"), { metadata: "new", groups: ["new"] })
     wallet.world.stores.heal()
-    await wallet.until(async () => (await wallet.traces()).length === 0, 30)
-  })
+    await wallet.until(async () => (await wallet.row()).head.details?.aliases.join() === "new")
+    await wallet.restart()
+    await assertRelabelled(wallet, [1])
+  }
+)
+
+it("registration changes that aren't stored yet survive a failover", async () => {
+  const wallet = await start()
+  await wallet.add("a", 1)
+  await label(wallet, "a", "old")
+  wallet.world.stores.change({ away: "refusing" }, { node: wallet.holder, store: "snapshots" })
+  await relabel(wallet, wallet.other)
+  wallet.world.crash(wallet.holder)
+  await wallet.until(() => wallet.coins(wallet.other))
+  await assertRelabelled(wallet, [1], wallet.other)
+})
+
+it("a delayed write of a lease's expiry that reaches the store after a failover does not end the renewed lease", async () => {
+  const wallet = await start({}, LEASE_MS)
+  const { holder, other, world } = wallet
+  await wallet.add("a", 1)
+  await wallet.on(holder, (all) => all.renew(NAME))
+  // the holder suspects nobody yet when the lease runs out
+  await wallet.pass(LEASE_MS - 50)
+  world.stores.change({ away: "refusing" }, { node: holder })
+  await wallet.split()
+  assert.isUndefined(await wallet.entry(holder).catch(() => undefined))
+  await wallet.add(other, 2)
+  world.stores.heal()
+  await renewForThreeLeases(wallet, other)
+  world.network.heal()
+  await renewForThreeLeases(wallet, other)
+  await wallet.restart()
+  assert.deepStrictEqual(await wallet.coins("a"), [1, 2])
+  await wallet.until(async () => (await wallet.traces()).length === 0)
+})
+
+it("a lease expires, although a lost instance has written its name record", async () => {
+  const wallet = await start({}, LEASE_MS)
+  await wallet.add("a", 1)
+  await wallet.split()
+  await renewForThreeLeases(wallet, wallet.other)
+  wallet.world.crash(wallet.other)
+  await wallet.until(async () => (await wallet.traces()).length === 0, 40)
+})
+
+it("while the store is unavailable, registration changes succeed and no lease expires", async () => {
+  const wallet = await start({}, LEASE_MS)
+  await wallet.add("a", 1)
+  wallet.world.stores.change({ away: "refusing" })
+  await wallet.on("a", (all) => Effect.all([all.setMetadata(NAME, "new"), all.join("new", NAME)]))
+  await renewForThreeLeases(wallet, wallet.other)
+  await wallet.pass(2 * LEASE_MS)
+  assert.deepInclude(await wallet.entry("a"), { metadata: "new", groups: ["new"] })
+  wallet.world.stores.heal()
+  await wallet.until(async () => (await wallet.traces()).length === 0, 30)
 })

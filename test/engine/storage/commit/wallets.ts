@@ -1,5 +1,5 @@
-/** Simulated nodes with one wallet, and an operator who reaches their stores. */
-import { assert, describe } from "@effect/vitest"
+/** Simulated nodes with one wallet, and an operator who reaches their store. */
+import { assert } from "@effect/vitest"
 import { Effect, Layer, Option, Queue, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
@@ -14,21 +14,17 @@ export const NAME = "ada"
 
 export interface Setup {
   readonly nodes?: ReadonlyArray<string>
-  readonly names?: "memory" | "durable"
   readonly options?: Process.ProcessOptions
   readonly hasLog?: boolean
-  /** Whether a conflict is resolved, by the union of the coins. */
-  readonly merges?: boolean
   readonly store?: (shared: SnapshotStore.SnapshotStore, node: string) => SnapshotStore.SnapshotStore
 }
 
 const Coins = Schema.Array(Schema.Int)
 const State = Schema.Struct({ owner: Schema.String, coins: Coins, lines: Log.schema })
 
-const programOf = ({ hasLog, merges, names = "durable", options }: Setup) => {
+const programOf = ({ hasLog, options }: Setup) => {
   const Wallet = Process.make("Wallet", {
     state: State,
-    snapshot: "eachCall",
     ...options,
     protocol: [
       Rpc.make("Add", { payload: { coin: Schema.Int }, success: Coins }),
@@ -40,7 +36,8 @@ const programOf = ({ hasLog, merges, names = "durable", options }: Setup) => {
     ]
   })
   const log = hasLog === true ? Log.of(Wallet, "lines") : undefined
-  class Wallets extends Sworm.Service<Wallets>()("Wallets", { processes: [Wallet], metadata: Schema.String, names }) {}
+  class Wallets
+    extends Sworm.Service<Wallets>()("Wallets", { processes: [Wallet], metadata: Schema.String, durable: true }) {}
   const handled: Array<number> = []
   const tasks = new Map<string, Queue.Queue<"stop" | "crash">>()
   const add = (state: Ref.Ref<typeof State.Type>, coin: number) => {
@@ -53,12 +50,6 @@ const programOf = ({ hasLog, merges, names = "durable", options }: Setup) => {
       tasks.set(self.node, yield* Queue.unbounded<"stop" | "crash">())
       yield* (yield* Queue.take(tasks.get(self.node)!)) === "stop" ? self.stop : Effect.die("a crash")
     }),
-    ...merges === true && {
-      resolveConflict: (a: typeof State.Type, b: typeof State.Type) => ({
-        ...a,
-        coins: [...new Set([...a.coins, ...b.coins])]
-      })
-    },
     handlers: {
       Add: ({ coin }, { state }) => add(state, coin),
       Pay: ({ coin }, self) => {
@@ -73,9 +64,10 @@ const programOf = ({ hasLog, merges, names = "durable", options }: Setup) => {
   return { Wallet, Wallets, handled, tasks, layer: Layer.provide(Wallets.layer, live) }
 }
 
-const WRITES = ["commit", "fenced.put", "put", "remove", "write"]
+const WRITES = ["commit", "put", "remove", "write"]
 
-const open = async (transactions: boolean, setup: Setup = {}, lease?: number) => {
+/** Starts the nodes, and returns once the wallet is registered. */
+export const start = async (setup: Setup = {}, lease?: number) => {
   const { nodes = ["a", "b"], store = (shared) => shared } = setup
   const { Wallet, Wallets, handled, layer, tasks } = programOf(setup)
   const nodeOf = (id: string, seeds: ReadonlyArray<string>, stores: Simulation.NodeStores) =>
@@ -85,7 +77,8 @@ const open = async (transactions: boolean, setup: Setup = {}, lease?: number) =>
       Layer.provideMerge(stores.layer)
     )
   const { form, pass, run, world } = makeWorld({
-    ...{ seed: 1, transactions, promises: false },
+    seed: 1,
+    promises: false,
     node: (id, seeds, _, stores) => id === "operator" ? stores.layer as never : nodeOf(id, seeds, stores)
   })
   const keys = new Set<string>()
@@ -168,13 +161,4 @@ const open = async (transactions: boolean, setup: Setup = {}, lease?: number) =>
   }
 }
 
-export type Opened = Awaited<ReturnType<typeof open>>
-
-/** Declares tests for both ways to commit. `start` returns once the wallet is registered. */
-export const eitherWay = (
-  tests: (start: (setup?: Setup, lease?: number) => Promise<Opened>, transactions: boolean) => void
-): void =>
-  describe.each([true, false])(
-    "with a store (transactions: %s)",
-    (is) => tests((setup, lease) => open(is, setup, lease), is)
-  )
+export type Opened = Awaited<ReturnType<typeof start>>

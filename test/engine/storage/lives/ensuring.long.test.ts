@@ -44,7 +44,7 @@ describe.each(Object.entries(ways))("getting or creating a process (by %s)", (_,
     it("returns an existing process that can't start", async () => {
       const carts = await openCarts({ backend })
       await carts.register("a", "first")
-      await carts.on("a", () => carts.storesOf("a").snapshots.put("Carts", NAME, Uint8Array.of(1)))
+      await carts.on("a", () => carts.storeOf("a").put("Carts", NAME, Uint8Array.of(1)))
       await carts.restart()
       assert.strictEqual(await ensure(carts, "a", "second"), "ok")
       assert.isEmpty(carts.cluster.running())

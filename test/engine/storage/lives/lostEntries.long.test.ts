@@ -47,7 +47,6 @@ const open = async (backend: string, count = 1) => {
   const { form, pass, run, world } = makeWorld<Shop | Memory.Services, unknown>({
     seed: 1,
     promises: false,
-    database: true,
     node: (id, seeds, machine, stores) => {
       standby.connect(machine, stores)
       const strict = Engine.layerOnStore(stores.strict, {}).pipe(
@@ -154,7 +153,7 @@ describe.each(["strict", "gossip"])("after a database failover that loses writes
     }
   )
 
-  it("the lost writes are detected even if a new node seems to have a different store", async () => {
+  it("the lost writes are detected even if nodes join before and after the failover", async () => {
     const { assertHas, play } = await open(backend)
     await play("register lag join new failover join touch read")
     await assertHas([])

@@ -69,29 +69,6 @@ describe.each(backends)("on the %s backend", (backend) => {
     await carts.cluster.until("it has ended", () => !carts.cluster.isRegistered("a", NAME))
     assert.strictEqual(await carts.register("a", "second"), "ok")
   })
-
-  it("a rejected adopt doesn't keep a sleeping process from starting", async () => {
-    const carts = await openCarts({ backend, ids: ["a"], options: { idleTimeout: "1 second" } })
-    await carts.register("a", "first")
-    await carts.cluster.until("it sleeps", () => carts.cluster.running().length === 0)
-    assert.strictEqual(await carts.on("a", (all) => Effect.scoped(all.adopt(NAME))), "NameTaken")
-    assert.strictEqual(await carts.add("a", 1), "first [1]")
-  })
-
-  it("a host with separate name and snapshot stores can delete a process that was registered with a combined store", async () => {
-    let keepsLives = true
-    const carts = await openCarts({ backend, isOneStore: () => keepsLives })
-    await carts.register("a", "first")
-    await carts.add("a", 1)
-    keepsLives = false
-    await carts.restart()
-    assert.strictEqual(await carts.add("a", 2), "first [1,2]")
-    assert.deepStrictEqual([await carts.unregister("a"), await carts.register("a", "second")], ["ok", "ok"])
-    await carts.add("a", 3)
-    keepsLives = true
-    await carts.restart()
-    assert.strictEqual(await carts.add("a", 4), "second [3,4]")
-  })
 })
 
 describe("in a partition", () => {

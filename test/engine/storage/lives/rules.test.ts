@@ -33,7 +33,7 @@ const writesOf = async (
 }
 
 describe.each(variants(backends))("on the %s backend", (backend) => {
-  it("each new registration of a name gets a higher sequence number, in both the name store and the snapshot store", async () => {
+  it("each new registration of a name gets a higher sequence number, in both its record and its row", async () => {
     const carts = await openCarts({ backend })
     for (let before = 0, count = 0; count < 3; count++) {
       await carts.register("a", "first")
@@ -111,54 +111,51 @@ describe.each(variants(backends))("on the %s backend", (backend) => {
     }
   )
 
-  it("a name is registered in a store transaction once all hosts support that", async () => {
-    const carts = await openCarts({ backend, isOneStore: (id) => id !== "c" })
-    await carts.register("a", "first")
-    await carts.add("a", 1)
-    assert.deepStrictEqual(await livesOf(carts), [0, 0])
-    await carts.cluster.leave("c")
-    await carts.cluster.together()
-    await carts.add("a", 2)
-    assert.strictEqual(await carts.add("a", 3), "first [1,2,3]")
-    const [record, row] = await livesOf(carts)
-    assert.isAbove(record, 0)
-    assert.strictEqual(row, record)
-    assert.deepStrictEqual(await writesOf(carts, () => carts.unregister("b")), ["both"])
-  })
-
-  it("a program that switches to durable names keeps its states, even if it is killed during the switch", async () => {
+  it("a process in memory keeps its state and gets a life when a deploy makes its sworm durable", async () => {
     let isDurable = false
     const carts = await openCarts({ backend, isDurable: () => isDurable })
     await carts.register("a", "first")
-    await carts.call("a", "Show")
+    await carts.on("a", (all) => all.client(carts.Cart, NAME).Mark())
+    assert.deepStrictEqual(await carts.stored(), { record: undefined, row: undefined })
     isDurable = true
-    await carts.restart()
-    if (backend === "gossip") {
-      carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "second" }))
-      await carts.arrival(({ method }) => method === "commit")
-      await carts.restart()
+    for (const id of "abc") {
+      await carts.cluster.leave(id)
+      carts.cluster.start(id)
+      await carts.cluster.pass(10_000)
     }
-    await carts.add("a", 2)
-    assert.strictEqual(await carts.add("a", 3), "first [2,3]")
-    assert.isAbove(Math.min(...await livesOf(carts)), 0)
+    await carts.add("a", 1)
+    const [record, row] = await livesOf(carts)
+    assert.isAbove(record, 0)
+    assert.strictEqual(row, record)
+    await carts.restart()
+    assert.strictEqual(await carts.add("a", 2), "first! [1,2]")
+    assert.deepStrictEqual(await writesOf(carts, () => carts.unregister("b")), ["both"])
   })
 })
 
-it("a registration that continues a row without a record keeps the row's collections", async () => {
-  const carts = await openCarts({ backend: "gossip" })
-  await carts.register("a", "first")
-  await carts.add("a", 1)
-  const { names } = carts.storesOf("a")
-  // A name store removes only the records that are marked as deleted.
-  await carts.cluster.get("a", () =>
-    names.read("Carts", [NAME]).pipe(
-      Effect.flatMap(([record]) => names.write([{ ...record!, revision: record!.revision + 1, endedMs: 0 }])),
-      Effect.andThen(names.forget(Infinity))
-    ))
-  await carts.restart()
-  assert.strictEqual(await carts.register("a", "second"), "ok")
-  assert.strictEqual(await carts.add("a", 2), "first [1,2]")
-})
+it.each([false, true])(
+  "a registration continues a row without a record, with its collections (killed: %s)",
+  async (isKilled) => {
+    const carts = await openCarts({ backend: "gossip" })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    const { names } = carts.storeOf("a")
+    // A store removes only the records that are marked as deleted.
+    await carts.cluster.get("a", () =>
+      names.read("Carts", [NAME]).pipe(
+        Effect.flatMap(([record]) => names.write([{ ...record!, revision: record!.revision + 1, endedMs: 0 }])),
+        Effect.andThen(names.forget(Infinity))
+      ))
+    await carts.restart()
+    if (isKilled) {
+      carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "second" }))
+      await carts.arrival(({ method }) => method === "commit")
+      await carts.restart()
+    } else assert.strictEqual(await carts.register("a", "second"), "ok")
+    assert.strictEqual(await carts.add("a", 2), "first [1,2]")
+    assert.isAbove(Math.min(...await livesOf(carts)), 0)
+  }
+)
 
 describe("in a partition", () => {
   it("unregister deletes the name's current registration in the store, not the outdated one that its node knows", async () => {
@@ -191,8 +188,8 @@ describe("in a partition", () => {
     "a name that is missing from the store is restored only if it can't have been deleted (%s)",
     async (_, awayMs, expected) => {
       const { carts, holder, other } = await withEndedCopy()
-      const { names, snapshots } = carts.storesOf(other)
-      await carts.on(other, () => Effect.all([names.forget(Infinity), snapshots.remove("Carts", NAME)]))
+      const { names, remove } = carts.storeOf(other)
+      await carts.on(other, () => Effect.all([names.forget(Infinity), remove("Carts", NAME)]))
       carts.cluster.world.nodes.get(holder)!.machine.jump(awayMs)
       carts.stores.heal()
       await carts.add(holder, 3)
@@ -200,20 +197,6 @@ describe("in a partition", () => {
       assert.strictEqual(await carts.call("a", "Clear"), expected)
     }
   )
-})
-
-it("a process that is no longer durable has its old row deleted, even after an outage", async () => {
-  let isDurable = true
-  const carts = await openCarts({ backend: "gossip", ids: ["a"], isDurable: () => isDurable })
-  await carts.register("a", "first")
-  await carts.add("a", 1)
-  isDurable = false
-  await carts.restart()
-  await carts.register("a", "second")
-  carts.loseStore("a")
-  assert.strictEqual(await carts.unregister("a"), "ok")
-  await carts.heal()
-  assert.isTrue(isEmptyRow((await carts.stored()).row!))
 })
 
 it("a call to a new process doesn't reuse a running look-up that read the store before the name was registered", async () => {

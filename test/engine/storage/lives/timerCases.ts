@@ -15,10 +15,6 @@ const events: Record<string, (dog: Watchdog) => Promise<unknown>> = {
   },
   "sleep": ({ cluster }) => cluster.until("it sleeps", () => cluster.names("b").length === 0),
   "the loss of all nodes": ({ restart }) => restart(),
-  "a deploy without snapshots": ({ cluster, program, restart }) => {
-    program.hasSnapshots = false
-    return restart().then(() => cluster.get("b", (dogs) => dogs.whereis(DOG, "owner")))
-  },
   "the reset of an unreadable state": async ({ cluster, program }) => {
     cluster.world.crash("a")
     program.isReadable = false
@@ -45,21 +41,6 @@ export const timerCases = (backend: typeof backends[number]): void => {
     }
   )
 
-  it("are not restored from an old row after an instance has run without snapshots", async () => {
-    const { barks, cluster, program, restart, set, shown } = await openWatchdog(backend, ["a"])
-    await set("cancelled", 30_000)
-    program.hasSnapshots = false
-    await cluster.form("b")
-    await cluster.leave("a")
-    await set("cancelled", null)
-    await set("added", 31_000)
-    await cluster.pass(100)
-    await restart()
-    same(await shown(), ["added"])
-    await cluster.pass(35_000)
-    same(barks, ["added 31000"])
-  })
-
   // each write of a claim also writes the record
   it("cause a write to the name store only if the stored wake time gets earlier or has passed", async () => {
     const { cluster, record, set } = await openWatchdog(backend)
@@ -81,16 +62,5 @@ export const timerCases = (backend: typeof backends[number]): void => {
     for (let reading = 0; reading < 3; reading++) await set("watch", 60_000)
     const later = await record()
     same([later.revision, later.dueMs! > first.dueMs!], [first.revision + 2, true])
-  })
-
-  it("are kept in the registry as long as one host doesn't support registering names in store transactions", async () => {
-    const { cluster, record, set } = await openWatchdog(backend)
-    await set("watch", 60_000)
-    await set("watch", null)
-    assert.isDefined((await record()).dueMs)
-    await cluster.form("old")
-    await set("watch", 60_000)
-    await set("watch", null)
-    assert.isUndefined((await record()).dueMs)
   })
 }

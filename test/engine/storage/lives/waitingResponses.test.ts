@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { backends, NAME, openCarts } from "./carts.ts"
 
 it("a failover doesn't rerun a call whose response was waiting for a group membership to be stored", async () => {
-  const carts = await openCarts({ backend: "gossip", isOneStore: false })
+  const carts = await openCarts({ backend: "gossip" })
   const { Cart, cluster, stores } = carts
   await carts.register("a", "first")
   await carts.add("a", 1)

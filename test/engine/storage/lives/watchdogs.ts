@@ -10,8 +10,8 @@ import type { backends } from "./carts.ts"
 export const DOG = "dog@a"
 
 export const openWatchdog = async (backend: typeof backends[number], ids = ["a", "b"]) => {
-  /** `isReadable`: whether a state that has had a turn fits its schema. `hasSnapshots` counts when a node starts. */
-  const program = { isReadable: true, hasSnapshots: true, init: Effect.succeed(0) }
+  /** `isReadable`: whether a state that has had a turn fits its schema. */
+  const program = { isReadable: true, init: Effect.succeed(0) }
   const Dog = Process.make("Dog", {
     state: Schema.Int.check(Schema.makeFilter((turns) => turns === 0 || program.isReadable)),
     idleTimeout: "20 seconds",
@@ -25,7 +25,6 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
   const build = () => {
     class Dogs extends Sworm.Service<Dogs>()("Dogs", {
       processes: [Dog],
-      durable: program.hasSnapshots,
       durable: true,
       placement: steer,
       redistribution: "passive"
@@ -45,8 +44,6 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
   }
   const cluster = new EngineCluster(build, {
     database: true,
-    // with two stores the node "old" announces no lives
-    stores: ({ names, snapshots }, id) => ({ snapshots, names: id === "old" ? { ...names } : names }),
     strict: () => backend === "strict" ? {} : undefined
   })
   await cluster.form(...ids)
@@ -62,7 +59,7 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
       return (await cluster.get(last(), () => details))!.timers.map(({ id }) => id).sort()
     },
     record: async () => {
-      const { names } = world.stores.of(world.nodes.get(last())!.machine)
+      const { names } = world.stores.of(world.nodes.get(last())!.machine).snapshots
       return (await cluster.get(last(), () => names.read("Dogs", [DOG])))[0]!
     },
     restart: async (): Promise<void> => {

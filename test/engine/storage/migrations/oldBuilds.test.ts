@@ -15,20 +15,27 @@ const readText = (key: string) =>
     Effect.map(store.get(ITEMS, key), (bytes) => new TextDecoder().decode(bytes))
   )
 
-const writeText = (key: string, text: string, epoch: number) =>
+const writeText = (key: string, text: string, version: number) =>
   SnapshotStore.SnapshotStore.use((store) =>
-    store.fenced!.put(ITEMS, key, new TextEncoder().encode(text), { epoch, copy: "old" })
+    store.commit({
+      sworm: ITEMS,
+      name: key,
+      version,
+      id: "old",
+      over: undefined,
+      data: new TextEncoder().encode(text),
+      items: []
+    })
   )
 
 const readBuild = Effect.map(readText(BUILD_KEY), (text) => JSON.parse(text) as StoredBuild)
 
-/** Makes the build one that has checked only the first ticket, and adds a second ticket. */
+/** Makes the build one that has checked only the first ticket, and writes a log that has a second ticket. */
 const makeOld = Effect.fnUntraced(function* (ticket: string) {
   const build = yield* readBuild
-  const [id, , firstTicket] = (yield* readText("store id")).split(" ")
   const version = build.version + 1
   yield* writeText(BUILD_KEY, JSON.stringify({ ...build, version, tickets: 1 }), version)
-  yield* writeText("store id", `${id} 2 ${ticket} ${firstTicket}`, 2)
+  yield* writeText("store id", `id 2 ${ticket} first+`, 2)
   return build
 })
 

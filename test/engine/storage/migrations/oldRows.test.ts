@@ -2,30 +2,19 @@
 import { describe, expect, it } from "@effect/vitest"
 import { type Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Index, type NameStore, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import { Index, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
 import { decodeRow, encodeRow } from "../../../../src/protocol/wire/rows.ts"
-import { variants } from "../../../support/variants.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 import { bytesOf, type OldName, oldRows } from "./oldRows.ts"
 
 const Lines = Schema.Array(Schema.String)
-const storeKinds = ["transactions", "conditional writes", "plain writes"] as const
 
-interface Stores {
-  readonly snapshots: SnapshotStore.SnapshotStore
-  readonly names: NameStore.NameStore
-}
-
-interface Setup {
-  readonly kind?: typeof storeKinds[number]
-  readonly names?: "durable" | "memory"
-  readonly isPeriodic?: boolean
-  readonly isIndexed?: boolean
-}
-
-const store = ({ names, snapshots }: Stores, name: string, { record, row, writer }: OldName) =>
+const store = ({ commit, names, put }: SnapshotStore.SnapshotStore, name: string, { record, row, writer }: OldName) =>
   Effect.all([
-    (writer && snapshots.fenced?.put("Bank", name, bytesOf(row), writer)) ?? snapshots.put("Bank", name, bytesOf(row)),
+    writer === undefined ? put("Bank", name, bytesOf(row)) : commit({
+      ...{ sworm: "Bank", name, version: writer.epoch, id: writer.copy },
+      ...{ over: undefined, data: bytesOf(row), items: [] }
+    }),
     names.write(
       record === undefined ? [] : [{
         ...{ sworm: "Bank", name, revision: 1, aliases: [], groups: [], dueMs: undefined },
@@ -34,31 +23,26 @@ const store = ({ names, snapshots }: Stores, name: string, { record, row, writer
     )
   ])
 
-/** Starts one node on stores that have these names. */
-const open = async (old: Readonly<Record<string, OldName>>, setup: Setup = {}) => {
-  const { isIndexed = false, isPeriodic = false, kind = "transactions", names = "durable" } = setup
+/** Starts one node on a store that has these names. */
+const open = async (old: Readonly<Record<string, OldName>>, { isIndexed = false } = {}) => {
   const Account = Process.make("Account", {
     args: { init: Lines },
     state: Lines,
-    protocol: [Rpc.make("Do", { payload: { steps: Lines }, success: Lines })],
-    snapshot: isPeriodic ? { every: "1 hour" } : "eachCall"
+    protocol: [Rpc.make("Do", { payload: { steps: Lines }, success: Lines })]
   })
   const byCount = isIndexed ? Index.of(Account, "byCount", (lines) => [lines.length]) : undefined
-  class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], names }) {}
+  class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], durable: true }) {}
   const accounts = Bank.toLayer(Account, {
     init: () => Effect.succeed([]),
     handlers: { Do: ({ steps }, { state }) => Ref.updateAndGet(state, (lines) => [...lines, ...steps]) }
   })
-  let stores: Stores
+  let database: SnapshotStore.SnapshotStore
   const unstored = Object.entries(old)
-  const fill = Effect.suspend(() => Effect.forEach(unstored.splice(0), (entry) => store(stores, ...entry)))
+  const fill = Effect.suspend(() => Effect.forEach(unstored.splice(0), (entry) => store(database, ...entry)))
   const layer = Bank.layer.pipe(Layer.provide(accounts), Layer.provide(Layer.effectDiscard(Effect.orDie(fill))))
   const cluster = new EngineCluster<Bank, Context.Service.Shape<typeof Bank>>({ service: Bank, layer }, {
     database: true,
-    stores: ({ names, snapshots }) => {
-      const fenced = kind === "plain writes" ? undefined : snapshots.fenced
-      return stores = { names, snapshots: kind === "transactions" ? snapshots : { ...snapshots, fenced } }
-    }
+    wrapDatabase: (store) => database = store
   })
   await cluster.form("a")
   return {
@@ -70,7 +54,7 @@ const open = async (old: Readonly<Record<string, OldName>>, setup: Setup = {}) =
       await cluster.pass(1000)
     },
     storedText: async (name: string) =>
-      new TextDecoder().decode(await cluster.get("a", () => stores.snapshots.get("Bank", name))),
+      new TextDecoder().decode(await cluster.get("a", () => database.get("Bank", name))),
     awaitIndex: () =>
       cluster.get("a", (bank) =>
         Stream.runDrain(Index.find(Bank, byCount!)).pipe(
@@ -103,45 +87,38 @@ const withDurableNames = [
   ["9e2a6c6 after an index build", amended(oldRows["9e2a6c6"])]
 ] as const
 
-describe.each(variants(storeKinds))("on a store with %s", (kind) => {
-  describe.each(Object.entries(oldRows))("a state of %s", (_, old) => {
-    it.each(["durable", "memory"] as const)("is continued, and then deleted (names: %s)", async (names) => {
-      const bank = await open(old, { kind, names })
-      expect(await bank.add("kept", "new")).toEqual(["kept line", "new"])
-      await bank.crash()
-      expect(await bank.add("kept")).toEqual(["kept line", "new"])
-      await bank.unregister("kept")
-      await bank.crash()
-      expect(await bank.add("kept")).toEqual([])
-    })
-  })
-
-  describe.each(withDurableNames)("with the rows of %s", (_, old) => {
-    it("a name that was registered again has its later state", async () => {
-      expect(await (await open(old, { kind })).add("again")).toEqual(["again line"])
-    })
-
-    it("the deletion of a sleeping process erases its row", async () => {
-      const bank = await open(old, { kind })
-      await bank.unregister("kept")
-      expect(await bank.storedText("kept")).not.toContain("kept line")
-    })
-
-    it.each([false, true])(
-      "a failed erasure is finished by the next registration (periodic: %s)",
-      async (isPeriodic) => {
-        const bank = await open(old, { kind, isPeriodic })
-        expect(await bank.storedText("unerased")).toContain("secret line")
-        await bank.register("unerased")
-        expect(await bank.storedText("unerased")).not.toContain("secret line")
-        await bank.crash()
-        expect(await bank.add("unerased")).toEqual([])
-      }
-    )
+describe.each(Object.entries(oldRows))("a state of %s", (_, old) => {
+  it("is continued, and then deleted", async () => {
+    const bank = await open(old)
+    expect(await bank.add("kept", "new")).toEqual(["kept line", "new"])
+    await bank.crash()
+    expect(await bank.add("kept")).toEqual(["kept line", "new"])
+    await bank.unregister("kept")
+    await bank.crash()
+    expect(await bank.add("kept")).toEqual([])
   })
 })
 
 describe.each(withDurableNames)("with the rows of %s", (_, old) => {
+  it("a name that was registered again has its later state", async () => {
+    expect(await (await open(old)).add("again")).toEqual(["again line"])
+  })
+
+  it("the deletion of a sleeping process erases its row", async () => {
+    const bank = await open(old)
+    await bank.unregister("kept")
+    expect(await bank.storedText("kept")).not.toContain("kept line")
+  })
+
+  it("a failed erasure is finished by the next registration", async () => {
+    const bank = await open(old)
+    expect(await bank.storedText("unerased")).toContain("secret line")
+    await bank.register("unerased")
+    expect(await bank.storedText("unerased")).not.toContain("secret line")
+    await bank.crash()
+    expect(await bank.add("unerased")).toEqual([])
+  })
+
   it("an index build neither loses a state nor revives a deleted process", async () => {
     const bank = await open(old, { isIndexed: true })
     await bank.awaitIndex()
@@ -149,16 +126,10 @@ describe.each(withDurableNames)("with the rows of %s", (_, old) => {
     expect([await bank.add("kept"), await bank.add("unerased")]).toEqual([["kept line"], []])
   })
 
-  it("a record from a time with durable names deletes nothing once the names are in memory", async () => {
-    const bank = await open(old, { names: "memory" })
-    expect(await bank.add("unerased")).toEqual(["secret line"])
-  })
-
-  it("a damaged record keeps the row untouched, and matters only if the names are durable", async () => {
+  it("a damaged record keeps the row untouched", async () => {
     const damaged = { kept: { ...old["kept"]!, record: { data: btoa("damaged") } } }
     const bank = await open(damaged)
     await expect(bank.add("kept", "new")).rejects.toThrow()
     expect(await bank.storedText("kept")).toContain("kept line")
-    expect(await (await open(damaged, { names: "memory" })).add("kept")).toEqual(["kept line"])
   })
 })

@@ -8,12 +8,11 @@
  */
 import { Buffer } from "node:buffer"
 import { readFileSync } from "node:fs"
-import type { SnapshotStore } from "@sworm/sworm"
 
 export interface OldName {
   readonly row: string
   /** The arguments of the conditional write, if the build had such writes. */
-  readonly writer?: SnapshotStore.SnapshotWriter
+  readonly writer?: { readonly epoch: number; readonly copy: string }
   readonly record?: { readonly data: string; readonly endedMs?: number }
 }
 

@@ -10,9 +10,10 @@ import {
 } from "../../../../src/durable/projections/identityRules.ts"
 import * as Rows from "../../../../src/protocol/rules/rows.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
+import type { TicketLog } from "../../../../src/durable/migrations/ticketLog.ts"
 import { upgradeProjection, type WriterTraces } from "../../../../src/durable/migrations/upgradeProjection.ts"
 import { isOldRow, upgradeRow } from "../../../../src/durable/migrations/upgradeRow.ts"
-import { type TicketLog, upgradeStore } from "../../../../src/durable/migrations/upgradeStore.ts"
+import { upgradeStore } from "../../../../src/durable/migrations/upgradeStore.ts"
 import { rowOf } from "../../../protocol/rowModel.ts"
 import { claim } from "../../../protocol/support.ts"
 

@@ -1,50 +1,33 @@
 // Nightly only.
-// [H23] Clusters with a snapshot store: what is restored after the loss of all nodes, and failures of the store.
+// [H23] Durable sworms: what is restored after the loss of all nodes, and failures of the store.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { mkdtemp, readdir, rm } from "node:fs/promises"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
 import { Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
-import * as Snapshots from "@sworm/sworm/snapshots"
-import { inSimulatedTime } from "../../disk.ts"
 import { EngineCluster, failureOf } from "../../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { account, accounting } from "../../../support/account.ts"
 
 const { protocol, state } = account
 
-const Ledger = Process.make("Ledger", { state, protocol, snapshot: "eachCall" })
-const Sketch = Process.make("Sketch", { state, protocol, snapshot: { every: "1 second" } })
-const Plain = Process.make("Plain", { state, protocol })
+const Ledger = Process.make("Ledger", { state, protocol })
+const Sketch = Process.make("Sketch", { state, protocol })
 /** As Ledger, of a later version of the program. */
 const Changed = Process.make("Ledger", {
   state: Schema.Struct({ ops: state }),
-  protocol: [Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int })],
-  snapshot: "eachCall"
+  protocol: [Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int })]
 })
 
 class Books extends Sworm.Service<Books>()("Books", {
-  processes: [Ledger, Sketch, Plain],
+  processes: [Ledger, Sketch],
+  durable: true,
   placement: steer,
   restart: "permanent"
 }) {}
 
-class NewBooks extends Sworm.Service<NewBooks>()("Books", { processes: [Changed], placement: steer }) {}
+class NewBooks extends Sworm.Service<NewBooks>()("Books", { processes: [Changed], durable: true, placement: steer }) {}
 
-const implementation = {
-  ...accounting,
-  resolveConflict: (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => [...new Set([...mine, ...theirs])]
-}
-
-const layer = Books.layer.pipe(
-  Layer.provide([
-    Books.toLayer(Ledger, implementation),
-    Books.toLayer(Sketch, implementation),
-    Books.toLayer(Plain, implementation)
-  ])
-)
+const layer = Layer.provide(Books.layer, [Books.toLayer(Ledger, accounting), Books.toLayer(Sketch, accounting)])
 
 const newLayer = NewBooks.layer.pipe(
   Layer.provide(NewBooks.toLayer(Changed, {
@@ -56,36 +39,35 @@ const newLayer = NewBooks.layer.pipe(
 type Client = Context.Service.Shape<typeof Books>
 type Store = SnapshotStore.SnapshotStore
 
-const build = <E>(layer: Layer.Layer<Store, E>): Promise<Store> =>
-  Effect.runPromise(Effect.map(
-    Effect.scoped(Layer.build(Layer.fresh(layer))),
-    (built) => Context.get(built, SnapshotStore.SnapshotStore)
-  ))
-
-/** A snapshot store that fails on demand. */
-class Fickle implements Store {
-  failing: ReadonlyArray<"put" | "get" | "remove"> = []
-  /** An exception where an effect is due. */
-  isRude = false
-  readonly asked: Array<string> = []
-  readonly #store: Store
-
-  constructor(store: Store) {
-    this.#store = store
-  }
-
-  #do<A>(what: "put" | "get" | "remove", sworm: string, work: Effect.Effect<A, SwormError.SnapshotStoreError>) {
-    // without a sworm it is about the mark of the cluster
-    if (sworm !== "") this.asked.push(what)
-    if (!this.failing.includes(what)) return work
-    if (this.isRude) throw new Error("no such thing")
+/** A store whose reads or writes of rows fail on demand. */
+const memory = () => {
+  const store = SnapshotStore.makeMemory()
+  const faults = { failing: undefined as "read" | "write" | undefined, throws: false }
+  const fickle = <Args extends Array<unknown>, A>(
+    what: "read" | "write",
+    request: (...args: Args) => Effect.Effect<A, SwormError.SnapshotStoreError>
+  ) =>
+  (...args: Args) => {
+    if (faults.failing !== what) return request(...args)
+    if (faults.throws) throw new Error("no such thing")
     return Effect.fail(new SwormError.SnapshotStoreError({ detail: "the plug was pulled" }))
   }
-
-  readonly put: Store["put"] = (sworm, name, snapshot) => this.#do("put", sworm, this.#store.put(sworm, name, snapshot))
-  readonly get: Store["get"] = (sworm, name) => this.#do("get", sworm, this.#store.get(sworm, name))
-  readonly remove: Store["remove"] = (sworm, name) => this.#do("remove", sworm, this.#store.remove(sworm, name))
+  const reads = {
+    get: fickle("read", store.get),
+    fence: fickle("read", store.fence),
+    lookUp: fickle("read", store.lookUp)
+  }
+  return Object.assign(faults, store, reads, { commit: fickle("write", store.commit) })
 }
+
+/** Removes the record of a name, so that only its row is left, as an import of snapshots leaves it. */
+const removeRecord = ({ names }: Store, name: string): Promise<void> =>
+  Effect.runPromise(
+    names.read("Books", [name]).pipe(
+      Effect.flatMap(([record]) => names.write([{ ...record!, revision: record!.revision + 1, endedMs: 0 }])),
+      Effect.andThen(names.forget(Infinity))
+    )
+  )
 
 const form = async (store: Store, ...ids: ReadonlyArray<string>): Promise<EngineCluster<Books, Client>> => {
   const cluster = new EngineCluster<Books, Client>({ service: Books, layer }, { store })
@@ -95,7 +77,7 @@ const form = async (store: Store, ...ids: ReadonlyArray<string>): Promise<Engine
 
 const ONE = "one@a"
 type TestCluster_ = EngineCluster<Books, Client>
-type Type = typeof Ledger | typeof Sketch | typeof Plain
+type Type = typeof Ledger | typeof Sketch
 
 const register = (cluster: TestCluster_, id: string, type: Type = Ledger) =>
   cluster.ask(id, (books) => books.register(ONE, type as typeof Ledger, {}))
@@ -120,126 +102,92 @@ const crashAll = (cluster: EngineCluster<Books, Client>): void => {
   for (const { id } of [...cluster.world.running]) cluster.world.crash(id)
 }
 
-const memory = async () => new Fickle(await build(SnapshotStore.layerMemory))
-
-describe("[H23] a cluster that loses every node, with snapshots in files", { timeout: TIMEOUT_MS }, () => {
+describe("[H23] a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
   it.each([1, 2, 3])("restores what was acknowledged, and revives no deleted process (seed %i)", async (seed) => {
-    const directory = await mkdtemp(join(tmpdir(), "sworm-storing-"))
-    try {
-      const names = ["one@a", "two/../@b", "drei@c", "x".repeat(510) + "@a", "gone@b"]
-      const expected = new Map<string, Array<string>>(names.map((name) => [name, []]))
-      for (let round = 1; round <= 3; round++) {
-        // a new cluster in each round, which has only the files of the last one
-        const cluster: EngineCluster<Books, Client> = new EngineCluster<Books, Client>({ service: Books, layer }, {
-          seed: seed * 10 + round,
-          store: {
-            put: (...args) => store.put(...args),
-            get: (...args) => store.get(...args),
-            remove: (...args) => store.remove(...args)
-          }
-        })
-        const store = inSimulatedTime(await build(Snapshots.layerFileSystem({ directory })), cluster.world.timeline)
-        await cluster.form("a", "b", "c")
-        for (const name of names) {
-          await cluster.get("b", (books) => books.register(name, Ledger, {}))
-          const ledger = (books: Client) => books.client(Ledger, name)
-          assert.deepStrictEqual(await cluster.get("c", (books) => ledger(books).Get()), expected.get(name)!)
-          for (const id of ["a", "b", "c"]) {
-            const op = `${round}${id}`
-            await cluster.get(id, (books) => ledger(books).Add({ op }))
-            expected.get(name)!.push(op)
-          }
+    const store = memory()
+    const names = ["one@a", "two/../@b", "drei@c", "x".repeat(510) + "@a", "gone@b"]
+    const expected = new Map<string, Array<string>>(names.map((name) => [name, []]))
+    for (let round = 1; round <= 3; round++) {
+      // Each round has a new cluster, which has only the store of the last one.
+      const cluster = new EngineCluster<Books, Client>({ service: Books, layer }, { seed: seed * 10 + round, store })
+      await cluster.form("a", "b", "c")
+      for (const name of names) {
+        await cluster.get("b", (books) => books.whereisOrRegister(name, Ledger, {}))
+        const ledger = (books: Client) => books.client(Ledger, name)
+        assert.deepStrictEqual(await cluster.get("c", (books) => ledger(books).Get()), expected.get(name)!)
+        for (const id of ["a", "b", "c"]) {
+          const op = `${round}${id}`
+          await cluster.get(id, (books) => ledger(books).Add({ op }))
+          expected.get(name)!.push(op)
         }
-        await cluster.get("a", (books) => books.unregister("gone@b"))
-        expected.set("gone@b", [])
-        await cluster.until("its file is gone", () => cluster.names("a").length === names.length - 1)
-        await cluster.pass(1000)
-        crashAll(cluster)
       }
-      const left = await readdir(directory, { recursive: true })
-      // a file for each name, and the mark of the cluster
-      assert.lengthOf(left.filter((path) => path.endsWith(".snapshot")), names.length - 1 + 1)
-      assert.lengthOf(left.filter((path) => path.endsWith(".tmp")), 0)
-    } finally {
-      await rm(directory, { recursive: true, force: true })
+      await cluster.get("a", (books) => books.unregister("gone@b"))
+      expected.set("gone@b", [])
+      crashAll(cluster)
     }
   })
 })
 
 describe("[H23] if the snapshot store fails", { timeout: TIMEOUT_MS }, () => {
-  for (const isRude of [false, true]) {
-    const how = isRude ? "with an exception" : "with an error"
+  for (const throws of [false, true]) {
+    const how = throws ? "with an exception" : "with an error"
     it(`during a write (${how}), no change is acknowledged that isn't stored`, async () => {
-      const store = await memory()
+      const store = memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
       await added(cluster, "b", "x")
-      store.isRude = isRude
-      store.failing = ["put"]
+      store.throws = throws
+      store.failing = "write"
       assert.strictEqual(failureOf(await add(cluster, "b", "y")), "CallError")
-      store.failing = []
+      store.failing = undefined
       await added(cluster, "b", "z")
       crashAll(cluster)
       await cluster.form("a", "b")
-      await register(cluster, "b")
       const ops = await get(cluster, "a")
       assert.includeMembers([...ops], ["x", "z"])
     })
 
-    it(`during a read (${how}), a call that changes the state fails, and the next succeeds once the store works again`, async () => {
-      const store = await memory()
-      const cluster = await form(store, "a", "b")
-      await register(cluster, "a")
-      await added(cluster, "b", "x")
-      store.isRude = isRude
-      store.failing = ["get"]
-      assert.strictEqual(failureOf(await add(cluster, "b", "y")), "CallError")
-      store.failing = []
-      await added(cluster, "b", "z")
-    })
-
     it(`during a read (${how}), an outdated instance doesn't overwrite a newer stored state`, async () => {
-      const store = await memory()
+      const store = memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
       await added(cluster, "b", "x")
       await cluster.part(["a"], ["b"])
       await added(cluster, "b", "newer")
-      store.isRude = isRude
-      store.failing = ["get"]
+      store.throws = throws
+      store.failing = "read"
       const outdated = await add(cluster, "a", "outdated")
       crashAll(cluster)
-      store.failing = []
+      store.failing = undefined
       cluster.world.network.heal()
       await cluster.form("a", "b")
-      await register(cluster, "b")
       assert.deepStrictEqual(await get(cluster, "a"), ["x", "newer"])
       assert.strictEqual(failureOf(outdated), "CallError")
     })
 
     it(`during a registration (${how}), the registration fails, and succeeds once the store works again`, async () => {
-      const store = await memory()
+      const store = memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
       await added(cluster, "b", "x")
       crashAll(cluster)
-      store.isRude = isRude
-      store.failing = ["get"]
+      await removeRecord(store, ONE)
+      store.throws = throws
+      store.failing = "read"
       await cluster.form("a", "b")
       assert.strictEqual(failureOf(await register(cluster, "b")), "Unavailable")
-      assert.isTrue(Exit.isSuccess(await cluster.ask("b", (books) => books.register("other@b", Plain, {}))))
-      store.failing = []
+      store.failing = undefined
       await register(cluster, "b")
       assert.deepStrictEqual(await get(cluster, "a"), ["x"])
     })
   }
 
   it("after all nodes that had a state were lost, the process waits until the store works again", async () => {
-    const store = await memory()
+    const store = memory()
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")
     await added(cluster, "b", "x")
-    store.failing = ["get"]
+    store.failing = "read"
     cluster.world.crash("a")
     const kept = ["b", "c"]
     for (const id of kept) {
@@ -248,80 +196,46 @@ describe("[H23] if the snapshot store fails", { timeout: TIMEOUT_MS }, () => {
       await cluster.until("it has forgotten nothing of the name", () => cluster.isRegistered(id, ONE))
     }
     await cluster.pass(3000)
-    store.failing = []
+    store.failing = undefined
     await cluster.until("it runs", () => cluster.running().length === 1)
     assert.deepStrictEqual(await get(cluster, "b"), ["x"])
-  })
-
-  it("to delete a state, a new registration of the name doesn't restore that state", async () => {
-    const store = await memory()
-    const cluster = await form(store, "a", "b")
-    await register(cluster, "a")
-    await added(cluster, "b", "x")
-    store.failing = ["remove"]
-    await cluster.get("b", (books) => books.unregister(ONE))
-    await register(cluster, "b")
-    assert.deepStrictEqual(await get(cluster, "a"), [])
-    await added(cluster, "a", "new")
-    crashAll(cluster)
-    await cluster.form("a", "b")
-    await register(cluster, "b")
-    assert.deepStrictEqual(await get(cluster, "a"), ["new"])
   })
 })
 
 describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
   it("is deleted with its process, even before anything new was stored", async () => {
-    const store = await memory()
-    const cluster = await form(store, "a", "b")
-    await register(cluster, "a", Sketch)
-    await added(cluster, "b", "x", Sketch)
-    await cluster.until("it is stored", () => store.asked.includes("put"))
+    const cluster = await form(memory(), "a", "b")
+    await register(cluster, "a")
+    await added(cluster, "b", "x")
     crashAll(cluster)
     await cluster.form("a", "b")
-    await register(cluster, "b", Sketch)
-    assert.deepStrictEqual(await get(cluster, "a", Sketch), ["x"])
     await cluster.get("b", (books) => books.unregister(ONE))
-    await cluster.until("it is forgotten", () => store.asked.includes("remove"))
-    await cluster.pass(100)
     crashAll(cluster)
     await cluster.form("a", "b")
-    await register(cluster, "b", Sketch)
-    assert.deepStrictEqual(await get(cluster, "a", Sketch), [])
-  })
-
-  it("isn't requested for processes without snapshots", async () => {
-    const store = await memory()
-    const cluster = await form(store, "a", "b")
-    await register(cluster, "a", Plain)
-    await added(cluster, "b", "x", Plain)
-    await cluster.get("b", (books) => books.unregister(ONE))
-    await cluster.pass(1000)
-    assert.deepStrictEqual(store.asked, [])
+    await register(cluster, "b")
+    assert.deepStrictEqual(await get(cluster, "a"), [])
   })
 
   it("that belongs to another process type is ignored: the process starts from its args, and stores its own states", async () => {
-    const store = await memory()
+    const store = memory()
     const cluster = await form(store, "a", "b")
     await register(cluster, "a", Sketch)
     await added(cluster, "b", "x", Sketch)
-    await cluster.until("it is stored", () => store.asked.includes("put"))
-    await cluster.pass(100)
     crashAll(cluster)
+    await removeRecord(store, ONE)
     await setBack(cluster, "a", "b")
     await register(cluster, "b")
     assert.deepStrictEqual(await get(cluster, "a"), [])
     await added(cluster, "a", "y")
     crashAll(cluster)
     await cluster.form("a", "b")
-    await register(cluster, "b")
     assert.deepStrictEqual(await get(cluster, "a"), ["y"])
   })
 
   it.each([[[1, 2, 3]], [[]]])(
     "that isn't a valid snapshot (%j) is kept, and a registration fails with the reason",
     async (bytes) => {
-      const store = await memory()
+      const store = memory()
       await Effect.runPromise(store.put("Books", ONE, Uint8Array.from(bytes)))
       const cluster = await form(store, "a", "b")
       const refused = await cluster.ask("b", (books) => books.register(ONE, Ledger, {}))
@@ -334,10 +248,11 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
   )
 
   it("that can't be decoded is kept, and a registration fails with the reason until it is deleted", async () => {
-    const store = await memory()
+    const store = memory()
     const before = await form(store, "a", "b")
     await register(before, "a")
     await added(before, "b", "x")
+    await removeRecord(store, ONE)
     const cluster = new EngineCluster({ service: NewBooks, layer: newLayer }, { store })
     await setBack(cluster, "a", "b")
     const refused = await cluster.ask("a", (books) => books.register(ONE, Changed, {}))
@@ -348,22 +263,26 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await cluster.get("b", (books) => books.client(Changed, ONE).Add({ op: "y" })), 1)
   })
 
-  it("whose epoch is ahead of all clocks is restored by a registration with a higher epoch", async () => {
-    const store = await memory()
-    const cluster = await form(store, "a", "b")
-    await register(cluster, "a")
-    await added(cluster, "b", "x")
-    const epoch = cluster.epoch("a", ONE)!
-    crashAll(cluster)
-    await setBack(cluster, "a", "b")
-    await register(cluster, "b")
-    assert.isAbove(cluster.epoch("a", ONE)!, epoch)
-    assert.deepStrictEqual(await get(cluster, "b"), ["x"])
-    await added(cluster, "b", "y")
-  })
+  it.each([true, false])(
+    "whose epoch is ahead of all clocks continues at a higher epoch (record: %s)",
+    async (hasRecord) => {
+      const store = memory()
+      const cluster = await form(store, "a", "b")
+      await register(cluster, "a")
+      await added(cluster, "b", "x")
+      const epoch = cluster.epoch("a", ONE)!
+      crashAll(cluster)
+      if (!hasRecord) await removeRecord(store, ONE)
+      await setBack(cluster, "a", "b")
+      await cluster.get("b", (books) => books.whereisOrRegister(ONE, Ledger, {}))
+      assert.deepStrictEqual(await get(cluster, "b"), ["x"])
+      assert.isAbove(cluster.epoch("a", ONE)!, epoch)
+      await added(cluster, "b", "y")
+    }
+  )
 
   it("is changed by no other instance once the newest one has written during a partition, and survives the loss of all nodes", async () => {
-    const store = await memory()
+    const store = memory()
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")
     await added(cluster, "b", "x")
@@ -381,7 +300,6 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     crashAll(cluster)
     cluster.world.network.heal()
     await cluster.form("a", "b", "c")
-    await register(cluster, "b")
     assert.deepStrictEqual(await get(cluster, "a"), ["x", "1", "2"])
   })
 })

@@ -4,11 +4,11 @@ import type { Core } from "../../../../src/node/core.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { stub, times } from "../../../support/stubs.ts"
 
-it("a conflict reports the losing state, unless that state is the same or the store has all of its changes", () => {
-  const reportsOf = ({ continuity = 1, everyMs = 0, hasSnapshotStore = true, state = "theirs" }) => {
+it("a conflict reports the losing state, unless that state is the same", () => {
+  const reportsOf = ({ continuity = 1, everyMs = 0, state = "theirs" }) => {
     const details: Array<string> = []
     const core = stub<Core>({
-      parts: { hasSnapshotStore, node: {} },
+      parts: { node: {} },
       reports: { emit: ({ detail }: { detail: string }) => details.push(detail) }
     })
     const theirs = { section: sectionId("b", 1), continuity, state }
@@ -18,8 +18,8 @@ it("a conflict reports the losing state, unless that state is the same or the st
     ], stub(theirs))
     return details
   }
-  expect([{}, { continuity: 2, state: "mine" }].flatMap(reportsOf)).toEqual([])
-  expect([{ continuity: 2 }, { everyMs: 1 }, { hasSnapshotStore: false }].flatMap(reportsOf)).toEqual(
+  expect([{ state: "mine" }, { continuity: 2, state: "mine" }].flatMap(reportsOf)).toEqual([])
+  expect([{ continuity: 2 }, { everyMs: 1 }, {}].flatMap(reportsOf)).toEqual(
     times(3, () => expect.stringContaining(`from "b" is kept, and replaces the state from "a"`))
   )
 })

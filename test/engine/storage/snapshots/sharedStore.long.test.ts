@@ -1,16 +1,14 @@
 // Two clusters with the same snapshot store by mistake: one uses it, and the other learns at once why it can't.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Scope } from "effect"
-import { KeyValueStore } from "effect/persistence"
 import { TestClock } from "effect/testing"
 import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { layerPlainStore } from "../../../support/plainStore.ts"
 import { lastWarnings } from "../../../../src/util/log.ts"
 import { counter, counting } from "../../../support/counter.ts"
 
-const Cart = Process.make("Cart", { ...counter, snapshot: "eachCall" })
-class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart] }) {}
+const Cart = Process.make("Cart", counter)
+class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart], durable: true }) {}
 const CartLayer = Carts.toLayer(Cart, counting)
 
 /** Lets time pass until it is done. */
@@ -35,6 +33,8 @@ const start = (cluster: string, store: SnapshotStore.SnapshotStore, id = `${clus
       Layer.provide([
         VirtualNetwork.layer(),
         Layer.succeed(SnapshotStore.SnapshotStore)({
+          ...store,
+          commit: (...of) => cut(store.commit(...of)),
           put: (...of) => cut(store.put(...of)),
           get: (...of) => cut(store.get(...of)),
           remove: (...of) => cut(store.remove(...of))
@@ -56,17 +56,11 @@ const start = (cluster: string, store: SnapshotStore.SnapshotStore, id = `${clus
 const said = (exit: Exit.Exit<number, unknown>): string =>
   Exit.isSuccess(exit) ? String(exit.value) : String(exit.cause)
 
-const build = <E>(layer: Layer.Layer<SnapshotStore.SnapshotStore, E>) =>
-  Effect.map(Layer.build(layer), (built) => Context.get(built, SnapshotStore.SnapshotStore))
-
-describe.each([
-  ["in memory", SnapshotStore.layerMemory],
-  ["in a KeyValueStore", Layer.provide(SnapshotStore.layerKeyValueStore(), KeyValueStore.layerMemory)]
-])("a snapshot store (%s) that two clusters are configured to use", (_, layer) => {
+describe("a store that two clusters are configured to use", () => {
   it.effect("belongs to the first cluster: the second reports the owner, and can use the store once the first has stopped", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(Date.UTC(2026, 0, 1))
-      const store = yield* build(layer)
+      const store = SnapshotStore.makeMemory()
       const blue = yield* start("blue", store)
       assert.strictEqual(yield* blue.add, "1")
       const green = yield* start("green", store)
@@ -87,7 +81,7 @@ describe.each([
   it.effect("can be taken over after its cluster has crashed, and a cluster that was only suspended can then no longer write", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(Date.UTC(2026, 0, 1))
-      const store = yield* build(layer)
+      const store = SnapshotStore.makeMemory()
       const blue = yield* start("blue", store)
       assert.strictEqual(yield* blue.add, "1")
       yield* blue.suspend
@@ -104,15 +98,15 @@ describe.each([
     }).pipe(Effect.scoped))
 })
 
-it.effect("if two clusters with the same name share a store, a call in the first one times out, and a warning names the likely cause", () =>
+it.effect("if two clusters with the same name share a store, a call in the first one fails, and a warning names the likely cause", () =>
   Effect.gen(function* () {
     yield* TestClock.setTime(Date.UTC(2026, 0, 1))
-    const store = yield* build(layerPlainStore)
+    const store = SnapshotStore.makeMemory()
     const one = yield* start("shop", store, "one")
     assert.strictEqual(yield* one.add, "1")
     const other = yield* start("shop", store, "other")
     assert.strictEqual(yield* other.add, "2")
-    assert.match(yield* one.add, /Timeout/)
+    assert.match(yield* one.add, /OutcomeUnknown/)
     const told = lastWarnings().filter(({ text }) => text.includes(`from "other", which is no node of this cluster`))
     assert.isAbove(told.length, 0)
   }).pipe(Effect.scoped))

@@ -1,7 +1,8 @@
 import { expect, it } from "@effect/vitest"
-import { backupOf, reportLoss } from "../../../../src/kinds/stateLoss.ts"
+import { reportLoss } from "../../../../src/kinds/stateLoss.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import type { LocalProcess } from "../../../../src/process/localProcess.ts"
+import { FinalStates } from "../../../../src/replicas/finalStates.ts"
 import { stub } from "../../../support/stubs.ts"
 
 it.each(
@@ -28,17 +29,16 @@ it("a snapshot is a backup only if its holder survives", () => {
     image: {},
     snapshots: { packed: {} }
   })
-  const survivors = (hasSnapshotStore: boolean, replica: string) => {
+  const survivors = (replica: string) => {
     const core = stub<Core>({
-      parts: { hasSnapshotStore, node: { section: "self" } },
+      parts: { requests: { answer: () => {} }, node: { section: "self" } },
       hosts: { of: () => [{ section: replica }] },
       names: { extras: () => ({ replicas: { epoch: 1, nodes: [replica] } }) }
     })
     return (["process", "cluster", "store", "nothing"] as const).filter((survivor) =>
-      backupOf(core, process, undefined, survivor) === "earlier"
+      new FinalStates(core, stub({})).backupOf(process, undefined, survivor) === "earlier"
     )
   }
-  expect(survivors(true, "self")).toEqual(["process", "cluster", "store"])
-  expect(survivors(false, "other")).toEqual(["process", "cluster"])
-  expect(survivors(false, "self")).toEqual(["process"])
+  expect(survivors("other")).toEqual(["process", "cluster"])
+  expect(survivors("self")).toEqual(["process"])
 })

@@ -12,10 +12,9 @@ describe("remembered responses in a snapshot store", () => {
       state: Schema.Int,
       protocol: [
         Rpc.make("Pay", { payload: { id: Schema.Int }, primaryKey: ({ id }) => `order ${id}`, success: Schema.Int })
-      ],
-      snapshot: "eachCall"
+      ]
     })
-    class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Account] }) {}
+    class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Account], durable: true }) {}
     const AccountLayer = Accounts.toLayer(Account, {
       init: () => Effect.succeed(0),
       handlers: { Pay: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
@@ -24,17 +23,17 @@ describe("remembered responses in a snapshot store", () => {
     const records = new Set<string>()
     const rewritten = new Set<string>()
     let written = 0
-    const put: SnapshotStore.SnapshotStore["put"] = (sworm, name, data) => {
+    const note = (name: string, data: Uint8Array | undefined): void => {
+      if (data === undefined) return void records.delete(name)
       written += data.byteLength
-      if (records.has(`${sworm}\n${name}`)) rewritten.add(name)
-      records.add(`${sworm}\n${name}`)
-      return memory.put(sworm, name, data)
+      if (records.has(name)) rewritten.add(name)
+      records.add(name)
     }
-    const remove: SnapshotStore.SnapshotStore["remove"] = (sworm, name) => {
-      records.delete(`${sworm}\n${name}`)
-      return memory.remove(sworm, name)
+    const commit: typeof memory.commit = (commit) => {
+      for (const [name, data] of [[commit.name, commit.data] as const, ...commit.items]) note(name, data)
+      return memory.commit(commit)
     }
-    const Store = Layer.succeed(SnapshotStore.SnapshotStore)({ get: memory.get, put, remove })
+    const Store = Layer.succeed(SnapshotStore.SnapshotStore)({ ...memory, commit })
     const cluster = <A, E>(program: Effect.Effect<A, E, Accounts>) =>
       Effect.provide(
         program,
@@ -49,17 +48,16 @@ describe("remembered responses in a snapshot store", () => {
         for (let id = 1; id <= CALLS; id++) assert.strictEqual(yield* ada.Pay({ id }), id)
       }))
       assert.isBelow(written / CALLS, 10_000)
-      assert.isAbove(records.size, 10)
+      assert.isAbove([...records].filter((record) => record.startsWith("answers")).length, 10)
       // Only the process's row is replaced.
       assert.deepStrictEqual([...rewritten].filter((name) => name.includes("ada")), ["ada"])
       yield* cluster(Effect.gen(function* () {
         const accounts = yield* Accounts
-        yield* accounts.register("ada", Account, {})
         const ada = accounts.client(Account, "ada")
         for (let id = CALLS; id > 0; id -= 7) assert.strictEqual(yield* ada.Pay({ id }), id)
         assert.strictEqual(yield* ada.Pay({ id: 0 }), CALLS + 1)
         yield* accounts.unregister("ada")
-        yield* until("nothing is left", Effect.sync(() => ![...records].some((record) => record.includes("ada"))))
+        yield* until("nothing is left", Effect.sync(() => ![...records].some((record) => record.startsWith("answers"))))
       }))
     })
   })

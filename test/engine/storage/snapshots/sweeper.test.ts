@@ -12,7 +12,7 @@ it.effect("all sworms share one sweep, which runs hourly, ten seconds after a fa
     const run = () => Effect.suspend(() => sweeps.push(nowMs() / 1000) === 1 ? Effect.fail({}) : Effect.succeed([]))
     const sweeper = new Sweeper(
       stub({ parts: { fork } }),
-      stub({ sweepTasksLatch, sweepTasks: yield* Queue.unbounded(), transactions: {}, requests: { run } })
+      stub({ sweepTasksLatch, sweepTasks: yield* Queue.unbounded(), requests: { run } })
     )
     for (const id of ["s", "t"]) sweeper.begin(stub({ id, types: new Map() }))
     yield* TestClock.adjust(4_000_000)

@@ -1,4 +1,4 @@
-/** Rows in stores that are contended, copied, damaged or set back. */
+/** Rows in stores that are contended or set back. */
 import { assert, describe, it } from "vitest"
 import { Effect, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -10,18 +10,15 @@ type Store = SnapshotStore.SnapshotStore
 const IDS = ["a", "b", "c"]
 
 interface Variant {
-  readonly isDurable?: boolean
   readonly storeOf?: (id: string) => Store
   readonly hasCollection?: boolean
-  readonly replicas?: number
 }
 
 /** Three nodes and the counter "x", which has counted to 5. */
-const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Variant) => {
+const open = async ({ hasCollection, storeOf }: Variant) => {
   const success = Schema.Int
   const Counter = Process.make("Counter", {
     state: Schema.Int,
-    snapshot: replicas === undefined ? "eachCall" : { every: "call", replicas },
     protocol: [
       Rpc.make("Add", { success }),
       Rpc.make("Get", { success }),
@@ -35,7 +32,7 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
   class Counters extends Sworm.Service<Counters>()("Counters", {
     processes: [Counter],
     metadata: Schema.String,
-    ...isDurable ? { durable: true } : {}
+    durable: true
   }) {}
   const live = Counters.toLayer(Counter, {
     init: () => Effect.succeed(0),
@@ -49,7 +46,6 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
   })
   const { exitOn, form, pass, world } = makeWorld({
     seed: 1,
-    database: true,
     node: (id, seeds, _, stores) =>
       Counters.layer.pipe(
         Layer.provide(live),
@@ -75,36 +71,28 @@ const open = async ({ hasCollection, isDurable = true, replicas, storeOf }: Vari
 }
 
 const slowStore = (): Store => {
-  const { fenced, get, put, remove } = SnapshotStore.makeMemory()
+  const store = SnapshotStore.makeMemory()
   const slow =
     <Args extends Array<unknown>, A, E>(request: (...args: Args) => Effect.Effect<A, E>) => (...args: Args) =>
       Effect.tap(Effect.delay(request(...args), 10), () => Effect.sleep(10))
-  return {
-    get: slow(get),
-    put: slow(put),
-    remove: slow(remove),
-    fenced: { put: slow(fenced!.put), fence: slow(fenced!.fence) }
-  }
+  return { ...store, get: slow(store.get), commit: slow(store.commit), fence: slow(store.fence) }
 }
 
 describe("the stored snapshot of a process", () => {
-  it.each([false, true])(
-    "is taken over by the new instance although an isolated old instance keeps writing (durable: %s)",
-    async (isDurable) => {
-      const store = slowStore()
-      const { Counter, Counters, call, holder, others, pass, world } = await open({ isDurable, storeOf: () => store })
-      let acknowledged = 0
-      const add = Effect.flatMap(Counters, (counters) => counters.client(Counter, "x").Add())
-      world.run(holder, Effect.forever(Effect.catch(Effect.map(add, (n) => acknowledged = n), () => Effect.sleep(100))))
-      world.network.partition([holder], others)
-      await pass(10_000)
-      assert.isAbove(acknowledged, 50)
-      assert.deepStrictEqual([await call(others[0]!, "Add"), await call(others[1]!, "Add")], [
-        acknowledged + 1,
-        acknowledged + 2
-      ])
-    }
-  )
+  it("is taken over by the new instance although an isolated old instance keeps writing", async () => {
+    const store = slowStore()
+    const { Counter, Counters, call, holder, others, pass, world } = await open({ storeOf: () => store })
+    let acknowledged = 0
+    const add = Effect.flatMap(Counters, (counters) => counters.client(Counter, "x").Add())
+    world.run(holder, Effect.forever(Effect.catch(Effect.map(add, (n) => acknowledged = n), () => Effect.sleep(100))))
+    world.network.partition([holder], others)
+    await pass(10_000)
+    assert.isAbove(acknowledged, 50)
+    assert.deepStrictEqual([await call(others[0]!, "Add"), await call(others[1]!, "Add")], [
+      acknowledged + 1,
+      acknowledged + 2
+    ])
+  })
 
   it("includes metadata that is set while the process is paused after crashes", async () => {
     const { call, holder, on, pass, start, world } = await open({})
@@ -118,18 +106,6 @@ describe("the stored snapshot of a process", () => {
     assert.strictEqual(Option.getOrThrow((await on("a", (counters) => counters.entry("x")))!).metadata, "blocked")
   })
 
-  it("is also sent to replicas if the nodes seem to share a store, but each has a separate copy of it", async () => {
-    const storeOf = (): Store => {
-      const store = SnapshotStore.makeMemory()
-      Effect.runSync(store.put("", "store id", new TextEncoder().encode("same 1 same")))
-      return store
-    }
-    const { call, holder, others, pass, world } = await open({ isDurable: false, storeOf })
-    world.crash(holder)
-    await pass(15_000)
-    assert.strictEqual(await call(others[0]!, "Get"), 5)
-  })
-
   it("accepts collection writes again once a node that uses a different store has left", async () => {
     const store = SnapshotStore.makeMemory()
     const storeOf = (id: string): Store => id === "d" ? SnapshotStore.makeMemory() : store
@@ -141,7 +117,7 @@ describe("the stored snapshot of a process", () => {
     assert.deepStrictEqual([await call(holder, "Add"), await call(holder, "Count")], [6, 6])
   })
 
-  it("is preferred to a replica that lacks collection entries, even before a new node knows that the store is shared", async () => {
+  it("matches its collection entries after a failover during an outage, in which a node has joined", async () => {
     const { Counter, Counters, call, holder, others, pass, start, world } = await open({ hasCollection: true })
     for (const node of [holder, "d"]) world.stores.change({ away: "refusing" }, { node, store: "snapshots" })
     world.run(holder, Effect.flatMap(Counters, (counters) => counters.client(Counter, "x").Add()))
@@ -152,16 +128,6 @@ describe("the stored snapshot of a process", () => {
     await pass(10_000)
     world.stores.heal()
     await pass(10_000)
-    assert.deepStrictEqual([await call(others[0]!, "Get"), await call(others[0]!, "Count")], [5, 5])
-  })
-
-  it("that is damaged is replaced from a replica, and keeps its collections", async () => {
-    const store = SnapshotStore.makeMemory()
-    const { call, holder, others, pass, world } = await open({ hasCollection: true, replicas: 1, storeOf: () => store })
-    await pass(1000)
-    Effect.runSync(store.put("Counters", "x", Uint8Array.of(1, 2)))
-    world.crash(holder)
-    await pass(15_000)
     assert.deepStrictEqual([await call(others[0]!, "Get"), await call(others[0]!, "Count")], [5, 5])
   })
 
@@ -176,7 +142,7 @@ describe("the stored snapshot of a process", () => {
       Effect.runSync(
         Effect.andThen(
           store.remove("Counters", "x"),
-          store.fenced!.put("Counters", "x", old, { epoch: version, copy: id })
+          store.commit({ sworm: "Counters", name: "x", version, id, over: undefined, data: old, items: [] })
         )
       )
       await call(holder, "Add")
