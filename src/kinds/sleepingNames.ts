@@ -20,6 +20,8 @@ export interface SleepingNames {
   maySleep(sworm: string): boolean
   /** Whether the sworm is durable, and no current node hosts it as such. */
   lacksHost(sworm: string): boolean
+  /** Describes the lack of a host, if `lacksHost` is true. */
+  whyNoHost(sworm: string): string | undefined
   /** Returns the host that uses the store for this name on behalf of all nodes. */
   wakingHostOfName(sworm: string, name: string): Host | undefined
   /** Looks up a name, and wakes its process if it exists. */

@@ -51,6 +51,8 @@ import * as Fiberless from "../../util/effect/fiberless.ts"
  */
 const MAX_UNREADABLE_NAMES = 10_000
 
+const noHostReason = (sworm: string): string => `no node that hosts "${sworm}" is there`
+
 /** What the name store had for a name: a process, which has now been woken, a deletion, or nothing. */
 type StoredOutcome = "woken" | RowDeletion | undefined
 
@@ -113,6 +115,10 @@ export class Waker implements SleepingNames {
     return this.maySleep(sworm) && !this.#durable.storesNamesOf(sworm) && this.#durable.storeHostsOf(sworm).length === 0
   }
 
+  whyNoHost(sworm: string): string | undefined {
+    return this.lacksHost(sworm) ? noHostReason(sworm) : undefined
+  }
+
   /** Returns why it is unknown whether a name exists, if its last lookup failed. */
   lookupError(sworm: string, name: string): string | undefined {
     return this.#unreadableNames.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#lastFailures.get(sworm)
@@ -160,7 +166,7 @@ export class Waker implements SleepingNames {
    * `ensure` needs a host in either case.
    */
   #lookUpWithoutHost(sworm: string, name: string, ensures: string | undefined): Effect.Effect<WakeResult> {
-    const noHost = failedResult(`no node that hosts "${sworm}" is there`)
+    const noHost = failedResult(noHostReason(sworm))
     if (ensures !== undefined || !this.#durable.mayHaveNamesOf(sworm)) return noHost
     return Effect.matchEffect(this.#nameLookups.find(sworm, name), {
       onFailure: failedResult,
@@ -186,7 +192,9 @@ export class Waker implements SleepingNames {
       return void this.#unreadableNames.add(keyOf(sworm, name))
     }
     if (this.#unreadableNames.size > 0) this.#unreadableNames.delete(keyOf(sworm, name))
-    if (typeof woken === "object") this.#lastFailures.set(sworm, woken.lookupError)
+    // The lack of a host is no failure of the store, and `whyNoHost` reports it.
+    const hasFailed = typeof woken === "object" && woken.lookupError !== noHostReason(sworm)
+    if (hasFailed) this.#lastFailures.set(sworm, woken.lookupError)
     else if (this.#lastFailures.size > 0) this.#lastFailures.delete(sworm)
   }
 
