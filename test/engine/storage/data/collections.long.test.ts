@@ -1,7 +1,7 @@
 // Nightly only.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Ref, Schema } from "effect"
-import { Collection, Memory, NameStore, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
+import { Collection, Memory, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { agreesWithMap, RESTARTING } from "./model.ts"
 import { type Code, GROUPED, itemKeys, ONE, openDepot, plainProgram, type Self, upTo } from "./shelves.ts"
@@ -238,24 +238,13 @@ describe("a collection rejects", () => {
     assert.throws(() => Collection.of(Shelf, "new", Schema.Int, { keys: "int" as never }), /integer/)
   })
 
-  itVirtual("unsupported stores and non-durable names at startup", () =>
+  itVirtual("a sworm in memory at startup", () =>
     Effect.gen(function* () {
-      const refusal = <A>(layer: Layer.Layer<A, never, Sworm.Backend>, store: SnapshotStore.SnapshotStore) =>
-        layer.pipe(
-          Layer.provide(Memory.layer),
-          Layer.provide([NameStore.layerMemory, Layer.succeed(SnapshotStore.SnapshotStore)(store)]),
-          Layer.build,
-          Effect.exit,
-          Effect.map(String)
-        )
-      assert.match(
-        yield* refusal(plainProgram().layer, { ...SnapshotStore.makeMemory() }),
-        /has a collection, but .* no transactions/
-      )
       const Note = Process.make("Note", { state: Schema.Int, protocol: [] })
       Collection.of(Note, "lines", Schema.String)
-      class Notes extends Sworm.Service<Notes>()("Notes", { processes: [Note] }) {}
+      class Notes extends Sworm.Service<Notes>()("Notes", { processes: [Note], durable: false }) {}
       const notes = Layer.provide(Notes.layer, Notes.toLayer(Note, { init: () => Effect.succeed(0), handlers: {} }))
-      assert.match(yield* refusal(notes, SnapshotStore.makeMemory()), /has a collection, but .* not durable/)
+      const built = Layer.build(notes.pipe(Layer.provide(Memory.layer), Layer.provide(SnapshotStore.layerMemory)))
+      assert.match(String(yield* Effect.exit(built)), /has a collection, but .* not durable/)
     }))
 })

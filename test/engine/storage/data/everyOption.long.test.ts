@@ -26,7 +26,7 @@ const variants: ReadonlyArray<Variant> = [
   { type: { shutdownTimeout: "brutal" } },
   { type: { snapshot: { every: "call", replicas: 0, groupCommit: true } } },
   { sworm: { placement: Placement.leastLoaded, redistribution: "passive" } },
-  { sworm: { maxChildren: 1, maxResident: 1, durable: true } },
+  { sworm: { maxChildren: 1, maxResident: 1 } },
   { answer: Handoff.ignore }
 ]
 
@@ -99,18 +99,13 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
     expect(await (await open(backend, variant))(events)).toEqual(events)
   })
 
-  // Temporary processes and periodic snapshots allow a loss after a crash, but not at a graceful stop.
-  it.each<Variant>([
-    { type: { restart: "temporary" } },
-    { type: { snapshot: { every: "1 hour" }, handoff: false } },
-    { type: { snapshot: { every: "1 hour" }, shutdownTimeout: "brutal" }, answer: Handoff.ignore }
-  ])("keeps its state through graceful stops, even with options that allow a loss in a crash (%j)", async (variant) => {
-    expect(await (await open(backend, variant))(GRACEFUL)).toEqual(GRACEFUL)
+  // A crash deletes a temporary process, but a graceful stop doesn't.
+  it("keeps its state through graceful stops, even if it is temporary", async () => {
+    expect(await (await open(backend, { type: { restart: "temporary" } }))(GRACEFUL)).toEqual(GRACEFUL)
   })
 
-  it("stores no change of an unfinished handler in its last periodic snapshot", async () => {
-    const run = await open(backend, { type: { snapshot: { every: "1 second" } } })
-    expect(await run(["leaveDuringHandler"])).toEqual(["leaveDuringHandler"])
+  it("stores no change of an unfinished handler when its node leaves", async () => {
+    expect(await (await open(backend, {}))(["leaveDuringHandler"])).toEqual(["leaveDuringHandler"])
   })
 
   it("starts from its args after an explicit Handoff.restart", async () => {

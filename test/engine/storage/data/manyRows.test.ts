@@ -2,7 +2,6 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"
 import { SnapshotStore, States } from "@sworm/sworm"
-import { transactionsOf } from "../../../../src/model/rows/transactions.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { sweepKey } from "../../../../src/durable/store/housekeeping.ts"
 import { fillLarge, LARGE, large, look } from "./largeValues.ts"
@@ -18,12 +17,12 @@ it("States.stream and States.check read each process once, also beyond the first
   await depot.run(program.set(7))
   await depot.run(Effect.gen(function* () {
     const store = yield* SnapshotStore.SnapshotStore
-    const { names } = transactionsOf(store)!
-    const [row, [record]] = [yield* store.get("Shelves", ONE), yield* names!.read("Shelves", [ONE])]
+    const { names } = store
+    const [row, [record]] = [yield* store.get("Shelves", ONE), yield* names.read("Shelves", [ONE])]
     yield* Effect.forEach(COPIES, (name) => store.put("Shelves", name, row!), { concurrency: "unbounded" })
     const damaged = { ...record!, name: "zebra", data: Uint8Array.of(0xc1) }
     const records = [...COPIES.map((name) => ({ ...record!, name })), damaged]
-    yield* names!.write(records.map((one) => ({ ...one, revision: 1 })))
+    yield* names.write(records.map((one) => ({ ...one, revision: 1 })))
   }))
   const states = await depot.run(Stream.runCollect(Stream.take(States.stream(program.Shelves, program.Shelf), 200)))
   same(states, [...COPIES, ONE].map((name) => ({ name, state: 7 })))

@@ -8,7 +8,7 @@ const rowsOf = (isStored: boolean) =>
   stub<Parameters<typeof writeBuild>[0]>({
     newId: () => "id",
     requests: { run: (_: string, run: () => unknown) => run() },
-    transactions: { commit: () => Effect.succeed(isStored) }
+    store: { commit: () => Effect.succeed(isStored) }
   })
 
 it.effect("an invalidation resets a build in its next version, once, and fails if another host was first", () =>

@@ -44,13 +44,6 @@ describe("an index in memory", () => {
       for (const query of queries) same((yield* Effect.flip(query))._tag, "InvalidInput")
       assert.throws(() => Index.of(Twin, "bySite", () => []), /no other index/)
     })))
-
-  it.effect("makes its sworm's layer fail if the store has no transactions", () =>
-    Effect.gen(function* () {
-      const wrapped = Layer.succeed(SnapshotStore.SnapshotStore)({ ...SnapshotStore.makeMemory() })
-      const built = Layer.build(indexed.layer.pipe(Layer.provide(Memory.layer), Layer.provide(wrapped)))
-      assert.include(String(yield* Effect.exit(built)), "has an index, but")
-    }))
 })
 
 describe("an index", () => {

@@ -29,16 +29,11 @@ const open = async () => {
   const cluster = new EngineCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
     database: true,
     strict: () => ({}),
-    stores: (stores) => {
-      store = stores.snapshots
-      return stores
-    }
+    wrapDatabase: (database) => store = database
   })
   await cluster.form("a")
   const fence = (aheadMs: number) =>
-    Effect.clockWith((clock) =>
-      store.fenced!.fence("Boxes", NAME, Math.floor(clock.currentTimeMillisUnsafe()) + aheadMs)
-    )
+    Effect.clockWith((clock) => store.fence("Boxes", NAME, Math.floor(clock.currentTimeMillisUnsafe()) + aheadMs))
   return {
     add: () => cluster.get("a", (boxes) => boxes.ensure(Box, NAME, {}).Add()),
     correct: (state: number) => cluster.get("a", () => correct(state)),

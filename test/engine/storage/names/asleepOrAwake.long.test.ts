@@ -27,7 +27,6 @@ const uses: Record<string, Use> = {
   ensure: (desks, name) => desks.ensure(Desk, name, {}).Add(),
   ensureAll: (desks, name) => Effect.flatMap(desks.ensureAll(Desk, [{ name, args: {} }]), ([one]) => one!.exit),
   whereisOrRegister: (desks, name) => desks.whereisOrRegister(name, Desk, {}),
-  adopt: (desks, name) => Effect.scoped(desks.adopt(name)),
   takeAsAlias: (desks, name, other) => desks.alias(name, other),
   giveAlias: (desks, name) => desks.alias(`second ${name}`, name),
   unregister: (desks, name) => desks.unregister(name),

@@ -5,6 +5,7 @@ import type { SnapshotStore } from "@sworm/sworm"
 import { unpack } from "../../../../src/process/image/packedState.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { joinedBytes } from "../../../../src/protocol/wire/patchedBytes.ts"
+import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { dropped } from "../../../../src/messaging/calls/droppedCasts.ts"
 import { clusterOn, crashAll, Room, type RoomCluster, type Stores } from "./rooms.ts"
@@ -61,8 +62,9 @@ export class SerialStore {
 export const withLine = ({ snapshots }: Stores, names: ReadonlyArray<string>, line: string): ReadonlyArray<string> =>
   names.filter((name) => {
     const stored = Effect.runSync(snapshots.get("Rooms", name))
-    const state = stored && joinedBytes(decodeSnapshot(msgpack.decode(stored)).state)
-    return state !== undefined && state.byteLength > 0 && (unpack(state).state as Array<string>).includes(line)
+    const row = stored && decodeSnapshot(msgpack.decode(stored))
+    if (row === undefined || isEmptyRow(row)) return false
+    return (unpack(joinedBytes(row.state)).state as Array<string>).includes(line)
   })
 
 export const warningsOf = (cluster: RoomCluster): string =>

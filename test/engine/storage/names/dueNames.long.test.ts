@@ -1,7 +1,7 @@
 // Timers of names that only the store knows, if these can't be woken at first.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import type { NameStore } from "@sworm/sworm"
+import type { SnapshotStore } from "@sworm/sworm"
 import { Method } from "../../../../src/messaging/requests/table.ts"
 import { hash32, rendezvous } from "../../../../src/protocol/rules/hash.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
@@ -10,6 +10,16 @@ import { BACKSTOP_MS } from "../../../../src/durable/names/dueNames.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
+
+/** Returns the store with a step around each lookup of a name. */
+const withLookUps = (
+  { snapshots }: Stores,
+  around: <A, E>(name: string, lookUp: Effect.Effect<A, E>) => Effect.Effect<A, E>
+): SnapshotStore.SnapshotStore => ({
+  ...snapshots,
+  isInMemory: false,
+  lookUp: (sworm, name, withRow) => around(name, snapshots.lookUp(sworm, name, withRow))
+})
 
 describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
   it.each(["a", "b"])("are woken once their node reaches the store again after a long outage (node %s)", async (id) => {
@@ -32,8 +42,8 @@ describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
     const names = namesOf(3)
     await leaveBehind(stores, names, 10_000)
     let isReadable = false
-    const read: NameStore.NameStore["read"] = (...args) => isReadable ? stores.names.read(...args) : Effect.die("away")
-    const cluster = clusterOn(stores, { seed: 2, names: { ...stores.names, read } })
+    const store = withLookUps(stores, (_, lookUp) => isReadable ? lookUp : Effect.die("away"))
+    const cluster = clusterOn(stores, { seed: 2, store })
     await cluster.form("a")
     await cluster.pass(30_000)
     assert.isEmpty(withLine(stores, names, "rang"))
@@ -51,13 +61,7 @@ describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
     const cluster = clusterOn(stores, {
       seed: 2,
       memory: () => () => [{ of: "heap", usedBytes, limitBytes: 100 }],
-      names: {
-        ...stores.names,
-        read: (sworm, wanted) => {
-          for (const name of wanted) read.add(name)
-          return stores.names.read(sworm, wanted)
-        }
-      }
+      store: withLookUps(stores, (name, lookUp) => (read.add(name), lookUp))
     })
     await startLater(cluster, 3_600_000, "a")
     await cluster.pass(12_000)
@@ -109,9 +113,8 @@ describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
     await leaveBehind(stores, names.slice(0, -1), 60_000)
     await leaveBehind(stores, names.slice(-1), 70_000)
     const last = names.at(-1)!
-    const read: NameStore.NameStore["read"] = (sworm, wanted) =>
-      wanted.includes(last) ? stores.names.read(sworm, wanted) : Effect.never
-    const cluster = clusterOn(stores, { seed: 2, names: { ...stores.names, read } })
+    const store = withLookUps(stores, (name, lookUp) => name === last ? lookUp : Effect.never)
+    const cluster = clusterOn(stores, { seed: 2, store })
     await startLater(cluster, 3_600_000, "a")
     await cluster.until("the last one has rung", () => withLine(stores, [last], "rang").length === 1, 3000)
     await cluster.pass(5000)

@@ -18,9 +18,7 @@ const Lamp = Process.make("Lamp", {
   idleTimeout: "10 seconds",
   protocol
 })
-/** Its row is not the source of truth. */
-const Candle = Process.make("Candle", { state: Schema.Int, snapshot: { every: "1 minute" }, protocol })
-class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp, Candle], durable: true }) {}
+class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], durable: true }) {}
 
 /** Two nodes, and a new name whose home is `b`. A test may replace the hooks, which run in `init` and in the handler. */
 const open = async () => {
@@ -32,7 +30,7 @@ const open = async () => {
         Effect.andThen(hooks.handler, Ref.updateAndGet(state, (n) => n + 1))
     }
   }
-  const layer = Layer.provide(Lamps.layer, [Lamps.toLayer(Lamp, code), Lamps.toLayer(Candle, code)])
+  const layer = Layer.provide(Lamps.layer, Lamps.toLayer(Lamp, code))
   const cluster = new EngineCluster({ service: Lamps, layer }, {
     database: true,
     strict: () => ({})
@@ -206,12 +204,6 @@ describe("looking up a name doesn't reserve it in the strict backend", { timeout
     assert.isTrue(Exit.isFailure(await cluster.ask("b", (lamps) => lamps.client(Lamp, name).Add())))
     await cluster.pass(SWEPT_MS)
     assert.deepStrictEqual(trips, [["lookUp"]])
-  })
-
-  it("for a process with periodic snapshots", async () => {
-    const { cluster, name, trips } = await open()
-    await cluster.get("b", (lamps) => lamps.ensure(Candle, name, {}).Add())
-    assert.deepStrictEqual(trips[0], ["lookUp"])
   })
 
   it("if the name is invalid", async () => {

@@ -1,11 +1,21 @@
 // Messages to groups whose members sleep.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Metric, Option, Stream } from "effect"
+import type { SnapshotStore } from "@sworm/sworm"
 import { dropped } from "../../../../src/messaging/calls/droppedCasts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { droppedOn, warningsOf } from "./crowds.ts"
 import { asleep, news } from "./groupsFixtures.ts"
 import { clusterOn, Room, type RoomCluster, type RoomsClient, Sleeper, Stores } from "./rooms.ts"
+
+type Store = SnapshotStore.SnapshotStore
+type List = Store["names"]["list"]
+
+/** Changes how a store lists names. */
+const withList = (change: (list: List) => List) => (store: Store): Store => ({
+  ...store,
+  names: { ...store.names, list: change(store.names.list) }
+})
 
 /** Collects the `CastDropped` events of node "a" from now on. */
 const droppedCasts = (cluster: RoomCluster): ReadonlyArray<string> => {
@@ -34,10 +44,10 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
   })
 
   it("reaches a member that wakes while the members are read from the store, and no member that has left", async () => {
-    const { names, cluster } = await asleep(3, ({ names }) => ({
-      ...names,
-      list: (...args) => Effect.tap(names.list(...args), () => Effect.sleep(1000))
-    }))
+    const { names, cluster } = await asleep(
+      3,
+      withList((list) => (...args) => Effect.tap(list(...args), () => Effect.sleep(1000)))
+    )
     const published = cluster.begin("a", news)
     await cluster.get("a", (rooms) => rooms.client(Room, names[0]!).Lines())
     await cluster.get("a", (rooms) => rooms.leave("all", names[1]!))
@@ -47,10 +57,9 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
   })
 
   it("waits for a store that is unavailable, before and after the members are listed", async () => {
-    const { names, stores, cluster } = await asleep(3, (stores) => {
-      const names = stores.namesFor("a")
+    const { names, stores, cluster } = await asleep(3, (store, stores) => {
       const cutAfterLast = (page: ReadonlyArray<unknown>) => Effect.sync(() => page.length === 0 && stores.cut.add("a"))
-      return { ...names, list: (...args) => Effect.tap(names.list(...args), cutAfterLast) }
+      return withList((list) => (...args) => Effect.tap(list(...args), cutAfterLast))(store)
     })
     stores.cut.add("a")
     const published = cluster.begin("a", news)
@@ -62,7 +71,7 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
   })
 
   it("is logged and counted for members that can't be woken at all", async () => {
-    const { names, cluster } = await asleep(3, ({ names }) => ({ ...names, read: () => Effect.die("no such table") }))
+    const { names, cluster } = await asleep(3, (store) => ({ ...store, lookUp: () => Effect.die("no such table") }))
     const before = droppedOn(cluster, "a")
     const events = droppedCasts(cluster)
     assert.strictEqual(await cluster.get("a", news), 0)
@@ -73,11 +82,12 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
   })
 
   it("by multicall returns the results of the known members, and then a failure if the rest can't be listed", async () => {
-    const { names, cluster } = await asleep(3, ({ names }) => ({
-      ...names,
-      list: (sworm, query) =>
-        query.after === undefined ? names.list(sworm, { ...query, limit: 2 }) : Effect.die("no second page")
-    }))
+    const { names, cluster } = await asleep(
+      3,
+      withList((list) => (sworm, query) =>
+        query.after === undefined ? list(sworm, { ...query, limit: 2 }) : Effect.die("no second page")
+      )
+    )
     const results = await cluster.get("a", (rooms) => rooms.multicall(Room, "all", "Lines"))
     assert.deepStrictEqual(
       results.map(({ exit, ref }) => [ref.name, exit._tag]),
@@ -89,7 +99,7 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
   })
 
   it("reaches the running members in an outage, and emits CastDropped for those that publish can't list", async () => {
-    const { names, stores, cluster } = await asleep(3, (stores) => stores.namesFor("a"))
+    const { names, stores, cluster } = await asleep(3)
     await cluster.get("a", (rooms) => rooms.client(Room, names[0]!).Lines())
     const events = droppedCasts(cluster)
     stores.cut.add("a")
@@ -110,7 +120,7 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
 
 describe("a cast to a durable process", { timeout: TIMEOUT_MS }, () => {
   it("is logged and counted if the name can't be woken in time", async () => {
-    const { names, stores, cluster } = await asleep(3, (stores) => stores.namesFor("a"))
+    const { names, stores, cluster } = await asleep(3)
     stores.cut.add("a")
     const before = Effect.runSync(Metric.value(dropped)).count
     const cast = (rooms: RoomsClient) =>

@@ -141,7 +141,7 @@ describe("in random histories of operations and faults", { timeout: TIMEOUT_MS }
       const history = new History(seed)
       try {
         for (let round = 0; round < 3; round++) {
-          const cluster = clusterOn(stores, { seed: seed * 10 + round }, seed % 2 === 1)
+          const cluster = clusterOn(stores, { seed: seed * 10 + round })
           history.aheadMs = round * 3_600_000
           await startLater(cluster, history.aheadMs, ...NODES)
           history.log.push(`--- round ${round}`)

@@ -1,25 +1,24 @@
 // Deletions of more names than fit into one request to a host.
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { type NameStore, SwormError } from "@sworm/sworm"
+import { type SnapshotStore, SwormError } from "@sworm/sworm"
 import { decodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { namesOf } from "./crowds.ts"
-import { clusterOptions, layer, Room, Rooms, type RoomsClient, Stores } from "./rooms.ts"
+import { layer, Room, Rooms, type RoomsClient, Stores } from "./rooms.ts"
 
 it("a node without a store returns from unregisterAll only once all deletions are stored", async () => {
   const stores = new Stores()
   const names = namesOf(501)
   let isLastRejected = false
-  const write: NameStore.NameStore["write"] = (records) =>
-    isLastRejected && records.some(({ name }) => name === names.at(-1))
+  const commit: SnapshotStore.SnapshotStore["commit"] = (change) =>
+    isLastRejected && change.name === names.at(-1)
       ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is locked" }))
-      : stores.names.write(records)
+      : stores.snapshots.commit(change)
   const appOf = (id: string) => ({ service: Rooms, layer: id === "web" ? Rooms.layerClient : layer })
   const cluster = new EngineCluster<Rooms, RoomsClient>(appOf, {
-    ...clusterOptions(stores, 1),
-    names: (id) => id === "web" ? undefined : { ...stores.names, write }
+    store: (id) => id === "web" ? undefined : { ...stores.storeFor(id), commit }
   })
   cluster.start("a", "web")
   await cluster.until("the host is known", () => cluster.candidates("web").length === 1)

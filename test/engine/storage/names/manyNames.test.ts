@@ -1,7 +1,7 @@
 // Work that reads the name store page by page also reaches the names after the first page.
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import type { NameStore } from "@sworm/sworm"
+import type { StoredName } from "../../../../src/model/rows/nameRecords.ts"
 import { decodeDurableName, encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
@@ -13,13 +13,13 @@ const LAST = "zebra"
 /** A record with this data costs little, because no process can start from it. */
 const UNREADABLE = { data: Uint8Array.of(0xc1) }
 
-/** Leaves the room `LAST` in new stores, with a timer if `armMs` is given, and returns its record. */
+/** Leaves the room `LAST` in a new store, with a timer if `armMs` is given, and returns its record. */
 const storeLastRoom = async (armMs?: number) => {
   const stores = new Stores()
   await leaveBehind(stores, [LAST], armMs)
   const record = Effect.runSync(stores.names.read("Rooms", [LAST]))[0]!
-  const write = (records: ReadonlyArray<NameStore.StoredName>) => Effect.runSync(stores.names.write(records))
-  const copyTo = (names: ReadonlyArray<string>, changes: Partial<NameStore.StoredName> = {}) =>
+  const write = (records: ReadonlyArray<StoredName>) => Effect.runSync(stores.names.write(records))
+  const copyTo = (names: ReadonlyArray<string>, changes: Partial<StoredName> = {}) =>
     write(names.map((name) => ({ ...record, name, revision: 1, ...changes })))
   return { stores, record, write, copyTo }
 }
@@ -62,12 +62,4 @@ it("a listing continues after a full page of deleted processes whose states are 
   const cluster = clusterOn(stores, { seed: 2 })
   await cluster.form("a")
   same((await cluster.get("a", (rooms) => Stream.runCollect(rooms.list()))).map(({ name }) => name), [LAST])
-})
-
-it("a strict backend without sleepingNames wakes a process that follows a full page of other names", async () => {
-  const { copyTo, stores } = await storeLastRoom()
-  copyTo(namesOf(500), UNREADABLE)
-  const cluster = clusterOn(stores, { seed: 2, strict: () => ({}) })
-  await startLater(cluster, HOUR_MS, "a")
-  await cluster.until("it runs", () => cluster.running().includes(`${LAST} on a`), 5000)
 })

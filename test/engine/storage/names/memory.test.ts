@@ -1,9 +1,7 @@
 // Durable names that leave memory while they are idle, and what needs a store.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
-import { Rpc } from "effect/rpc"
-import { Memory, NameStore, Process, type Registry, Sworm } from "@sworm/sworm"
-import { itVirtual } from "../../../support/virtualTime.ts"
+import { Effect, Exit, Option, Stream } from "effect"
+import { type Registry, SnapshotStore } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOn, messageOf, Room, type RoomCluster, Sleeper, Stores } from "./rooms.ts"
 
@@ -108,10 +106,10 @@ describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
-  it("is not hosted by a node whose name store differs from that of the other hosts", async () => {
-    const [stores, others] = [new Stores(), NameStore.makeMemory()]
-    const cluster = clusterOn(stores, { names: (id) => id === "c" ? others : stores.namesFor(id) })
+describe("a durable sworm", { timeout: TIMEOUT_MS }, () => {
+  it("is not hosted by a node whose store differs from that of the other hosts", async () => {
+    const [stores, others] = [new Stores(), SnapshotStore.makeMemory()]
+    const cluster = clusterOn(stores, { store: (id) => id === "c" ? others : stores.storeFor(id) })
     await cluster.form("a", "b")
     cluster.start("c")
     await cluster.until(
@@ -124,19 +122,8 @@ describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(cluster.running(), ["one@c on a"])
   })
 
-  const Plain = Process.make("Plain", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
-  class Plains extends Sworm.Service<Plains>()("Plains", { processes: [Plain], durable: true }) {}
-  const PlainLayer = Plains.toLayer(Plain, { init: () => Effect.void, handlers: { Get: () => Effect.succeed(1) } })
-
-  itVirtual("has a store in memory with the memory backend", () =>
-    Effect.gen(function* () {
-      const plains = yield* Plains
-      yield* plains.register("one", Plain, {})
-      assert.deepStrictEqual((yield* Stream.runCollect(plains.list())).map(({ name }) => name), ["one"])
-    }).pipe(Effect.provide(Layer.fresh(Plains.layer.pipe(Layer.provide(PlainLayer), Layer.provide(Memory.layer))))))
-
-  it("keeps its node from starting without a name store", async () => {
-    const cluster = clusterOn(new Stores(), { names: undefined as unknown as NameStore.NameStore })
+  it("keeps its node from starting without a store", async () => {
+    const cluster = clusterOn(new Stores(), { store: undefined })
     cluster.start("a")
     await cluster.pass(5000)
     assert.strictEqual(cluster.world.ready.length, 0)

@@ -1,7 +1,7 @@
 // The merge of a strict backend's registry with a store of names, in which names sleep.
 import { assert, describe } from "@effect/vitest"
 import { Effect, FiberSet, Stream } from "effect"
-import { NameStore } from "@sworm/sworm"
+import { SnapshotStore } from "@sworm/sworm"
 import { SortedNameCache } from "../../../../src/node/directory/sortedNameCache.ts"
 import type { DurableNames } from "../../../../src/durable/names/durableNames.ts"
 import { StoreHosts } from "../../../../src/durable/names/storeHosts.ts"
@@ -33,7 +33,7 @@ const claimOf = (metadata: string, groups: ReadonlyArray<string>): Claim => ({
 
 /** A registry and a store that a test fills, and the listings of a host and of a node that asks it. */
 const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => {
-  const store = NameStore.makeMemory()
+  const store = SnapshotStore.makeMemory().names
   /** `undefined`: the name has ended. */
   const registry = new Map<string, Claim | undefined>()
   const events = { afterRead: Effect.void, hosts: [{ id: "host", section: "host" }], isStored: true }
@@ -75,7 +75,7 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
         directory,
         fork,
         nowMs: () => 0,
-        authority: { holds: () => true, letsSleep: true },
+        authority: { holds: () => true },
         requests: makeRequests(exchange)
       }
     } as unknown as Core

@@ -1,4 +1,4 @@
-// Durable names beside a strict backend: they sleep with the option `sleepingNames`, and come along when the backend changes.
+// Durable names beside a strict backend: they sleep, and come along when the backend changes.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import type { StoreOptions } from "../../../../src/membership/strict/options.ts"
@@ -6,7 +6,7 @@ import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOn, Room, Sleeper, Stores } from "./rooms.ts"
 
-const WITH: StoreOptions = {}
+const STRICT: StoreOptions = {}
 const NAME = "lobby@a"
 
 /** A cluster whose nodes start with `backend`, which a test may change: `undefined` is gossip. */
@@ -30,13 +30,12 @@ const open = async (first: StoreOptions | undefined, ...ids: ReadonlyArray<strin
     await cluster.form(...others)
   }
   const lines = (id: string, name = NAME) => cluster.ask(id, (rooms) => rooms.client(Sleeper, name).Lines())
-  const record = (name = NAME) => Effect.runSync(stores.names.read("Rooms", [name]))[0]
-  return { stores, next, cluster, say, add, inMemory, asleep, restart, lines, record }
+  return { stores, cluster, say, add, inMemory, asleep, restart, lines }
 }
 
-describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
+describe("on a strict backend, an idle process", { timeout: TIMEOUT_MS }, () => {
   it("leaves memory, and starts once when all nodes call it", async () => {
-    const { add, asleep, lines, cluster } = await open(WITH, "a", "b", "c")
+    const { add, asleep, lines, cluster } = await open(STRICT, "a", "b", "c")
     await add()
     await asleep()
     const calls = ["a", "b", "c"].map((id) =>
@@ -51,12 +50,12 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("is woken by its timer and by its group, even after a restart of all nodes", async () => {
-    const { add, asleep, inMemory, lines, restart, cluster } = await open(WITH, "a", "b")
+    const { add, asleep, inMemory, lines, restart, cluster } = await open(STRICT, "a", "b")
     await add()
     await cluster.get("a", (rooms) => rooms.client(Sleeper, NAME).Arm({ afterMs: 50_000 }))
     await cluster.get("a", (rooms) => rooms.join("all", NAME))
     await asleep()
-    await restart(WITH, "c")
+    await restart(STRICT, "c")
     await cluster.always("it sleeps", () => inMemory().length === 0, 10_000)
     await cluster.until("its timer wakes it", () => inMemory().length === 1)
     await asleep()
@@ -65,20 +64,20 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("keeps its name taken, and starts afresh after an unregister", async () => {
-    const { add, asleep, lines, restart, cluster } = await open(WITH, "a", "b")
+    const { add, asleep, lines, restart, cluster } = await open(STRICT, "a", "b")
     await add()
     await asleep()
     assert.strictEqual(failureOf(await cluster.ask("b", (rooms) => rooms.register(NAME, Sleeper, {}))), "NameTaken")
     await asleep()
     await cluster.get("b", (rooms) => rooms.unregister(NAME))
-    await restart(WITH, "a")
+    await restart(STRICT, "a")
     assert.match(String(await lines("a")), /NotRegistered/)
     await add()
     assert.deepStrictEqual(await lines("a"), Exit.succeed(["first"]))
   })
 
   it("is unregistered with a definite outcome, even if that races with a call that wakes it", async () => {
-    const { add, asleep, cluster } = await open(WITH, "a", "b")
+    const { add, asleep, cluster } = await open(STRICT, "a", "b")
     const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
     for (const name of names) await add(name)
     await asleep()
@@ -93,7 +92,7 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("can be unregistered from another node while it sleeps, and leaves the name store", async () => {
-    const { add, asleep, cluster } = await open(WITH, "a", "b")
+    const { add, asleep, cluster } = await open(STRICT, "a", "b")
     const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
     for (const name of names) await add(name)
     await asleep()
@@ -102,7 +101,7 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("is woken by its alias, which no other process can get meanwhile", async () => {
-    const { add, asleep, lines, cluster } = await open(WITH, "a", "b")
+    const { add, asleep, lines, cluster } = await open(STRICT, "a", "b")
     await add()
     await cluster.get("a", (rooms) => rooms.alias("hall", NAME))
     await asleep()
@@ -112,80 +111,24 @@ describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
   })
 
-  it.each(["wakes", "is registered"])(
-    "has its state read only by the node that owns its name (when it %s)",
-    async (how) => {
-      const { add, asleep, stores, cluster } = await open(WITH, "a")
-      if (how === "wakes") await add()
-      await asleep()
-      cluster.world.stores.change({ away: "silent" }, { store: "strict" })
-      const before = stores.snapshotReads
-      const call = cluster.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
-      await cluster.pass(1000)
-      assert.strictEqual(stores.snapshotReads, before)
-      cluster.world.stores.heal()
-      assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
-    }
-  )
-})
-
-describe("if sleepingNames is off", { timeout: TIMEOUT_MS }, () => {
-  it("an idle process stays in memory, and an empty name store stays empty", async () => {
-    const { add, inMemory, record, cluster } = await open({}, "a", "b")
-    await add()
-    await cluster.always("it is in memory", () => inMemory().length === 1, 10_000)
-    assert.isUndefined(record())
-  })
-
-  it("on one node, all processes wake, and they sleep again when that node has left", async () => {
-    const { add, asleep, inMemory, next, cluster } = await open(WITH, "a")
-    for (const name of ["one@a", "two@a", "three@a"]) await add(name)
+  it.each(["wakes", "is registered"])("responds only once its node owns its name (when it %s)", async (how) => {
+    const { add, asleep, cluster } = await open(STRICT, "a")
+    if (how === "wakes") await add()
     await asleep()
-    next.backend = {}
-    await cluster.form("b")
-    await cluster.untilLasting("all are in memory", () => cluster.names("b").length === 3, 5000)
-    await cluster.leave("b")
-    await asleep()
-    assert.isEmpty(inMemory())
-  })
-
-  it("a process that is deleted on a node without a name store doesn't come back", async () => {
-    const stores = new Stores()
-    const cluster = clusterOn(stores, {
-      strict: (id) => id === "a" ? WITH : {},
-      names: (id) => id === "a" ? stores.namesFor(id) : undefined
-    })
-    await cluster.form("a", "b")
-    await cluster.get("a", (rooms) => rooms.register(NAME, Room, {}))
-    await cluster.ended(cluster.moving(NAME, "b", "a"))
-    // "a" erases its released claim, and so doesn't end the name itself
-    await cluster.pass(10_000)
-    // This node asks no other node to store the deletion.
-    cluster.world.network.partition(["a"], ["b"])
-    cluster.begin("b", (rooms) => rooms.unregister(NAME))
-    await cluster.until(
-      "its end is stored",
-      () => Effect.runSync(stores.names.list("Rooms", { limit: 1 })).length === 0
-    )
-  })
-
-  it("at first, existing processes sleep once the option is turned on", async () => {
-    const { add, asleep, lines, next, cluster } = await open({}, "a")
-    await add()
-    next.backend = WITH
-    await cluster.form("b")
-    await cluster.leave("a")
-    await asleep()
-    assert.deepStrictEqual(await lines("b"), Exit.succeed(["first"]))
+    cluster.world.stores.change({ away: "silent" }, { store: "strict" })
+    const call = cluster.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
+    await cluster.always("it doesn't run", () => call.exit === undefined && cluster.running().length === 0, 1000)
+    cluster.world.stores.heal()
+    assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(how === "wakes" ? ["first"] : []))
   })
 })
 
 describe("switching the backend", { timeout: TIMEOUT_MS }, () => {
-  it.each([WITH, {}])("keeps names, states and deletions: from gossip to strict with %o, and back", async (strict) => {
+  it("keeps names, states and deletions: from gossip to strict, and back", async () => {
     const { add, lines, restart, say, cluster } = await open(undefined, "a", "b")
     await add()
     await add("ended@a")
-    await restart(strict, "c")
+    await restart(STRICT, "c")
     await say("c", "strict")
     await cluster.get("c", (rooms) => rooms.unregister("ended@a"))
     await cluster.get("c", (rooms) => rooms.register("new", Sleeper, {}))
@@ -197,20 +140,20 @@ describe("switching the backend", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("to a strict one that has outdated registry entries uses the data of the name store instead", async () => {
-    const { restart, cluster } = await open(WITH, "a")
+    const { restart, cluster } = await open(STRICT, "a")
     for (const name of [NAME, "ended@a"]) await cluster.get("a", (rooms) => rooms.register(name, Room, {}))
     const room = (id: string, line: string) => cluster.get(id, (rooms) => rooms.client(Room, NAME).Say({ line }))
     await room("a", "strict")
     await restart(undefined, "b")
     await room("b", "gossip")
     await cluster.get("b", (rooms) => rooms.unregister("ended@a"))
-    await restart(WITH, "c")
+    await restart(STRICT, "c")
     await cluster.untilLasting("only one name is left", () => cluster.names("c").join() === NAME)
     assert.strictEqual(await room("c", "again"), 3)
   })
 
-  it.each([WITH, {}])("back to a strict one starts no process from an outdated registry entry (%o)", async (strict) => {
-    const { lines, restart, say, cluster, stores } = await open(WITH, "a")
+  it("back to a strict one starts no process from an outdated registry entry", async () => {
+    const { lines, restart, say, cluster, stores } = await open(STRICT, "a")
     for (const name of ["anew", "changed", "ended"]) {
       await cluster.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))
     }
@@ -223,7 +166,7 @@ describe("switching the backend", { timeout: TIMEOUT_MS }, () => {
     await cluster.pass(1000)
     // its row would have the changes, too
     Effect.runSync(stores.snapshots.remove("Rooms", "changed"))
-    await restart(strict, "c")
+    await restart(STRICT, "c")
     await cluster.until("the changed one runs", () => cluster.running().includes("changed on c"))
     assert.strictEqual(Option.getOrThrow(await cluster.get("c", (rooms) => rooms.entry("changed"))).metadata, "new")
     await cluster.always("the ended name doesn't start", () => !cluster.running().includes("ended on c"), 5000)

@@ -52,17 +52,6 @@ it("idempotency keys survive an instance that takes over and dies while storing 
   assert.strictEqual(await balance(holder), 301)
 })
 
-it("a newly registered instance that has restored the stored state wins a conflict with the older instance", async () => {
-  const { balance, cutOff, deposit, heal, open } = await startBank({ isDurable: false })
-  await cutOff("a")
-  await open("a")
-  await deposit("a", 100)
-  await open("b")
-  assert.strictEqual(await deposit("b", 20), 120)
-  await heal()
-  assert.strictEqual(await balance("b"), 120)
-})
-
 it("an instance that takes over from a lost one gets its metadata", async () => {
   const { balance, cutOff, deposit, metadata, on, open, pass, restart } = await startBank()
   const { holder, other, others } = await open()

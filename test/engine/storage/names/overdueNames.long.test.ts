@@ -3,7 +3,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { type NameStore, Placement, Process, Sworm } from "@sworm/sworm"
+import { Placement, Process, Sworm } from "@sworm/sworm"
+import type { StoredName } from "../../../../src/model/rows/nameRecords.ts"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/retries.ts"
 import { hash32, rendezvous } from "../../../../src/protocol/rules/hash.ts"
 import { TIMEOUT_MS } from "../../support.ts"
@@ -130,9 +131,9 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
       await passDueBy(-1000)
       stores.change({ away: "refusing" })
       await passDueBy(30_000)
-      const read: Array<NameStore.StoredName> = []
+      const read: Array<StoredName> = []
       stores.observe(({ method, result }) => {
-        if (method === "due") read.push(...result as ReadonlyArray<NameStore.StoredName>)
+        if (method === "due") read.push(...result as ReadonlyArray<StoredName>)
       })
       stores.heal()
       // The store is slow, so that the larger backlog outlasts the interval between two searches.

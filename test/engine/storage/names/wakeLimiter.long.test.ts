@@ -20,7 +20,7 @@ describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
     const stores = new Stores()
     const names = namesOf(200)
     await leaveBehind(stores, names, 60_000)
-    const serial = new SerialStore(stores)
+    const serial = new SerialStore(stores.storeFor())
     serial.readMs = 15
     const cluster = clusterOn(stores, { seed: 2, store: serial.store })
     await startLater(cluster, 3_600_000, "a")
@@ -46,7 +46,7 @@ describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
   it("give priority to a process for which a caller on another node is waiting", async () => {
     const stores = new Stores()
     const names = namesOf(200, "@b")
-    const serial = new SerialStore(stores)
+    const serial = new SerialStore(stores.storeFor())
     const cluster = clusterOn(stores, { store: serial.store })
     await cluster.form("a", "b", "c")
     await populate(cluster, names)

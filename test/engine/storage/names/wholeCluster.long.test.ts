@@ -185,7 +185,7 @@ describe("a cluster with durable names that loses every node", { timeout: TIMEOU
     assert.deepStrictEqual(await linesOf(last, "a", HALL), ["1", "2"])
   })
 
-  it("finds no process while durable names are off, and all once they are on again", async () => {
+  it("keeps its processes although a host that declares the sworm in memory tries to start", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")
@@ -196,8 +196,8 @@ describe("a cluster with durable names that loses every node", { timeout: TIMEOU
       { service: Rooms, layer: inMemory },
       clusterOptions(stores, 2)
     )
-    await startLater(without, 3_600_000, "a", "b")
-    assert.match(messageOf(await without.ask("a", (rooms) => rooms.client(Room, HALL).Lines())), /NotRegistered/)
+    without.start("a", "b")
+    await without.always("no node starts", () => without.world.ready.length === 0, 30_000)
     crashAll(without)
     const after = clusterOn(stores, { seed: 3 })
     await startLater(after, 7_200_000, "a", "b")

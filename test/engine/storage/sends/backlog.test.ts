@@ -28,7 +28,6 @@ it.each(["receiver", "sender"])(
     })
     const { form, pass, run, world } = makeWorld<Desks, unknown>({
       seed: 1,
-      database: true,
       node: (id, _seeds, _machine, stores) =>
         Desks.layer.pipe(
           Layer.provide(live),

@@ -26,7 +26,6 @@ it.each([true, false])(
     })
     const { form, pass, run } = makeWorld<Echoes | Memory.Services, unknown>({
       seed: 1,
-      database: true,
       node: (id, seeds, _, stores) =>
         Echoes.layer.pipe(
           Layer.provide(EchoLayer),

@@ -18,7 +18,6 @@ const outcomeAfter = async (bank: Tellers, lost: string): Promise<string> => {
   if (lost === "all") await bank.restart("c")
   else bank.cluster.world.crash(lost)
   const left = bank.cluster.world.running[0]!.id
-  // a replica may have a turn that the store lacks
   await bank.until(
     "no claim of a dead node is left",
     () => [ADA, BO].every((name) => !bank.cluster.isRegistered(left, name) || bank.cluster.whereis(left, name) === left)

@@ -3,21 +3,20 @@ import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sends, SnapshotStore, Sworm } from "@sworm/sworm"
-import { layerPlainStore } from "../../../support/plainStore.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { textOf } from "../../process/turns/accounts.ts"
 
 /** How one end differs from one that may take part in sends. */
 interface End {
-  readonly names?: "memory"
+  readonly durable?: boolean
   readonly type?: object
   readonly code?: object
 }
 
-const endOf = (name: string, { code, names, type: changed }: End, to: ReadonlyArray<Sends.Declared>) => {
-  const options = { state: Schema.Int, snapshot: "eachCall", protocol: [Rpc.make("Ping")] } as const
+const endOf = (name: string, { code, durable = true, type: changed }: End, to: ReadonlyArray<Sends.Declared>) => {
+  const options = { state: Schema.Int, protocol: [Rpc.make("Ping")] } as const
   const type = Process.make(name, { ...options, ...changed })
-  const sworm = Sworm.Service<never>()(`${name}s`, { processes: [type], names: names ?? "durable" })
+  const sworm = Sworm.Service<never>()(`${name}s`, { processes: [type], durable })
   const implementation = sworm.toLayer(to.length === 0 ? type : Sends.from(type, to) as typeof type, {
     init: () => Effect.succeed(0),
     handlers: { Ping: () => Effect.void },
@@ -27,14 +26,11 @@ const endOf = (name: string, { code, names, type: changed }: End, to: ReadonlyAr
   return { type, receiver: sworm.receiver(type), layer: Layer.provide(sworm.layer, implementation) }
 }
 
-const fenced = Layer.sync(SnapshotStore.SnapshotStore)(SnapshotStore.makeMemory)
-
 /** Builds the layers one after the other; returns why that has failed. */
-const refusalOf = (
-  [first, second]: ReadonlyArray<Layer.Layer<never, unknown, Memory.Services>>,
-  store: Layer.Layer<never> = fenced
-) =>
-  Layer.build(second!.pipe(Layer.provide(first!), Layer.provide(Memory.layer), Layer.provide(store))).pipe(
+const refusalOf = ([first, second]: ReadonlyArray<Layer.Layer<never, unknown, Memory.Services>>) =>
+  Layer.build(
+    second!.pipe(Layer.provide(first!), Layer.provide(Memory.layer), Layer.provide(SnapshotStore.layerMemory))
+  ).pipe(
     Effect.scoped,
     Effect.exit,
     Effect.map(textOf)
@@ -46,12 +42,8 @@ const layersOf = (sender: End, receiver: End) => {
 }
 
 const faults: ReadonlyArray<readonly [string, End, string]> = [
-  ["names in memory", { names: "memory" }, 'the names of "ENDs" are not durable. Declare it with durable: true'],
-  ["no state", { type: { state: undefined, snapshot: undefined } }, '"END" has no state. Declare one'],
-  ["no snapshots", { type: { snapshot: undefined } }, `"END" doesn't store each turn. Use durable: true`],
-  ["periodic snapshots", { type: { snapshot: { every: 1000 } } }, `"END" doesn't store each turn`],
-  ["handoff: false", { type: { handoff: false } }, '"END" drops its state when it moves. Remove handoff: false'],
-  ["a resolveConflict", { code: { resolveConflict: Math.max } }, '"END" has a resolveConflict']
+  ["a sworm in memory", { durable: false }, '"ENDs" is not durable. Declare it with durable: true'],
+  ["no state", { type: { state: undefined } }, '"END" has no state. Declare one']
 ]
 
 describe("the layer of a sworm whose processes use sends", () => {
@@ -73,16 +65,6 @@ describe("the layer of a sworm whose processes use sends", () => {
         })
     )
   }
-
-  itVirtual("is rejected without a store that has conditional writes", () =>
-    Effect.gen(function* () {
-      for (const store of [layerPlainStore, Layer.empty]) {
-        assert.include(
-          yield* refusalOf(layersOf({}, {}), store),
-          "no snapshot store with conditional writes. Use Setup"
-        )
-      }
-    }))
 
   itVirtual("is rejected without a `returned` hook", () =>
     Effect.map(

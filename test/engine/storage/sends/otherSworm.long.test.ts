@@ -16,7 +16,6 @@ class SoldOut extends Schema.TaggedError<SoldOut>()("SoldOut", { left: Schema.In
 const Shop = Process.make("Shop", {
   args: { opened: Schema.DateFromString },
   state: Lines,
-  snapshot: "eachCall",
   protocol: [Rpc.make("Order", { payload: { count: Schema.BigInt }, error: SoldOut }), Read]
 })
 class Shops extends Sworm.Service<Shops>()("Shops", {
@@ -27,7 +26,6 @@ class Shops extends Sworm.Service<Shops>()("Shops", {
 
 const Buyer = Process.make("Buyer", {
   state: Lines,
-  snapshot: "eachCall",
   protocol: [Rpc.make("Buy", { payload: { shop: Schema.Int, count: Schema.BigInt, opens: Schema.Boolean } }), Read]
 })
 class Buyers extends Sworm.Service<Buyers>()("Buyers", { processes: [Buyer], durable: true }) {}

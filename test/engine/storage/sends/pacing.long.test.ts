@@ -63,7 +63,6 @@ const openNode = async () => {
   const { form, pass, run, world } = makeWorld({
     seed: 1,
     promises: false,
-    database: true,
     node: (id, _seeds, _machine, stores) =>
       Layer.mergeAll(Senders.layer, Receivers.layer, Others.layer).pipe(
         Layer.provide([senders, receivers, others]),

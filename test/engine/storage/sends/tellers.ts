@@ -7,6 +7,7 @@ import type { LedgerMessage } from "../../../../src/messaging/calls/storedSendMe
 import { decodeAttachments } from "../../../../src/process/image/formats.ts"
 import { unpack } from "../../../../src/process/image/packedState.ts"
 import { EMPTY_LEDGER, isInUse, type SendLedger } from "../../../../src/durable/sends/rules.ts"
+import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { Stores } from "../names/rooms.ts"
@@ -76,7 +77,7 @@ export interface TellersOptions {
   readonly releases?: Readonly<Record<string, keyof typeof releases>>
   /** Leaves out `Sends.from`. */
   readonly sendsNothing?: boolean
-  /** A node that keeps the sworm in memory, and so has no sends. */
+  /** A node without a store, which keeps the sworm in memory, and so has no sends. */
   readonly plainHost?: string
   readonly tracer?: Tracer.Tracer
 }
@@ -124,7 +125,7 @@ export class Tellers {
     }
     this.cluster = new EngineCluster((id) => ({ service: Bank, layer: this.#layerOf(id, options) }), {
       seed,
-      store: storeOf,
+      store: (id) => id === options.plainHost ? undefined : storeOf(id),
       ...backend === "strict" ? { strict: () => ({}) } : {}
     })
   }
@@ -242,9 +243,10 @@ export class Tellers {
   /** The ledger in the snapshot store. */
   ledger(name: string): SendLedger {
     const bytes = this.snapshot(name)
-    const state = bytes === undefined ? undefined : decodeSnapshot(msgpack.decode(bytes)).state as Uint8Array
-    if (state === undefined || state.byteLength === 0) return EMPTY_LEDGER
-    return decodeAttachments(undefined, unpack(state).answers, { nowMs: 0, wallMs: 0 }).ledger ?? EMPTY_LEDGER
+    const row = bytes && decodeSnapshot(msgpack.decode(bytes))
+    if (row === undefined || isEmptyRow(row)) return EMPTY_LEDGER
+    return decodeAttachments(undefined, unpack(row.state as Uint8Array).answers, { nowMs: 0, wallMs: 0 }).ledger ??
+      EMPTY_LEDGER
   }
 
   /** Number of writes of snapshots. */

@@ -2,20 +2,19 @@
 // A send whose receiver is being started or ended is not lost, and doesn't come back without cause.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, backends, BO, Tellers } from "./tellers.ts"
 
 describe("a send to a process whose name is not stored yet", () => {
   it("is not handled as long as a later instance of its sender could find that the name doesn't exist", async () => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA)
     let isAway = true
-    // the store fails between the look-up of the name and the write of its record
-    bank.onWrite = ({ node, store }, apply) => {
-      if (node === "b" && store === "names" && isAway) bank.stores.cut.add("b")
+    // The store fails between the look-up of the name and the transaction that registers it.
+    bank.onWrite = ({ name }, apply) => {
+      if (name === BO && isAway) bank.stores.cut.add("b")
       return apply
     }
     bank.cluster.begin("b", (names) => names.register(BO, Account, {}))
-    await bank.cluster.until("its claim has arrived", () => bank.cluster.whereis("a", BO) === "b")
+    await bank.cluster.until("the registration has reached the store", () => bank.stores.cut.has("b"))
     await bank.do("a", ADA, "+debit", `>${BO} +credit`)
     await bank.cluster.pass(200)
     bank.cluster.world.crash("a")
@@ -26,7 +25,7 @@ describe("a send to a process whose name is not stored yet", () => {
     isAway = false
     bank.stores.cut.clear()
     await bank.cluster.pass(5000)
-    assert.deepStrictEqual(await bank.lines("b", BO), [])
+    assert.strictEqual(bank.count("+credit"), 0)
   })
 })
 
@@ -49,21 +48,12 @@ describe.each(backends)("on %s, a send with args to start its receiver", (backen
     assert.isAbove(bank.told("Stopped"), 1)
     assert.isBelow(bank.told("Stopped"), 16)
   })
-
-  it("is returned to its sender if the receiver's name is adopted", async () => {
-    const bank = await new Tellers(backend).open(["a", "b", "c"], ADA)
-    bank.cluster.begin("b", (names) => Effect.scoped(Effect.andThen(names.adopt("guest"), Effect.never)))
-    await bank.cluster.pass(1000)
-    await bank.do("a", ADA, ">>guest +1")
-    await bank.cluster.pass(30_000)
-    assert.deepStrictEqual(await bank.lines("a", ADA), ["NotRegistered: +1"])
-  })
 })
 
 describe("a process with pending sends whose type no node has", () => {
-  it.each([["gossip", 1], ["strict", 0]] as const)(
-    "is deleted with a report of dropped sends on gossip, but can't be deleted on a strict backend without sleepingNames (%s)",
-    async (backend, reports) => {
+  it.each(backends)(
+    "is deleted with a report of dropped sends (%s)",
+    async (backend) => {
       const bank = await new Tellers(backend).open(["a", "b", "z"], ADA, BO)
       await bank.do("a", ADA, `>${BO} sleep 600000`)
       await bank.cluster.pass(1000)
@@ -71,10 +61,7 @@ describe("a process with pending sends whose type no node has", () => {
       await bank.cluster.pass(30_000)
       const ended = await bank.cluster.ask("z", (names) => names.unregister(ADA))
       await bank.cluster.pass(1000)
-      assert.strictEqual(bank.told("SendsDropped"), reports)
-      // without a store of names, nothing would tell its senders of the end
-      if (reports === 0) assert.match(textOf(ended), /has pending sends/)
-      else assert.strictEqual(ended._tag, "Success")
+      assert.deepStrictEqual([ended._tag, bank.told("SendsDropped")], ["Success", 1])
     }
   )
 })
