@@ -51,8 +51,8 @@ export const lastCommitIdSql = ({ snapshots }: Tables): string =>
   `(SELECT o.copy FROM ${snapshots} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
 
 /**
- * The SQL condition under which a write may replace a row of the snapshot table, as `FencedSnapshots.put` requires: the
- * writer has a higher epoch than the row, or has the same epoch while no other instance has written the row.
+ * The SQL condition under which a commit may replace a row of the snapshot table: it has a higher version than the row, or
+ * has the same version while no other commit has written the row. The column `epoch` has the version, and `copy` the id.
  */
 export const IS_CURRENT_WRITER_SQL =
   "s.epoch IS NULL OR excluded.epoch > s.epoch OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))"

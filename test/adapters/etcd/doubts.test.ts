@@ -35,6 +35,7 @@ const claimOf = (registration: string, at = epoch): Claim => ({
 const started = Effect.gen(function* () {
   const directory = new Directory({
     isGone: () => false,
+    isOwn: () => false,
     cold: () => new Replica("1/cold", () => {}),
     coolAfterMs: Infinity,
     coolFrom: 0,

@@ -1,14 +1,14 @@
-// A stored state is removed only after the store of its name has accepted the end, and `stop` answers only then.
+// A stored state is removed only after the store has accepted the deletion, and `stop` answers only then.
 import { assert, describe } from "@effect/vitest"
-import { Context, Deferred, type Duration, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
+import { Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import { Context, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
-import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
-import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
+import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
+import { decodeRow } from "../../../src/protocol/wire/rows.ts"
 import { memoryHarness } from "../../conformance/suite.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
-import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
-import { decodeRow } from "../../../src/protocol/wire/rows.ts"
+import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 
 const Till = Process.make("Till", {
   state: Schema.Int,
@@ -17,20 +17,14 @@ const Till = Process.make("Till", {
 })
 class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till], durable: true }) {}
 
-/** Nodes whose store of names can be taken away, while their store of snapshots stays. */
+/** Starts nodes that can be cut off from etcd, and whose writes to the store can be made to fail. */
 const setUp = Effect.fnUntraced(function* (
   backend: "etcd" | "gossip",
-  stop: Effect.Effect<void> = Effect.void,
-  { lease, sleepingNames }: { readonly lease?: Duration.Input; readonly sleepingNames?: boolean } = {}
+  stop: Effect.Effect<void> = Effect.void
 ) {
   const etcd = yield* EtcdMemory.make
-  const harness = yield* backend === "etcd"
-    ? harnessOn((name) => etcd.client({ name }), { sleepingNames })
-    : memoryHarness()
-  const { fenced, ...unfenced } = SnapshotStore.makeMemory()
-  // with conditional writes, an expiry is in the row before its process closes
-  const snapshots = lease === undefined ? { ...unfenced, fenced } : unfenced
-  const names = NameStore.makeMemory()
+  const harness = yield* backend === "etcd" ? harnessOn((name) => etcd.client({ name })) : memoryHarness()
+  const snapshots = SnapshotStore.makeMemory()
   const cut = new Set<string>()
   const failure = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
   const TillLayer = Tills.toLayer(Till, {
@@ -39,14 +33,13 @@ const setUp = Effect.fnUntraced(function* (
     stop: () => stop
   })
   const start = Effect.fnUntraced(function* (id: string) {
-    const write: NameStore.NameStore["write"] = (all) => Effect.suspend(() => cut.has(id) ? failure : names.write(all))
-    const stores = Layer.mergeAll(
-      Layer.succeed(SnapshotStore.SnapshotStore)({
-        ...snapshots,
-        remove: (...at) => Effect.delay(snapshots.remove(...at), 300)
-      }),
-      Layer.succeed(NameStore.NameStore)({ ...names, write })
-    )
+    const unlessCut = <A, E>(write: Effect.Effect<A, E>) =>
+      Effect.suspend((): Effect.Effect<A, E | SwormError.SnapshotStoreError> => cut.has(id) ? failure : write)
+    const stores = Layer.succeed(SnapshotStore.SnapshotStore)({
+      ...snapshots,
+      commit: (commit) => unlessCut(snapshots.commit(commit)),
+      names: { ...snapshots.names, write: (records) => unlessCut(snapshots.names.write(records)) }
+    })
     const node = yield* harness.start({ id, seeds: [], stores })
     const app = Tills.layer.pipe(Layer.provide(TillLayer), Layer.provide(Layer.succeedContext(node.services)))
     const tills = Context.get(yield* Layer.build(Layer.fresh(app)), Tills)
@@ -54,7 +47,7 @@ const setUp = Effect.fnUntraced(function* (
   })
   const scope = yield* Scope.fork(yield* Effect.scope)
   const a = yield* Scope.provide(start("a"), scope)
-  yield* a.tills.register("till", Till, {}, { lease })
+  yield* a.tills.register("till", Till, {})
   yield* a.till.Add()
   return {
     a,
@@ -133,25 +126,4 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable process that is bei
         assert.isTrue(isOver)
       })
   )
-})
-
-describe.each([false, true])("with sleepingNames: %s, an expiry that etcd never got", (sleepingNames) => {
-  itVirtual("does not end the lease that the next owner renews", () =>
-    Effect.gen(function* () {
-      const closing = yield* Deferred.make<void>()
-      const stop = Effect.andThen(Deferred.succeed(closing, undefined), Effect.sleep("1 second"))
-      const { a, cutOff, start } = yield* setUp("etcd", stop, { lease: "10 seconds", sleepingNames })
-      yield* Deferred.await(closing)
-      yield* cutOff(true)
-      const b = yield* start("b")
-      assert.strictEqual(yield* b.till.Add(), 2)
-      yield* cutOff(false)
-      for (let sum = 3; sum < 20; sum++) {
-        yield* Effect.delay(b.tills.renew("till"), "1 second")
-        assert.strictEqual(yield* b.till.Add(), sum)
-      }
-      assert.strictEqual(yield* a.till.Add(), 20)
-      yield* Effect.all([a.kill, b.kill])
-      assert.strictEqual(yield* (yield* start("c")).till.Add(), 21)
-    }))
 })

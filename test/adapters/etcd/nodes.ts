@@ -43,7 +43,6 @@ export const harnessOn = (
     const network = yield* VirtualNetwork.make()
     return {
       takesStores: true,
-      sleepingNames: options.sleepingNames,
       start: ({ id, stores }) =>
         Effect.gen(function* () {
           const { client, cut } = yield* cuttable(yield* Effect.orDie(clientOf(id)))

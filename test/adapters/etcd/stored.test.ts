@@ -29,14 +29,13 @@ for (const [title, backend] of Object.entries(backends)) {
         for (const name of ["vase", "lot/2", "lot/10"]) yield* lots.join("open", name)
         yield* lots.leave("open", "lot/10")
         yield* lots.alias("urn", "vase")
-        yield* lots.adopt("socket")
         for (const name of ["a", "b", "c"]) {
           yield* Effect.andThen(lots.register(name, Lot, {}), lots.unregister(name))
         }
         yield* Effect.sleep("3 seconds")
 
         const all = inOrder([...names, "hall"])
-        assert.deepStrictEqual(yield* namesOf(lots.list()), inOrder([...all, "socket"]))
+        assert.deepStrictEqual(yield* namesOf(lots.list()), all)
         assert.deepStrictEqual(yield* namesOf(stored.all("Lots")), all)
         assert.deepStrictEqual(yield* namesOf(lots.list({ prefix: "lot/" })), all.slice(2, 6))
         assert.deepStrictEqual(yield* Stream.runCollect(lots.list({ group: "open", prefix: "v" })), [
@@ -64,7 +63,7 @@ for (const [title, backend] of Object.entries(backends)) {
             [undefined, { group: "open" }, { group: "open", where }, { type: "None" }],
             (query) => Stream.runCount(lots.list(query))
           ),
-          [8, 2, 1, 0]
+          [7, 2, 1, 0]
         )
       }))
   })

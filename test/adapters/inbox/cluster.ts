@@ -73,7 +73,6 @@ export const openCluster = async (
   const { form, pass, run, world } = makeWorld<Services, unknown>({
     seed,
     promises: false,
-    database: true,
     silenceTimeoutMs: 12_000,
     node: (id, seeds, machine, stores) => {
       const program = programs.get(id) ?? first

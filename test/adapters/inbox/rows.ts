@@ -10,11 +10,11 @@ export const rowOf = (name: string) =>
 /** Replaces a receiver's state with one that doesn't match its schema. */
 export const spoilState = (name: string) =>
   Effect.gen(function* () {
-    const [{ fenced }, row] = [yield* SnapshotStore.SnapshotStore, yield* rowOf(name)]
+    const [{ commit }, row] = [yield* SnapshotStore.SnapshotStore, yield* rowOf(name)]
     if (row === undefined) return
     const head = { ...row.head, version: row.head.version + 1, id: "damaged.1" }
     const data = encodeRow({ ...row, state: new Uint8Array(msgpack.encode(42)) }, head)
-    yield* fenced!.put("Billing", name, data, { epoch: head.version, copy: head.id })
+    yield* commit({ sworm: "Billing", name, version: head.version, id: head.id, over: undefined, data, items: [] })
   })
 
 /** Replaces a receiver's row with bytes that are no row. */

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process"
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import type { NameStore } from "@sworm/sworm"
+import type { NameRecords } from "../../../src/model/rows/nameRecords.ts"
 import { CONDITIONS } from "../../../adapters/observe/conditions.ts"
 import { root } from "../../../scripts/run.ts"
 import { timeout_ms } from "../../cluster/harness.ts"
@@ -63,7 +63,7 @@ const scrape = async (
 }
 
 /** Lists copies of one record before all real names. */
-const withCopies = ({ list, read }: NameStore.NameStore, original: string, copies: number): typeof list =>
+const withCopies = ({ list, read }: NameRecords, original: string, copies: number): typeof list =>
   Effect.fnUntraced(function* (sworm, query) {
     const { after = "!-1", limit } = query
     const from = after.startsWith("!") ? Number(after.slice(1)) + 1 : copies
@@ -140,7 +140,7 @@ needing(withPrometheus).describe("the alerts", () => {
     cluster.onRefund = Effect.fail("declined")
     await start("stuck")
     for (const id of "ab") world.crash(id)
-    cluster.onStores = ({ names }) => Object.assign(names, { list: withCopies(names, done, 100_000) })
+    cluster.onStores = ({ snapshots: { names } }) => Object.assign(names, { list: withCopies(names, done, 100_000) })
     cluster.start("a")
     await cluster.pass(10_000)
     const series = await scrape(cluster, 12, () => cluster.pass(1000 * SCRAPE_SECONDS))

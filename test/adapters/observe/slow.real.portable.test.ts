@@ -9,7 +9,7 @@ import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.
 const BLOCK_MS = 300
 
 const Auction = Process.make("Auction", { state: Schema.Int, protocol: [Rpc.make("Bid")], snapshot: "eachCall" })
-class Auctions extends Sworm.Service<Auctions>()("Auctions", { processes: [Auction] }) {}
+class Auctions extends Sworm.Service<Auctions>()("Auctions", { processes: [Auction], durable: true }) {}
 const AuctionLayer = Auctions.toLayer(Auction, {
   init: () => Effect.succeed(0),
   handlers: { Bid: (_, { state }) => Ref.update(state, (n) => n + 1) }
@@ -19,11 +19,12 @@ const block = (): void => {
   for (const since = performance.now(); performance.now() - since < BLOCK_MS;);
 }
 
+const inMemory = SnapshotStore.makeMemory()
+
 /** A store that responds at once, but other code blocks the event loop before the response is read. */
 const store: SnapshotStore.SnapshotStore = {
-  get: () => Effect.succeed(undefined),
-  put: () => Effect.andThen(Effect.sleep(1), Effect.sync(block)),
-  remove: () => Effect.void
+  ...inMemory,
+  commit: (commit) => Effect.tap(inMemory.commit(commit), Effect.andThen(Effect.sleep(1), Effect.sync(block)))
 }
 
 it.live("calls that a blocked event loop delays are not blamed on the store", () =>

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Discovery, Membership, NameStore, Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Discovery, Membership, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as Observe from "@sworm/sworm/observe"
@@ -42,9 +42,9 @@ export interface StartOptions extends Observe.ServeOptions {
   readonly secret?: string
   /** Whether the node joins its cluster, so that it is ready. Default `true`. */
   readonly comesIn?: boolean
-  /** Further sworms. Their names may be durable: the node has a store for them. */
+  /** Further sworms. Durable ones need `storesStates`. */
   readonly also?: Layer.Layer<never, never, Sworm.Backend>
-  /** Whether the node has a snapshot store, in memory. Default `false`. */
+  /** Whether the node has a store, in memory. Default `false`. */
   readonly storesStates?: boolean
   /** Whether the backend is etcd, in memory and for this node alone. Default: gossip. */
   readonly isStrict?: boolean
@@ -76,7 +76,7 @@ export const start = Effect.fnUntraced(
         Layer.provideMerge(
           isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout, callTimeout, formDelay })
         ),
-        Layer.provide([NameStore.layerMemory, storesStates === true ? SnapshotStore.layerMemory : Layer.empty]),
+        Layer.provide(storesStates === true ? SnapshotStore.layerMemory : Layer.empty),
         Layer.provide(
           WebSocketTransport.layer({ id, secret, listen: "127.0.0.1:0", discovery: Discovery.seeds(join) })
         ),

@@ -1,7 +1,6 @@
 // Failures that no caller sees are conditions, and end with their causes.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch } from "effect"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import type { ConditionName } from "../../../adapters/observe/conditions.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
 import { add, Cart, cart, Carts, WatchedCluster } from "./watchedCluster.ts"
@@ -41,11 +40,10 @@ describe("a condition is caused by", { timeout: TIMEOUT_MS }, () => {
   it("a process with a due timer and a damaged record", async () => {
     let damage = {}
     const cluster = await withSleeper(({ snapshots }) => {
-      const transactions = transactionsOf(snapshots)!
-      const lookUp = transactions.lookUp!
+      const { lookUp } = snapshots
       const damaged: typeof lookUp = (...asked) =>
         Effect.map(lookUp(...asked), (found) => ({ ...found, own: found.own && { ...found.own, ...damage } }))
-      Object.assign(transactions, { lookUp: damaged })
+      Object.assign(snapshots, { lookUp: damaged })
     })
     damage = { data: Uint8Array.of(255, 1) }
     await comesAndGoes(

@@ -6,6 +6,7 @@ import { Memory, Process, Sworm } from "@sworm/sworm"
 import * as Sql from "@sworm/sworm/sql"
 import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
+import { commitOf } from "../sql/transactions.ts"
 import { administrator, logging, onOneServer, ownClient, storesOn } from "./databases.ts"
 import { startPooler, withPgbouncer } from "./pooler.ts"
 import { startRelay } from "./relay.ts"
@@ -43,7 +44,7 @@ needing(withPostgres).describe("locked rows", () => {
         const settings = (yield* administrator(url))("select pg_backend_pid(), name, setting from pg_settings")
         const { snapshots } = yield* storesOn(ownClient({ url }))
         // the second write is a single statement
-        yield* Effect.replicateEffect(snapshots.fenced!.put("S", "b", Uint8Array.of(1), { epoch: 1, copy: "x" }), 2)
+        yield* Effect.forEach([1, 2], (version) => snapshots.commit(commitOf(version, { name: "b" })))
         const limits = (yield* settings).filter(({ name }) =>
           /^(lock|statement|idle_in.*|transaction)_timeout$/.test(`${name}`)
         )
@@ -63,7 +64,7 @@ needing(withPostgres).describe("locked rows", () => {
         const write = (name: string, revision: number, data = Uint8Array.of(revision)) =>
           table === "names"
             ? Effect.map(names.write([{ ...rest, name, revision, data }]), ([isWritten]) => isWritten)
-            : snapshots.fenced!.put("S", name, data, { epoch: 1, copy: "x" })
+            : snapshots.commit(commitOf(revision, { name, data }))
         yield* Effect.forEach(NAMES, (name) => write(name, 1))
         assert.lengthOf(yield* Effect.andThen(administer("begin"), administer(lock)), 1)
         for (const revision of [2, 3]) {

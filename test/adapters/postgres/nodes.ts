@@ -21,7 +21,6 @@ export const harnessOn = (
     const network = yield* VirtualNetwork.make()
     return {
       takesStores: true,
-      sleepingNames: options.sleepingNames,
       start: ({ id, stores }) =>
         Effect.gen(function* () {
           const wire = wireTo(port)

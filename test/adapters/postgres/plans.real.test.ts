@@ -9,10 +9,9 @@ import { PLAN_RUN_MS_MAX } from "../../../adapters/postgres/planCaching.ts"
 import { rightsOfBackend } from "../../../adapters/postgres/tables.ts"
 import { fromClient } from "../../../adapters/sql/client.ts"
 import { isTimedOut } from "../../../adapters/sql/errors.ts"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
+import { needing } from "../../support/needs.ts"
 import { nameOf } from "../sql/suite.ts"
 import { bytesOf, commitOf } from "../sql/transactions.ts"
-import { needing } from "../../support/needs.ts"
 import { administrator, logging, onOneServer, ownClient, PATIENT, storesOn } from "./databases.ts"
 import { startPooler, withPgbouncer } from "./pooler.ts"
 import { withPostgres } from "./servers.ts"
@@ -21,7 +20,7 @@ import { withPostgres } from "./servers.ts"
 const open = Effect.fnUntraced(function* (url: string) {
   const client = Context.get(yield* Layer.build(ownClient({ url })), SqlClient.SqlClient)
   const { names, snapshots } = yield* storesOn(Layer.succeed(SqlClient.SqlClient)(client))
-  const { commit, lookUp } = transactionsOf(snapshots)!
+  const { commit, lookUp } = snapshots
   const [database, connections] = [yield* fromClient(client), yield* connectionsOf(client)]
   const { store } = yield* openPassiveStore(Effect.succeed(connections), PATIENT, rightsOfBackend)
   yield* store.prepared

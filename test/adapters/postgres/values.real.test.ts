@@ -78,7 +78,7 @@ needing(withPostgres).describe("values in PostgreSQL", () => {
         yield* names.write(records)
         for (const { data, name } of records) yield* snapshots.put("S", name, data)
         // its row has no state
-        yield* snapshots.fenced!.fence("S", "fenced", 1)
+        yield* snapshots.fence("S", "fenced", 1)
         const asked = [...records.map(({ name }) => name), "fenced", "missing"]
         const read = yield* Effect.forEach(asked, (name) => snapshots.get("S", name), { concurrency: "unbounded" })
         assert.isTrue(values.every((value, at) => isSame(read[at], value)))

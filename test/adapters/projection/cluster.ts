@@ -29,7 +29,6 @@ export const open = async (backend: "strict" | "gossip", first: Program, hosts =
   const cluster = makeWorld<Services, unknown>({
     seed: 1,
     promises: false,
-    database: true,
     node: (id, seeds, machine, stores) => {
       const [program, { Engine, Memory, Node, prepare }] = programs.get(id) ?? [first, firstLibrary]
       prepare?.(stores.snapshots)

@@ -1,10 +1,9 @@
 // Nightly only.
 // What projections cost in requests to the snapshot store.
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
 import { SnapshotStore } from "@sworm/sworm"
+import { Effect } from "effect"
 import { vi } from "vitest"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { billing, MemoryTable, namesOf, plainProgram } from "./billing.ts"
 import { open } from "./cluster.ts"
 
@@ -15,7 +14,7 @@ it("only a changed row adds an item to a commit, and only a projection polls the
   const costsOf = async (program: Parameters<typeof open>[1]) => {
     const { pass, run } = await open("strict", program, ["a"])
     await run(add("ada"))
-    const store = await run(SnapshotStore.SnapshotStore.useSync((store) => transactionsOf(store)!), "a")
+    const store = await run(SnapshotStore.SnapshotStore.useSync((store) => store), "a")
     const [commit, range] = [vi.spyOn(store, "commit"), vi.spyOn(store, "range")]
     await run(Effect.andThen(add("ada"), Billing.use((accounts) => accounts.client(Account, "ada").Visit())))
     const items = commit.mock.calls.filter(([{ name }]) => name === "ada").map(([{ items }]) => items.length)

@@ -1,15 +1,14 @@
 /** Tests how a projection rebuilds itself after a deploy has changed it, and that other deploys rebuild nothing. */
+import { Index, Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
 import { Effect, Layer, Schema } from "effect"
 import { describe, expect, it, vi } from "vitest"
-import { Index, Process, SnapshotStore, Sworm } from "@sworm/sworm"
-import * as Projection from "@sworm/sworm/projection"
-import { TestCluster } from "@sworm/sworm/testing"
 import { hashOfSchema, TABLE_IDENTITY } from "../../../adapters/projection/identity.ts"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
 import { variants } from "../../support/variants.ts"
 import { billing, MemoryTable, plainProgram, projectedProgram } from "./billing.ts"
 import { NAMES, outcomeOf, withRows } from "./identityFixtures.ts"
+import * as Projection from "@sworm/sworm/projection"
 
 const times = (factor: number, version?: number) =>
   projectedProgram((total) => ({ total: factor * total }), { version })
@@ -104,9 +103,8 @@ describe("a projection", { timeout: TIMEOUT_MS }, () => {
       let hasFailed = false
       // The store accepts the identity that starts the rebuild, but the writer never gets the response.
       const LosingResponse = Layer.effectDiscard(SnapshotStore.SnapshotStore.useSync((store) => {
-        const transactions = transactionsOf(store)!
-        const { commit } = transactions
-        vi.spyOn(transactions, "commit").mockImplementation((change) =>
+        const { commit } = store
+        vi.spyOn(store, "commit").mockImplementation((change) =>
           Effect.tap(commit(change), () => {
             if (hasFailed || !new TextDecoder().decode(change.data).includes('"hasChanged":true')) return Effect.void
             hasFailed = true

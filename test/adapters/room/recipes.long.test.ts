@@ -1,16 +1,15 @@
 // Nightly only.
 // Runs the rooms of examples/room-recipes.
 import { assert } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Scope, Stream } from "effect"
-import { Memory, NameStore, SnapshotStore, SwormError } from "@sworm/sworm"
-import * as Remote from "@sworm/sworm/remote"
-import type * as Room from "@sworm/sworm/room"
+import { Memory, SnapshotStore, SwormError } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import * as Web from "@sworm/sworm/web"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
+import { Context, Effect, Exit, Layer, Scope, Stream } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { serverOf, until, Wire } from "../web/virtual/wire.ts"
 import { allowAll } from "./chat.ts"
+import * as Remote from "@sworm/sworm/remote"
+import type * as Room from "@sworm/sworm/room"
+import * as Web from "@sworm/sworm/web"
 import * as assistant from "../../../examples/room-recipes/assistant.ts"
 import * as assistantServer from "../../../examples/room-recipes/assistantServer.ts"
 import * as quiz from "../../../examples/room-recipes/quiz.ts"
@@ -30,18 +29,18 @@ const serveRecipe = Effect.fnUntraced(
   function* (type: string, sworm: string, services: Layer.Layer<never> = Layer.empty) {
     const [api, service] = [recipes[`${type}Api`], recipes[sworm]]
     const shared = yield* Layer.build(
-      Layer.mergeAll(VirtualNetwork.layer(), SnapshotStore.layerMemory, NameStore.layerMemory)
+      Layer.mergeAll(VirtualNetwork.layer(), SnapshotStore.layerMemory)
     )
     const database = { isDown: false, writtenBytes: 0 }
-    const transactions = transactionsOf(Context.get(shared, SnapshotStore.SnapshotStore))!
-    const { commit } = transactions
+    const store = Context.get(shared, SnapshotStore.SnapshotStore)
+    const { commit } = store
     const commitUnlessDown: typeof commit = (row) =>
       Effect.suspend(() => {
         if (database.isDown) return Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is down" }))
         database.writtenBytes += JSON.stringify(row).length
         return commit(row)
       })
-    Object.assign(transactions, { commit: commitUnlessDown })
+    Object.assign(store, { commit: commitUnlessDown })
     const start = Effect.fnUntraced(function* (id: string) {
       const node = yield* (service.layer as Layer.Layer<never>).pipe(
         Layer.provide(recipes[`${type}Layer`] as Layer.Layer<never>),

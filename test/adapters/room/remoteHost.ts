@@ -1,7 +1,7 @@
 /** The chat in real time, with its web server and its room on different nodes. */
 import { Context, Effect, Layer, References } from "effect"
 import { HttpRouter, HttpServer, type HttpServerResponse } from "effect/http"
-import { NameStore, SnapshotStore } from "@sworm/sworm"
+import { SnapshotStore } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as Web from "@sworm/sworm/web"
 import { startNode, untilHosts } from "../../../examples/device/nodes.ts"
@@ -15,7 +15,6 @@ export const serveFromRemoteHost = Effect.fnUntraced(function* (files: Files = {
   const shared = yield* Layer.build(Layer.mergeAll(
     VirtualNetwork.layer(),
     SnapshotStore.layerMemory,
-    NameStore.layerMemory,
     Layer.succeed(References.MinimumLogLevel)("None")
   ))
   const start = (id: string, app: typeof layer, through?: string) =>

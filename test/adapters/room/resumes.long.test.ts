@@ -3,7 +3,6 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { vi } from "vitest"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { until, Wire } from "../web/virtual/wire.ts"
 import { serveChat } from "./served.ts"
@@ -16,10 +15,9 @@ for (const count of [3, 30]) {
     Effect.gen(function* () {
       const { join, room, store, wire } = yield* serveChat()
       const clients = yield* Effect.forEach(linesOf(count), (user) => join(user))
-      const transactions = transactionsOf(store)!
-      const { items } = transactions
+      const { items } = store
       let rows = 0
-      vi.spyOn(transactions, "items").mockImplementation((...query) =>
+      vi.spyOn(store, "items").mockImplementation((...query) =>
         Effect.tap(items(...query), (found) => Effect.sync(() => rows += found.items.length))
       )
       wire.silence()

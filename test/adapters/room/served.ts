@@ -1,6 +1,6 @@
 /** The chat on one node with a web server, in virtual time. */
 import { Context, Effect, Layer, Logger } from "effect"
-import { Memory, NameStore, SnapshotStore } from "@sworm/sworm"
+import { Memory, SnapshotStore } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import type * as Room from "@sworm/sworm/room"
 import * as Web from "@sworm/sworm/web"
@@ -14,7 +14,7 @@ export const startNode = Effect.fnUntraced(function* <A, E, R>(sworm: Layer.Laye
   const node = yield* Layer.build(
     sworm.pipe(
       Layer.provide(Memory.layerTest),
-      Layer.provideMerge([SnapshotStore.layerMemory, NameStore.layerMemory]),
+      Layer.provideMerge(SnapshotStore.layerMemory),
       Layer.provide(Logger.layer([logger]))
     )
   )

@@ -6,7 +6,7 @@ import { createElement } from "react"
 import { renderToString } from "react-dom/server"
 import { assert, it, onTestFinished, vi } from "vitest"
 import { WebSocket } from "ws"
-import { Memory, NameStore, SnapshotStore } from "@sworm/sworm"
+import { Memory, SnapshotStore } from "@sworm/sworm"
 import { useView } from "@sworm/sworm/react"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
@@ -24,7 +24,7 @@ it.each(["websocket", "http"] as const)(
     const services = await HttpRouter.serve(routes, { disableLogger: true, disableListenLog: true }).pipe(
       Layer.provideMerge([Web.layerServer({ listen: "127.0.0.1:0" }), layer]),
       Layer.provide(Memory.layer),
-      Layer.provide([SnapshotStore.layerMemory, NameStore.layerMemory]),
+      Layer.provide(SnapshotStore.layerMemory),
       Layer.buildWithScope(scope),
       Effect.runPromise
     )

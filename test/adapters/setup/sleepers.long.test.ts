@@ -20,7 +20,6 @@ const operations: Record<string, Operation> = {
   ensureAll: (players) => players.ensureAll(Player, [{ name: "ada", args: {} }]),
   register: (players) => Effect.flip(players.register("ada", Player, {})),
   "register of its alias": (players) => Effect.flip(players.register("countess", Player, {})),
-  adopt: (players) => Effect.flip(Effect.scoped(players.adopt("ada"))),
   setMetadata: (players) => players.setMetadata("ada", { level: 2 }),
   "setMetadata by its alias": (players) => players.setMetadata("countess", { level: 3 }),
   updateMetadata: (players) => players.updateMetadata("ada", () => ({ level: 4 })),

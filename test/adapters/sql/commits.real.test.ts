@@ -1,15 +1,14 @@
 // A commit takes one round trip to PostgreSQL, with the guarantees of a transaction.
-import { assert } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"
+import { assert } from "@effect/vitest"
+import { SwormError } from "@sworm/sworm"
 import { Context, Effect, Fiber, Latch, Layer, Redacted } from "effect"
 import { SqlClient } from "effect/sql"
-import { SwormError } from "@sworm/sworm"
 import { fromClient } from "../../../adapters/sql/client.ts"
 import type { Statement } from "../../../adapters/sql/database.ts"
 import { GroupCommit } from "../../../adapters/sql/GroupCommit.ts"
 import { makeSnapshots } from "../../../adapters/sql/snapshotStore.ts"
 import { tablesOf } from "../../../adapters/sql/tables.ts"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { needing } from "../../support/needs.ts"
 import { clientAt, logging, onOneServer, storesOn } from "../postgres/databases.ts"
 import { withPostgres } from "../postgres/servers.ts"
@@ -37,7 +36,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
       for (const batch of [[commitOf(1)], [commitOf(2)], many, [commitOf(3, { items, record: nameOf("a", 2) })]]) {
         const before = wire.requests()
         assert.notInclude(
-          yield* Effect.forEach(batch, transactionsOf(snapshots)!.commit, { concurrency: "unbounded" }),
+          yield* Effect.forEach(batch, snapshots.commit, { concurrency: "unbounded" }),
           false
         )
         trips.push(wire.requests() - before)
@@ -57,7 +56,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
           Effect.andThen(Effect.sync(() => delayed.push(statement)), Effect.fail(LOST))
         const queue = new GroupCommit(database)
         yield* queue.run
-        const { commit } = transactionsOf(makeSnapshots({ ...database, send }, queue, tablesOf("sworm_"), names))!
+        const { commit } = makeSnapshots({ ...database, send }, queue, tablesOf("sworm_"), names)
         for (const one of [commitOf(1), commitOf(2), commitOf(3, { items })]) assert.isTrue(yield* commit(one))
         assert.deepStrictEqual(yield* Effect.forEach(delayed, database.send!), [[], []])
         assert.deepStrictEqual(yield* snapshots.get("S", "a"), bytesOf("w.3"))
@@ -69,7 +68,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
       const { administer, url } = yield* aDatabase()
       const { snapshots } = yield* storesOn(clientAt(url))
       yield* administer("alter table sworm_snapshots add check (name <> 'k')")
-      yield* Effect.flip(transactionsOf(snapshots)!.commit(commitOf(1, { items })))
+      yield* Effect.flip(snapshots.commit(commitOf(1, { items })))
       assert.isUndefined(yield* snapshots.get("S", "a"))
     }))
 
@@ -79,7 +78,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
       const { snapshots } = yield* storesOn(clientAt(url))
       const sql = Context.get(yield* Layer.build(clientAt(url)), SqlClient.SqlClient)
       const isInserted = yield* Latch.make()
-      const first = transactionsOf(snapshots)!.commit(commitOf(1, { record: nameOf("a") }))
+      const first = snapshots.commit(commitOf(1, { record: nameOf("a") }))
       const committed = yield* Effect.forkChild(isInserted.whenOpen(first))
       yield* sql.withTransaction(Effect.gen(function* () {
         yield* sql`insert into sworm_names (sworm, name, revision, data, writer) values ('S', 'a', 1, '', 1)`
@@ -102,7 +101,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
         `create constraint trigger noting after insert or update on sworm_snapshots initially deferred
           for each row when (new.name = 'a') execute function noting()`
       ], administer)
-      yield* Effect.forEach([commitOf(1), commitOf(2), commitOf(3, { items })], transactionsOf(snapshots)!.commit)
+      yield* Effect.forEach([commitOf(1), commitOf(2), commitOf(3, { items })], snapshots.commit)
       assert.deepStrictEqual(yield* administer("select setting from commits"), Array(3).fill({ setting: "on" }))
     }))
 })

@@ -1,21 +1,23 @@
 // Nightly only.
 // `sworm copy` from a SQLite file to a real PostgreSQL.
-import { afterAll, assert, beforeAll } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"
+import { afterAll, assert, beforeAll } from "@effect/vitest"
+import { SnapshotStore } from "@sworm/sworm"
 import { Context, Effect, Exit, Layer, Redacted, Scope } from "effect"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { NameStore, SnapshotStore } from "@sworm/sworm"
-import * as Sql from "@sworm/sworm/sql"
 import { openDatabaseSession, withoutPassword } from "../../../adapters/cli/postgres.ts"
 import { type CopyOptions, type CopyProgress, copyStore } from "../../../adapters/sql/copy/copy.ts"
 import { openSqlite } from "../../../adapters/sql/sqlite.ts"
+import type { NameRecords, StoredName } from "../../../src/model/rows/nameRecords.ts"
 import { needing } from "../../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import { type Server, startServer, withPostgres } from "../postgres/servers.ts"
 import { depositWith, startWith } from "../setup/nodes.ts"
 import { newFile } from "../setup/support.ts"
+import { commitOf } from "./transactions.ts"
+import * as Sql from "@sworm/sworm/sql"
 
 const TIMEOUT_MS = 180_000
 /** More than a batch. */
@@ -24,7 +26,7 @@ const NAMES = 2500
 const nameAt = (at: number): string => ["\0", "ünï 🔑", "\ufeff'\\"][at] ?? `room ${at}`
 const names = Array.from({ length: NAMES }, (_, at) => nameAt(at))
 
-const recordAt = (at: number): NameStore.StoredName => ({
+const recordAt = (at: number): StoredName => ({
   sworm: "Rooms",
   name: nameAt(at),
   revision: 1,
@@ -35,15 +37,18 @@ const recordAt = (at: number): NameStore.StoredName => ({
   endedMs: at % 1000 === 7 ? 1234 : undefined
 })
 
-type Stores = Layer.Layer<NameStore.NameStore | SnapshotStore.SnapshotStore, unknown>
+type Stores = Layer.Layer<SnapshotStore.SnapshotStore, unknown>
 
 const using = <A, E>(
   stores: Stores,
-  use: (names: NameStore.NameStore, snapshots: SnapshotStore.SnapshotStore) => Effect.Effect<A, E>
+  use: (names: NameRecords, snapshots: SnapshotStore.SnapshotStore) => Effect.Effect<A, E>
 ) =>
   Effect.scoped(Effect.flatMap(
     Layer.build(Layer.fresh(stores)),
-    (context) => use(Context.get(context, NameStore.NameStore), Context.get(context, SnapshotStore.SnapshotStore))
+    (context) => {
+      const store = Context.get(context, SnapshotStore.SnapshotStore)
+      return use(store.names, store)
+    }
   ))
 
 const inFile = (file: string): Stores => Sql.layerSqlite({ file })
@@ -59,8 +64,10 @@ const fill = (stores: Stores) =>
       yield* snapshots.put("", "mark", Uint8Array.of(1))
       yield* snapshots.put("Rooms", "\0", new Uint8Array(4_200_000).fill(7))
       yield* snapshots.put("Rooms", "empty", new Uint8Array())
-      yield* snapshots.fenced!.put("Rooms", "kept", Uint8Array.of(2), { epoch: 2 ** 50, copy: "a" })
-      yield* snapshots.fenced!.fence("Rooms", "fenced", 9)
+      yield* snapshots.commit(
+        commitOf(2 ** 50, { sworm: "Rooms", name: "kept", id: "a", over: undefined, data: Uint8Array.of(2) })
+      )
+      yield* snapshots.fence("Rooms", "fenced", 9)
     }))
 
 /** All that a node can learn from a store. */
@@ -76,8 +83,12 @@ const contentOf = (stores: Stores) =>
         (name) => Effect.map(snapshots.get("Rooms", name), (data) => [data?.length, data?.at(-1)])
       ),
       areWritten: Effect.all([
-        snapshots.fenced!.put("Rooms", "kept", Uint8Array.of(3), { epoch: 2 ** 50, copy: "b" }),
-        snapshots.fenced!.put("Rooms", "fenced", Uint8Array.of(3), { epoch: 8, copy: "a" })
+        snapshots.commit(
+          commitOf(2 ** 50, { sworm: "Rooms", name: "kept", id: "b", over: undefined, data: Uint8Array.of(3) })
+        ),
+        snapshots.commit(
+          commitOf(8, { sworm: "Rooms", name: "fenced", id: "a", over: undefined, data: Uint8Array.of(3) })
+        )
       ])
     }))
 

@@ -1,14 +1,14 @@
 // Writes share transactions, within limits, and each caller gets its own result.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Fiber, Layer, type Scope } from "effect"
+import { SwormError } from "@sworm/sworm"
+import { Effect, Fiber, Layer, type Scope } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, Statement } from "effect/sql"
-import { NameStore, SwormError } from "@sworm/sworm"
-import * as Sql from "@sworm/sworm/sql"
 import type { Database } from "../../../adapters/sql/database.ts"
 import { storeError } from "../../../adapters/sql/errors.ts"
 import { GroupCommit, type WriteKind } from "../../../adapters/sql/GroupCommit.ts"
 import { GroupRead } from "../../../adapters/sql/GroupRead.ts"
+import * as Sql from "@sworm/sworm/sql"
 
 interface Put {
   readonly key: string
@@ -171,7 +171,6 @@ describe("a store in SQL", () => {
     })).pipe(Layer.provide(Reactivity.layer))
   const failureOf = (options: Sql.SqlOptions, dialect: "mysql" | "mssql" | "sqlite") =>
     Layer.build(Sql.layer(options).pipe(Layer.provide(clientOf(dialect)))).pipe(
-      Effect.map((context) => Context.get(context, NameStore.NameStore)),
       Effect.flip,
       Effect.map(({ message }) => message)
     )

@@ -1,18 +1,18 @@
 // Nightly only.
 // Indexes on real databases.
 import { assert, it } from "@effect/vitest"
+import { Index, SnapshotStore } from "@sworm/sworm"
 import { Array, Effect, Layer } from "effect"
 import { vi } from "vitest"
-import { Index, SnapshotStore } from "@sworm/sworm"
-import * as Setup from "@sworm/sworm/setup"
-import * as Sql from "@sworm/sworm/sql"
-import { type ItemWrite, transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { encodeIndexEntry, indexPrefix } from "../../../src/durable/indexes/rules.ts"
+import type { ItemWrite } from "../../../src/model/rows/transactions.ts"
 import { bySite, indexed, listed, onceBuilt, withoutIndex } from "../../engine/storage/indexes/twins.ts"
+import { needing } from "../../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "../setup/support.ts"
-import { needing } from "../../support/needs.ts"
+import * as Setup from "@sworm/sworm/setup"
+import * as Sql from "@sworm/sworm/sql"
 
 const same = assert.deepStrictEqual
 const { Fleet, create, end, move, register } = indexed
@@ -37,7 +37,7 @@ const isWhole = Effect.gen(function* () {
 
 /** Counts the requests and the items that a query for 50 names reads. `plans.real.test.ts` has the cost of such a request. */
 const readsAmong = Effect.fnUntraced(function* (count: number) {
-  const transactions = transactionsOf(yield* SnapshotStore.SnapshotStore)!
+  const transactions = yield* SnapshotStore.SnapshotStore
   const prefix = indexPrefix("Fleet", "Twin", "bySite")
   const data = Uint8Array.of(0)
   const entries = Array.makeBy(count, (at): ItemWrite => [encodeIndexEntry(prefix, ["bern", at], `${at}`), data])

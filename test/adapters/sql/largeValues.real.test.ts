@@ -1,23 +1,22 @@
 // Nightly only.
 // Reads of many bytes from real databases.
 import { assert, it } from "@effect/vitest"
+import { SnapshotStore } from "@sworm/sworm"
 import { Effect, Layer } from "effect"
 import { execFile } from "node:child_process"
-import process from "node:process"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
-import { SnapshotStore } from "@sworm/sworm"
-import * as Setup from "@sworm/sworm/setup"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
 import { large, readsAllInParts } from "../../engine/storage/data/largeValues.ts"
 import { upTo } from "../../engine/storage/data/shelves.ts"
+import { needing, onNode } from "../../support/needs.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "../setup/support.ts"
-import { needing, onNode } from "../../support/needs.ts"
 import { readsLargeStates } from "./largeStates.ts"
+import process from "node:process"
+import * as Setup from "@sworm/sworm/setup"
 
 const listsNamesInParts = Effect.gen(function* () {
-  const names = transactionsOf(yield* SnapshotStore.SnapshotStore)!.names!
+  const { names } = yield* SnapshotStore.SnapshotStore
   const record = {
     sworm: "Large",
     revision: 1,

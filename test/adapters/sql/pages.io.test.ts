@@ -6,7 +6,7 @@ import * as Sql from "@sworm/sworm/sql"
 import { boundedPage } from "../../../adapters/sql/boundedPage.ts"
 import { areSame, type CopiedRow, StoreTable } from "../../../adapters/sql/copy/rows.ts"
 import { padToPowerOfTwo, partsOf, type Statement } from "../../../adapters/sql/database.ts"
-import { NameStore } from "../../../src/NameStore.ts"
+import { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import { stub, times } from "../../support/stubs.ts"
 import { layerSqliteClient } from "./clients.ts"
 
@@ -77,7 +77,7 @@ it("Statements have a power of two of rows, and at most 256", () => {
 
 it.live("Reading names and forgetting tombstones continue beyond one statement, also among equal times", () =>
   Effect.gen(function* () {
-    const store = yield* NameStore
+    const store = (yield* SnapshotStore).names
     const names = times(1003, String)
     const record = { sworm: "S", revision: 1, data: new Uint8Array(), aliases: [], groups: [], dueMs: undefined }
     yield* store.write(names.map((name) => ({ ...record, name, endedMs: name === "0" ? 6 : 5 })))

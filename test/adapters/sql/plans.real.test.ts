@@ -1,15 +1,15 @@
 // No statement reads a whole table: stores have millions of names.
 import { assert, it } from "@effect/vitest"
+import { SwormError } from "@sworm/sworm"
 import { Effect } from "effect"
 import { DatabaseSync, type SQLInputValue } from "node:sqlite"
-import { SwormError } from "@sworm/sworm"
 import type { Database, SqlRows, Statement } from "../../../adapters/sql/database.ts"
 import { GroupCommit } from "../../../adapters/sql/GroupCommit.ts"
 import { makeNames } from "../../../adapters/sql/nameStore.ts"
 import { makeSnapshots } from "../../../adapters/sql/snapshotStore.ts"
 import { prepareTables, tablesOf } from "../../../adapters/sql/tables.ts"
+import { ITEMS } from "../../../src/model/rows/transactions.ts"
 import { nameOf } from "./suite.ts"
-import { ITEMS, transactionsOf } from "../../../src/model/rows/transactions.ts"
 
 it.live("all statements of a store in SQLite search by an index, whatever their batch size", () =>
   Effect.scoped(Effect.gen(function* () {
@@ -40,7 +40,7 @@ it.live("all statements of a store in SQLite search by an index, whatever their 
 
     yield* names.write(records)
     yield* names.write(records.map((record) => ({ ...record, revision: 2 })))
-    const { commit, firstSworm, lookUp, range, removeRange, removeRow } = transactionsOf(snapshots)!
+    const { commit, firstSworm, lookUp, range, removeRange, removeRow } = snapshots
     const data = Uint8Array.of(1)
     yield* each((name) => {
       const record = { ...records[Number(name)]!, revision: 3 }
@@ -65,7 +65,7 @@ it.live("all statements of a store in SQLite search by an index, whatever their 
     yield* names.forget(10)
     yield* each((name) => snapshots.put("S", name, new Uint8Array(1)))
     yield* each((name) => snapshots.get("S", name))
-    yield* each((name) => snapshots.fenced!.fence("S", name, 1))
+    yield* each((name) => snapshots.fence("S", name, 1))
     yield* each((name) => snapshots.remove("S", name))
 
     assert.isAbove(statements.size, 50)

@@ -1,7 +1,7 @@
 // Nightly only.
 // The costs of statements in PostgreSQL, in pages that it visits: they depend neither on statistics nor on a long transaction.
-import { assert } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"
+import { assert } from "@effect/vitest"
 import { Array, Effect, Layer, Redacted, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient } from "effect/sql"
@@ -13,10 +13,10 @@ import { fromClient } from "../../../adapters/sql/client.ts"
 import { layouts, StoreTable } from "../../../adapters/sql/copy/rows.ts"
 import { CopyTarget } from "../../../adapters/sql/copy/target.ts"
 import { tablesOf } from "../../../adapters/sql/tables.ts"
-import { ITEMS, type ItemWrite, transactionsOf } from "../../../src/model/rows/transactions.ts"
+import { ITEMS, type ItemWrite } from "../../../src/model/rows/transactions.ts"
+import { needing } from "../../support/needs.ts"
 import { ALL, logging, onOneServer, PATIENT, storesOn, type TestDatabase } from "../postgres/databases.ts"
 import { withPostgres } from "../postgres/servers.ts"
-import { needing } from "../../support/needs.ts"
 import { nameOf } from "./suite.ts"
 
 const ONE = Uint8Array.of(1)
@@ -44,7 +44,7 @@ const open = Effect.fnUntraced(function* ({ administer, url }: TestDatabase) {
     ], (rows) =>
       sql.unsafe(`insert into ${rows} from (select n, lpad(n::text, 6, '0')::bytea as name,
         repeat('x', 300)::bytea as data from generate_series(${from}, ${to}) n) v`))
-  return { ...transactionsOf(stores.snapshots)!, ...stores, administer, entriesOf, fill, pagesOf, sql }
+  return { ...stores.snapshots, ...stores, administer, entriesOf, fill, pagesOf, sql }
 })
 
 type Store = Effect.Success<ReturnType<typeof open>>

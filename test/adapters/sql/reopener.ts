@@ -1,13 +1,13 @@
 /** A program that opens a store, writes a name after a line of input, and prints all due times. */
 import { Effect } from "effect"
 import process from "node:process"
-import { NameStore } from "../../../src/NameStore.ts"
+import { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import * as Sql from "../../../adapters/sql/mod.ts"
 
 const [, , file = "", name = "", due] = process.argv
 
 const program = Effect.gen(function* () {
-  const store = yield* NameStore
+  const store = (yield* SnapshotStore).names
   console.log("open")
   yield* Effect.callback((resume) => void process.stdin.once("data", () => resume(Effect.void)))
   const rest = { data: Uint8Array.of(1), aliases: [], groups: [], endedMs: undefined }

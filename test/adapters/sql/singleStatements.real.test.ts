@@ -8,10 +8,10 @@ import { GroupCommit } from "../../../adapters/sql/GroupCommit.ts"
 import { makeNames } from "../../../adapters/sql/nameStore.ts"
 import { makeSnapshots } from "../../../adapters/sql/snapshotStore.ts"
 import { prepareTables, tablesOf } from "../../../adapters/sql/tables.ts"
-import { type RowCommit, transactionsOf } from "../../../src/model/rows/transactions.ts"
+import type { RowCommit } from "../../../src/model/rows/transactions.ts"
+import { needing } from "../../support/needs.ts"
 import { logging, onOneServer, ownClient, storesOn } from "../postgres/databases.ts"
 import { withPostgres } from "../postgres/servers.ts"
-import { needing } from "../../support/needs.ts"
 import { nameOf } from "./suite.ts"
 import { bytesOf, commitOf, transactionSuite } from "./transactions.ts"
 
@@ -20,7 +20,7 @@ const open = Effect.fnUntraced(function* (database: Database, prefix: string) {
   const queue = new GroupCommit(database)
   yield* queue.run
   const names = makeNames(database, queue, tables, (yield* prepareTables(database, tables)).id)
-  const { commit } = transactionsOf(makeSnapshots(database, queue, tables, names))!
+  const { commit } = makeSnapshots(database, queue, tables, names)
   const contents = Effect.forEach(
     [`* FROM ${tables.snapshots}`, `sworm, name, revision, data, keys, due, ended FROM ${tables.names}`],
     (rows) => database.read({ sql: `SELECT ${rows} ORDER BY sworm, name`, params: [] })

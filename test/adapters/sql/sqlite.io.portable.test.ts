@@ -3,15 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
 import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync, writeFileSync, writeSync } from "node:fs"
 import { join } from "node:path"
-import * as Sql from "@sworm/sworm/sql"
 import { main } from "../../../adapters/cli/mod.ts"
 import { openSqlite } from "../../../adapters/sql/sqlite.ts"
 import { captured } from "../observe/inProcessCommand.ts"
-import { nameOf, type Open, openLayer, suite, temporary } from "./suite.ts"
+import { nameOf, type Open, openLayer, temporary } from "./suite.ts"
+import * as Sql from "@sworm/sworm/sql"
 
 const inFile = (file: string): Open => openLayer(Sql.layerSqlite({ file }))
-
-suite("in a SQLite file", Effect.map(temporary, (folder) => inFile(join(folder, "store.db"))))
 
 const data = (length: number): Uint8Array => new Uint8Array(length).fill(7)
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { DatabaseSync, type SQLInputValue } from "node:sqlite"
-import { Memory, NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import { Memory, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import type { Database, SqlRows, Statement } from "../../../adapters/sql/database.ts"
 import { GroupCommit } from "../../../adapters/sql/GroupCommit.ts"
 import { storeError } from "../../../adapters/sql/errors.ts"
@@ -57,10 +57,7 @@ const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:
     const services = yield* Layer.build(Counters.layer.pipe(
       Layer.provide(CounterLayer),
       Layer.provide(Memory.layer),
-      Layer.provide([
-        Layer.succeed(SnapshotStore.SnapshotStore)(snapshots),
-        Layer.succeed(NameStore.NameStore)(records)
-      ])
+      Layer.provide(Layer.succeed(SnapshotStore.SnapshotStore)(snapshots))
     ))
     const counters = Context.get(services, Counters)
     const add = (name: string, amount = 1) => counters.ensure(Counter, name, {}).Add({ amount })

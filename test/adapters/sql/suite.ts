@@ -1,11 +1,12 @@
-/** What every store of names and snapshots does, compared with those in memory. */
+/** What every store does with names and with concurrent programs. `transactions.ts` has the other half of the suite. */
 import { assert, describe, it } from "@effect/vitest"
+import { SnapshotStore, type SwormError } from "@sworm/sworm"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { existsSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { NameStore, SnapshotStore, type SwormError } from "@sworm/sworm"
-import { transactionsOf } from "../../../src/model/rows/transactions.ts"
+import type { NameRecords, StoredName } from "../../../src/model/rows/nameRecords.ts"
+import { ITEMS, type RowCommit } from "../../../src/model/rows/transactions.ts"
 import { diceOf } from "../../linearizability/support.ts"
 import type { Dice } from "../../support/faultScripts.ts"
 
@@ -16,24 +17,24 @@ export const temporary: Effect.Effect<string, never, Scope.Scope> = Effect.acqui
 )
 
 export interface Stores {
-  readonly names: NameStore.NameStore
+  readonly names: NameRecords
   readonly snapshots: SnapshotStore.SnapshotStore
 }
 
 /** Opens a store once more, as another program would. */
 export type Open = Effect.Effect<Stores, SwormError.SnapshotStoreError, Scope.Scope>
 
-type StoreLayer = Layer.Layer<NameStore.NameStore | SnapshotStore.SnapshotStore, SwormError.SnapshotStoreError>
+type StoreLayer = Layer.Layer<SnapshotStore.SnapshotStore, SwormError.SnapshotStoreError>
 
 export const openLayer = (layer: StoreLayer): Open =>
   Effect.map(Layer.build(Layer.fresh(layer)), (context) => ({
-    names: Context.get(context, NameStore.NameStore),
+    names: Context.get(context, SnapshotStore.SnapshotStore).names,
     snapshots: Context.get(context, SnapshotStore.SnapshotStore)
   }))
 
 export const inMemory = (): Stores => {
   const snapshots = SnapshotStore.makeMemory()
-  return { names: transactionsOf(snapshots)!.names, snapshots }
+  return { names: snapshots.names, snapshots }
 }
 
 /** Names that databases may mix up or put in another order. */
@@ -42,9 +43,10 @@ const NAMES = [
   ...["\ufeffa", "é", "e\u0301", "ß", "\uffff", "\u{10000}", "😀", "😀a", "漢".repeat(170), "x".repeat(512)]
 ]
 const LABELS = ["g", "G", "\0", "g\0", "😀", "%"]
+const WRITERS = ["x", "y\0"]
 const SWORMS = ["S", "s"]
 
-export const nameOf = (name: string, revision = 1, more: Partial<NameStore.StoredName> = {}): NameStore.StoredName => ({
+export const nameOf = (name: string, revision = 1, more: Partial<StoredName> = {}): StoredName => ({
   sworm: "S",
   name,
   revision,
@@ -64,7 +66,7 @@ const operationFrom = (dice: Dice, revisions: Map<string, number>) => {
   const some = <A>(all: ReadonlyArray<A>): Array<A> => all.filter(() => dice.below(3) === 0)
   const [sworm, name, limit] = [pick(SWORMS), pick(NAMES), 1 + dice.below(10)]
   const maybe = <A>(value: A): A | undefined => dice.below(2) === 0 ? value : undefined
-  const recordOf = (one: string): NameStore.StoredName => {
+  const recordOf = (one: string): StoredName => {
     const key = `${sworm}/${one}`
     // most are the next ones
     const revision = Math.max(1, (revisions.get(key) ?? 0) + pick([1, 1, 1, 1, 0, 2]))
@@ -78,11 +80,29 @@ const operationFrom = (dice: Dice, revisions: Map<string, number>) => {
       ...{ dueMs: maybe(dice.below(5)), endedMs: dice.below(4) === 0 ? dice.below(100) : undefined }
     }
   }
-  const epoch = dice.below(4)
-  // few, so that the writes of different copies meet
+  const version = dice.below(4)
+  // few, so that the commits of different instances meet
   const kept = pick(NAMES.slice(0, 4))
-  const writer = { epoch, copy: pick(["x", "y\0"]) }
+  const [id, over] = [`${pick(WRITERS)}.${version}`, maybe(`${pick(WRITERS)}.${version - 1}`)]
   const data = bytesFrom(dice)
+  // An id stands for one commit, whose retries have the same content.
+  const content = new TextEncoder().encode(id)
+  const commit: RowCommit = {
+    sworm,
+    name: kept,
+    version,
+    id,
+    over,
+    data: content,
+    items: [[`${sworm}/${kept}/${id}`, content]]
+  }
+  const range = {
+    sworm: pick([sworm, ITEMS]),
+    from: pick(["", "S", "a"]),
+    to: maybe("b"),
+    limit,
+    isReversed: maybe(true)
+  }
   const wanted = [...some(NAMES), name, name]
   const written = [...new Set([...some(some(NAMES)), name])].map(recordOf)
   const query = {
@@ -115,14 +135,25 @@ const operationFrom = (dice: Dice, revisions: Map<string, number>) => {
     ["put", ({ snapshots }) => snapshots.put(sworm, kept, data)],
     ["get", ({ snapshots }) => snapshots.get(sworm, kept)],
     ["remove", ({ snapshots }) => snapshots.remove(sworm, kept)],
-    ["fence", ({ snapshots }) => snapshots.fenced!.fence(sworm, kept, epoch)],
-    ["fenced put", ({ snapshots }) => snapshots.fenced!.put(sworm, kept, data, writer)]
+    ["fence", ({ snapshots }) => snapshots.fence(sworm, kept, version)],
+    ["commit", ({ snapshots }) => snapshots.commit(commit)],
+    ["commit", ({ snapshots }) => snapshots.commit(commit)],
+    [
+      "range",
+      ({ snapshots }) => Effect.map(snapshots.range(range), (all) => all.map(([key, value]) => [key, [...value]]))
+    ],
+    ["remove row", ({ snapshots }) => snapshots.removeRow(sworm, kept, id)],
+    ["first sworm", ({ snapshots }) => snapshots.firstSworm(sworm)]
   ]
   return pick(operations)
 }
 
 /** Runs the suite on stores that `open` opens. Within one scope all of them have the same content, at first none. */
-export const suite = (where: string, make: Effect.Effect<Open, SwormError.SnapshotStoreError, Scope.Scope>): void => {
+export const suite = (
+  where: string,
+  make: Effect.Effect<Open, SwormError.SnapshotStoreError, Scope.Scope>,
+  { isSql = true } = {}
+): void => {
   const given = (
     text: string,
     run: (open: Open) => Effect.Effect<void, SwormError.SnapshotStoreError, Scope.Scope>
@@ -137,26 +168,28 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
         const counts: Array<number> = []
         let after: string | undefined
         do {
-          const { count, last } = yield* names.countPage!("S", { after, limit: 9 })
+          const { count, last } = yield* names.countPage("S", { after, limit: 9 })
           counts.push(count)
           after = last
         } while (after !== undefined)
         assert.deepStrictEqual(counts, [9, 9, 9, 0])
       }))
 
-    given("behaves like the in-memory store in random histories of two programs", (open) =>
-      Effect.gen(function* () {
-        const stores = [yield* open, yield* open]
-        const model = inMemory()
-        assert.strictEqual(stores[0]!.names.id, stores[1]!.names.id)
-        const dice = diceOf(7)
-        const revisions = new Map<string, number>()
-        for (let step = 0; step < 400; step++) {
-          const [what, run] = operationFrom(dice, revisions)
-          const expected = yield* run(model)
-          assert.deepStrictEqual(yield* run(stores[step % 2]!), expected, `step ${step}: ${what}`)
-        }
-      }))
+    if (isSql) {
+      given("behaves like the in-memory store in random histories of two programs", (open) =>
+        Effect.gen(function* () {
+          const stores = [yield* open, yield* open]
+          const model = inMemory()
+          assert.strictEqual(stores[0]!.names.id, stores[1]!.names.id)
+          const dice = diceOf(7)
+          const revisions = new Map<string, number>()
+          for (let step = 0; step < 600; step++) {
+            const [what, run] = operationFrom(dice, revisions)
+            const expected = yield* run(model)
+            assert.deepStrictEqual(yield* run(stores[step % 2]!), expected, `step ${step}: ${what}`)
+          }
+        }))
+    }
 
     given(
       "finds aliases that are asked for concurrently, also after a write that leaves them as they are",
@@ -214,24 +247,35 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
         })
     )
 
-    given("accepts one of two instances with the same epoch, and no lower epoch", (open) =>
-      Effect.gen(function* () {
-        const stores = [yield* open, yield* open]
-        const names = Array.from({ length: 20 }, (_, at) => `n${at}`)
-        const put = (store: number, name: string, epoch: number) =>
-          stores[store]!.snapshots.fenced!.put("S", name, Uint8Array.of(store), { epoch, copy: `copy ${store}` })
-        const both = (name: string) => Effect.all([put(0, name, 2), put(1, name, 2)], { concurrency: "unbounded" })
-        const results = yield* Effect.forEach(names, both, { concurrency: "unbounded" })
-        for (const [at, [first, second]] of results.entries()) {
-          assert.notStrictEqual(first, second)
-          assert.deepStrictEqual(yield* stores[0]!.snapshots.get("S", names[at]!), Uint8Array.of(first ? 0 : 1))
-        }
-        const fence = (epoch: number) => (name: string) => stores[0]!.snapshots.fenced!.fence("S", name, epoch)
-        yield* Effect.forEach(names, fence(2), { concurrency: "unbounded" })
-        for (const [at, [first]] of results.entries()) assert.isFalse(yield* put(first ? 1 : 0, names[at]!, 2))
-        yield* Effect.forEach(names, fence(3), { concurrency: "unbounded" })
-        const late = yield* Effect.forEach(names, both, { concurrency: "unbounded" })
-        assert.deepStrictEqual([...new Set(late.flat())], [false])
-      }))
+    given(
+      "accepts one of two instances with the same version, and no lower version",
+      (open) =>
+        Effect.gen(function* () {
+          const stores = [yield* open, yield* open]
+          const names = Array.from({ length: 20 }, (_, at) => `n${at}`)
+          const put = (store: number, name: string, version: number) =>
+            stores[store]!.snapshots.commit({
+              sworm: "S",
+              name,
+              version,
+              id: `${store}.${version}`,
+              over: undefined,
+              data: Uint8Array.of(store),
+              items: []
+            })
+          const both = (name: string) => Effect.all([put(0, name, 2), put(1, name, 2)], { concurrency: "unbounded" })
+          const results = yield* Effect.forEach(names, both, { concurrency: "unbounded" })
+          for (const [at, [first, second]] of results.entries()) {
+            assert.notStrictEqual(first, second)
+            assert.deepStrictEqual(yield* stores[0]!.snapshots.get("S", names[at]!), Uint8Array.of(first ? 0 : 1))
+          }
+          const fence = (version: number) => (name: string) => stores[0]!.snapshots.fence("S", name, version)
+          yield* Effect.forEach(names, fence(2), { concurrency: "unbounded" })
+          for (const [at, [first]] of results.entries()) assert.isFalse(yield* put(first ? 1 : 0, names[at]!, 2))
+          yield* Effect.forEach(names, fence(3), { concurrency: "unbounded" })
+          const late = yield* Effect.forEach(names, both, { concurrency: "unbounded" })
+          assert.deepStrictEqual([...new Set(late.flat())], [false])
+        })
+    )
   })
 }

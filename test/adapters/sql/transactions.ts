@@ -1,15 +1,9 @@
-/** What the `Transactions` of every store do. */
+/** What the transactions of every store do. `suite.ts` has the other half of the suite. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
-import {
-  ITEMS,
-  type ItemWrite,
-  type RowCommit,
-  type RowRange,
-  type Transactions,
-  transactionsOf
-} from "../../../src/model/rows/transactions.ts"
 import { MAX_REQUEST_BYTES } from "../../../src/model/rows/pages.ts"
+import { ITEMS, type ItemWrite, type RowCommit, type RowRange } from "../../../src/model/rows/transactions.ts"
+import type { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import { nameOf, type Open, type Stores } from "./suite.ts"
 
 export const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -33,7 +27,7 @@ export const commitOf = (version: number, more: Partial<RowCommit> = {}): RowCom
 const itemsOf = (keys: ReadonlyArray<string>): Array<ItemWrite> => keys.map((key) => [key, bytesOf(key)])
 const ALL = { sworm: ITEMS, from: "", to: undefined, limit: 5000 }
 
-type Program = Omit<Transactions, "names"> & Stores
+type Program = SnapshotStore & Stores
 
 /** A commit that writes its id everywhere: to the row, a shared item, an item of its own, and the record with its alias. */
 const whole = (version: number, more: Partial<RowCommit> = {}): RowCommit => {
@@ -54,11 +48,11 @@ const assertWhole = Effect.fnUntraced(function* (program: Program, id: string, l
   for (const loser of losers) assert.isUndefined(yield* names.withAlias("S", loser))
 })
 
-/** `make` is as for the suite of stores. `batchesLookups` says whether concurrent look-ups share a request. */
+/** `make` is as for the suite of stores. Only in a SQL store do concurrent look-ups share a request. */
 export const transactionSuite = (
   where: string,
   make: Effect.Effect<Open, unknown, Scope.Scope>,
-  batchesLookups = true
+  { isSql = true } = {}
 ): void => {
   const given = (
     text: string,
@@ -66,7 +60,7 @@ export const transactionSuite = (
   ) =>
     it.live(text, () =>
       Effect.scoped(Effect.gen(function* () {
-        const open = Effect.map(yield* make, (stores): Program => ({ ...transactionsOf(stores.snapshots)!, ...stores }))
+        const open = Effect.map(yield* make, (stores): Program => ({ ...stores.snapshots, ...stores }))
         const [one, two] = [yield* open, yield* open]
         yield* one.names.write([nameOf("a")])
         yield* Effect.gen(() => run(one, two))
@@ -102,7 +96,7 @@ export const transactionSuite = (
       for (const concurrency of [1, all.length]) yield* Effect.all(all, { concurrency })
     })
 
-    if (batchesLookups) {
+    if (isSql) {
       given("leave out the rows that would make a look-up too large", function* ({ lookUp, snapshots }) {
         const data = new Uint8Array(MAX_REQUEST_BYTES / 8)
         yield* snapshots.put("S", "a", data)
@@ -189,7 +183,7 @@ export const transactionSuite = (
       const { commit, firstSworm, snapshots } = program
       for (const sworm of ["é", "B", "removed"]) yield* commit(commitOf(1, { sworm }))
       yield* snapshots.remove("removed", "a")
-      yield* snapshots.fenced!.fence("fenced", "a", 1)
+      yield* snapshots.fence("fenced", "a", 1)
       // Each test begins with a registered name of "S", which has no row.
       assert.deepStrictEqual(
         yield* Effect.forEach(["\0", "B", "B\0", "t", "é\0"], (from) => firstSworm(from)),
@@ -197,18 +191,18 @@ export const transactionSuite = (
       )
     })
 
-    given("obey fences, and reject the conditional writes of others", function* ({ commit, snapshots: { fenced } }) {
+    given("obey fences, and reject another commit of the same version", function* ({ commit, fence }) {
       yield* commit(commitOf(1))
-      yield* fenced!.fence("S", "a", 5)
+      yield* fence("S", "a", 5)
       for (const stale of [commitOf(2), commitOf(4, { over: undefined })]) assert.isFalse(yield* commit(stale))
       assert.isTrue(yield* commit(commitOf(5, { over: undefined })))
-      assert.isFalse(yield* fenced!.put("S", "a", bytesOf("x"), { epoch: 5, copy: "x" }))
+      assert.isFalse(yield* commit(commitOf(5, { id: "x.5", over: undefined })))
     })
 
     given("read and remove ranges in the order of UTF-8", function* ({ commit, items, range, removeRange, snapshots }) {
       const keys = ["A", "a", "a\0", "a%", "b", "é", "\uffff", "😀"]
       yield* commit(commitOf(1, { items: itemsOf(keys.toReversed()) }))
-      yield* snapshots.fenced!.fence(ITEMS, "a fence without data", 1)
+      yield* snapshots.fence(ITEMS, "a fence without data", 1)
       const cases: Array<[Partial<RowRange>, Array<string>]> = [
         [{}, keys],
         [{ from: "a", to: "b" }, ["a", "a\0", "a%"]],

@@ -1,7 +1,7 @@
 /** A program that counts in a store, until it is killed. It prints the revision of each name that it has written. */
 import { Context, Effect, Layer } from "effect"
 import process from "node:process"
-import { NameStore } from "../../../src/NameStore.ts"
+import { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import * as Sql from "@sworm/sworm/sql"
 
 const [, , file = "", writer = ""] = process.argv
@@ -12,7 +12,7 @@ const content = {
 }
 
 const program = Effect.gen(function* () {
-  const store = Context.get(yield* Layer.build(Sql.layerSqlite({ file })), NameStore)
+  const store = Context.get(yield* Layer.build(Sql.layerSqlite({ file })), SnapshotStore).names
   const names = Array.from({ length: 8 }, (_, at) => `count ${at}`)
   const count = (name: string) =>
     Effect.gen(function* () {

@@ -1,7 +1,7 @@
 // Programs that host nothing reach processes that are in no node's memory: over real sockets.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Stream } from "effect"
-import { Discovery, Membership, NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
+import { Discovery, Membership, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { secretNamed } from "../../support/secrets.ts"
@@ -16,7 +16,7 @@ const run = <A>(app: Layer.Layer<A, never, Sworm.Backend>, options: WebSocketTra
   Effect.tap(
     Layer.build(app.pipe(
       Layer.provideMerge(Gossip.layer({ preset: "local", shutdownTimeout: "200 millis" })),
-      Layer.provide(Layer.mergeAll(NameStore.layerMemory, SnapshotStore.layerMemory)),
+      Layer.provide(SnapshotStore.layerMemory),
       Layer.provideMerge(WebSocketTransport.layer(options)),
       Layer.fresh
     )),

@@ -25,7 +25,7 @@ const replay = async (first: Plan, second: Plan, by: "crash" | "resume" = "crash
       Parcel.toLayer(() => notes.note("parcel")),
       DurableQueue.worker(Mails, () => Effect.asVoid(notes.note("mail")))
     )
-  const cluster = await new Cluster(program, { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(program, { backend: "strict" }).form("a")
   const id = await cluster.get("a", Order.execute(KEY, { discard: true }))
   await cluster.until("the refund begins", () => notes.count("refund") > 0)
   plan = second
@@ -75,7 +75,7 @@ describe("an activity that has timed out twice", () => {
         Effect.andThen(DurableClock.sleep({ name: "pause", duration: 3000, inMemoryThreshold: 0 })),
         Effect.andThen(Effect.fail("sold out"))
       )
-      const cluster = await new Cluster(() => Order.toLayer(() => body), { backend: "strict", transactions: true })
+      const cluster = await new Cluster(() => Order.toLayer(() => body), { backend: "strict" })
         .form("a")
       const id = await cluster.get("a", Order.execute(KEY, { discard: true }))
       await cluster.get("a", untilResult(Order, id, "Suspended"))
@@ -92,7 +92,7 @@ it("a resume repeats an activity whose timeout has made its execution stuck", as
   const card = notes.step("card", Effect.suspend(() => notes.count("card") > 1 ? Effect.succeed("paid") : Effect.never))
   const program = () =>
     Order.annotate(Workflow.SuspendOnFailure, true).toLayer(() => Effect.orDie(Effect.timeout(card, 2000)))
-  const cluster = await new Cluster(program, { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(program, { backend: "strict" }).form("a")
   const id = await cluster.get("a", Order.execute(KEY, { discard: true }))
   await cluster.get("a", Effect.andThen(untilResult(Order, id, "Suspended"), Order.resume(id)))
   assert.deepStrictEqual((await cluster.get("a", untilResult(Order, id, "Complete"))).exit, Exit.succeed("paid"))

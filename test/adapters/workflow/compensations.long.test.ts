@@ -37,7 +37,7 @@ type Plan = (steps: ReturnType<typeof stepsOf>) => Body
 const travel = async (plan: Plan, whileStored?: (cluster: Cluster, id: string) => Promise<unknown>) => {
   const notes = new Notes()
   const body = () => Effect.andThen(Effect.ignore(plan(stepsOf(notes))), Effect.fail("failed"))
-  const cluster = await new Cluster(() => Trip.toLayer(body), { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(() => Trip.toLayer(body), { backend: "strict" }).form("a")
   const id = await cluster.get("a", Trip.execute(KEY, { discard: true }))
   await cluster.until("it begins", () => notes.count("hotel") > 0)
   cluster.world.stores.change({ delay: { minMs: 200, maxMs: 200 } })

@@ -16,7 +16,7 @@ it("a parent with a slow store finishes without warnings when its 150 children e
     ),
     Child.toLayer(() => Effect.as(Activity.make({ name: "Work", execute: mayEnd.await }), ""))
   )
-  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(() => program, { backend: "strict" }).form("a")
   await cluster.get("a", Parent.execute(KEY, { discard: true }))
   await cluster.pass(5000)
   cluster.world.stores.change({ delay: { minMs: 40, maxMs: 40 } })

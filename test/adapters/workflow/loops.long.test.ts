@@ -7,7 +7,7 @@ import { Cluster } from "./world.ts"
 
 const Watch = workflowOf("Watch")
 const Go = DurableDeferred.make("Go")
-const AS_SQL = { backend: "strict", transactions: true } as const
+const AS_SQL = { backend: "strict" } as const
 /** A result of 8 KiB or more fills one part of the journal. */
 const resultOf = (kib: number) => Effect.succeed("x".repeat(kib * 1024))
 

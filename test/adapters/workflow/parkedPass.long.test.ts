@@ -45,7 +45,7 @@ const start = async (body: Step, parksAll = false) => {
     Child.toLayer(({ key }) => Effect.as(clock(Number(key)), key)),
     DurableQueue.worker(Jobs, () => Effect.sleep(APART_MS))
   )
-  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true, parksAll }).form("a")
+  const cluster = await new Cluster(() => program, { backend: "strict", parksAll }).form("a")
   const id = await cluster.get("a", Parent.execute(KEY, { discard: true }))
   const tokenOf = (at: number) =>
     DurableDeferred.tokenFromExecutionId(deferred(at), { workflow: Parent, executionId: id })

@@ -2,16 +2,16 @@
  * A node that runs orders on a SQLite file. It appends each step to a history, places the orders that it is given, and prints
  * their ends. `--kill-at N` makes it kill itself after its Nth write.
  */
-import { Context, Effect, Layer, Logger } from "effect"
+import { Discovery, Membership, Memory, SnapshotStore } from "@sworm/sworm"
+import { Effect, Layer, Logger } from "effect"
 import { appendFileSync } from "node:fs"
-import process from "node:process"
 import { parseArgs } from "node:util"
-import { Discovery, Membership, Memory, NameStore, SnapshotStore } from "@sworm/sworm"
+import { type Fate, layerOrders, place, pollEnd } from "./orders.ts"
+import process from "node:process"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as Sql from "@sworm/sworm/sql"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import * as Workflows from "@sworm/sworm/workflow"
-import { type Fate, layerOrders, place, pollEnd } from "./orders.ts"
 
 const text = { type: "string" } as const
 const { values: flags } = parseArgs({
@@ -30,13 +30,12 @@ const counted =
       () => Effect.sync(() => ++writes === Number(flags["kill-at"]) && process.kill(process.pid, "SIGKILL"))
     )
 
-const stores = Layer.effectContext(Effect.gen(function* () {
-  const [snapshots, names] = [yield* SnapshotStore.SnapshotStore, yield* NameStore.NameStore]
-  const fenced = { ...snapshots.fenced!, put: counted(snapshots.fenced!.put) }
-  return Context.make(SnapshotStore.SnapshotStore, { ...snapshots, put: counted(snapshots.put), fenced }).pipe(
-    Context.add(NameStore.NameStore, { ...names, write: counted(names.write) })
-  )
-})).pipe(Layer.provide(Sql.layerSqlite({ file: `${flags.folder}/store.db` })))
+const stores = Layer.effect(SnapshotStore.SnapshotStore)(SnapshotStore.SnapshotStore.useSync((store) => ({
+  ...store,
+  put: counted(store.put),
+  commit: counted(store.commit),
+  names: { ...store.names, write: counted(store.names.write) }
+}))).pipe(Layer.provide(Sql.layerSqlite({ file: `${flags.folder}/store.db` })))
 
 const { advertise, id, join = [], listen } = flags
 const backend: Layer.Layer<Gossip.Services, unknown> = listen === undefined ? Memory.layer : Layer.provide(

@@ -8,7 +8,7 @@ import { Cluster } from "./world.ts"
 
 for (const worker of ["host", "client"]) {
   it(`a worker on a ${worker} keeps and settles its item while the store is overloaded`, async ({ onTestFinished }) => {
-    const cluster = new Cluster((id) => id === "client" ? id : Layer.empty, { backend: "strict", transactions: true })
+    const cluster = new Cluster((id) => id === "client" ? id : Layer.empty, { backend: "strict" })
     await cluster.form(...new Set(["host", worker]))
     const queue = await cluster.get(worker, PersistedQueue.make({ name: "mail", schema: Schema.String }))
     await cluster.get(worker, queue.offer("slow"))

@@ -36,7 +36,7 @@ it("the log and the list say why an execution has failed", async () => {
     declared: [notes.step("Charge", Effect.fail("declined")), undefined]
   } as const
   const program = Flow.toLayer(({ key }) => cases[key as keyof typeof cases][0])
-  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(() => program, { backend: "strict" }).form("a")
   for (const key of Object.keys(cases)) await cluster.get("a", Flow.execute({ key }, { discard: true }))
   await cluster.pass(1000)
   await cluster.restart("b")
@@ -77,7 +77,7 @@ it("a failure that suspends an execution is listed as stuck, and named without i
     )
   }
   const program = Layer.merge(Careful.toLayer(({ key }) => cases[key as keyof typeof cases]), Strict.toLayer(() => bug))
-  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(() => program, { backend: "strict" }).form("a")
   const reasonOf = async (workflow: typeof Careful | typeof Strict, key: string) => {
     const id = await cluster.get("a", (workflow as typeof Careful).execute({ key }, { discard: true }))
     await cluster.pass(1000)
@@ -138,7 +138,7 @@ it("an activity that keeps failing is logged ever more rarely, without its secre
   const program = Flow.toLayer(() =>
     Effect.mapError(Effect.as(Activity.retry(charge, { times: 20 }), ""), () => "declined")
   )
-  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(() => program, { backend: "strict" }).form("a")
   await cluster.get("a", Effect.exit(Flow.execute({ key: "one" })))
   const attempts = cluster.warnings.map((line) =>
     /"Charge" .* keeps failing, now in attempt (\d+): KeyExpired/.exec(line)?.[1]

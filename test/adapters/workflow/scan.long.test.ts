@@ -16,7 +16,7 @@ const startScan = Effect.suspend(() => Scope.provide(makeExecutionScan, Scope.ma
 const present = (counts: object) => Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
 
 it.each(backends)("a scan finds sleeping executions, and follows changes immediately: %s", async (backend) => {
-  const cluster = await new Cluster(() => FlowLive, { backend, transactions: true, keepFor: "10 minutes" })
+  const cluster = await new Cluster(() => FlowLive, { backend, keepFor: "10 minutes" })
     .form("a", "b")
   const start = (key: string) => cluster.get("a", Effect.delay(Flow.execute({ key }, { discard: true }), 10))
   const ids = [await start("good"), await start("bad")]

@@ -11,7 +11,7 @@ const expected = Record.map(shapes, (_, key) => expectedOf(key))
 
 const run = async (backend: Backend, fault?: Fault) => {
   const runs = new ShapeRuns(Object.keys(shapes))
-  const cluster = await new Cluster(runs.program, { backend, transactions: true, finishWithin: 100 }).form("a")
+  const cluster = await new Cluster(runs.program, { backend, finishWithin: 100 }).form("a")
   cluster.world.stores.change({ delay: { minMs: 5, maxMs: 5 } })
   await runs.forEach(cluster, (key) => Shape.execute({ key }, { discard: true }))
   await fault?.(cluster, runs)

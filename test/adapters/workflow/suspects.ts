@@ -24,7 +24,7 @@ export const open = async (backend: Backend, ids = "a") => {
   })
   const cluster: Cluster = new Cluster(
     (node) => Load.toLayer(({ key }) => Effect.andThen(notes.undoable("first"), notes.step(key, work(node, key)))),
-    { backend, transactions: true }
+    { backend }
   )
   await cluster.form(...ids)
   const start = (key: string) => cluster.get("a", Load.execute({ key }, { discard: true }))

@@ -29,7 +29,7 @@ it.each(backends)(
         return yield* Effect.as(DurableClock.sleep({ name: "Wait", duration: "1 day" }), "done")
       }))
     )
-    const cluster = await new Cluster(() => program, { backend, transactions: true }).form("a")
+    const cluster = await new Cluster(() => program, { backend }).form("a")
     const id = await cluster.get("a", Flow.execute(KEY, { discard: true }))
     const look = (afterMs: number, node = "a") => cluster.get(node, Effect.delay(timeline("Flow", id), afterMs))
     const current = async (afterMs: number) =>

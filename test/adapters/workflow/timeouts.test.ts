@@ -25,7 +25,7 @@ const limit = (body: Body, fallback: Body = Effect.succeed("late")): Body =>
 /** Runs a body until it is suspended or stuck. */
 const start = async (body: Body) => {
   const program = () => Order.toLayer(() => Effect.orDie(body))
-  const cluster = await new Cluster(program, { backend: "strict", transactions: true }).form("a")
+  const cluster = await new Cluster(program, { backend: "strict" }).form("a")
   const id = await cluster.get("a", Order.execute(KEY, { discard: true }))
   await cluster.get("a", untilResult(Order, id, "Suspended"))
   const end = async (withinMs = 1000) => (await cluster.get("a", untilResult(Order, id, "Complete"), withinMs)).exit

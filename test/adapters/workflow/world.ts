@@ -27,8 +27,6 @@ export interface Library {
 export interface ClusterOptions extends Workflows.WorkflowOptions {
   readonly backend?: Backend
   readonly seed?: number
-  /** Whether the stores have transactions, as the `Sql` ones do. */
-  readonly transactions?: boolean
   /** Whether even the smallest passes are parked. */
   readonly parksAll?: boolean
   /** Default: this version. */
@@ -42,11 +40,10 @@ export class Cluster {
   readonly #ids = new Set<string>()
 
   constructor(programOf: (id: string, machine: Simulation.Machine) => Program, options: ClusterOptions = {}) {
-    const { backend = "gossip", libraryOf, parksAll = false, seed = 1, transactions = false, ...own } = options
+    const { backend = "gossip", libraryOf, parksAll = false, seed = 1, ...own } = options
     const addresses = Effect.sync(() => [...this.#ids].map(VirtualNetwork.addressOf))
     this.world = new Simulation.World<Services, unknown>({
       seed,
-      transactions,
       node: (id, _seeds, machine, stores) => {
         const program = programOf(id, machine)
         const library = libraryOf?.(id) ?? { Gossip, Workflows }

@@ -1,7 +1,5 @@
 /** Watches the stores of a bank's node: records what they get of transfers, and finds what they still have of sends. */
 import { Effect, Layer } from "effect"
-import { NameStore } from "../../../src/NameStore.ts"
-import { transactionsOf, withTransactions } from "../../../src/model/rows/transactions.ts"
 import { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 import { entriesIn } from "../../simulation/bank/entries.ts"
@@ -11,7 +9,6 @@ import { mayEnd } from "./commands.ts"
 import type { Witness } from "./facts.ts"
 
 const watched = (store: SnapshotStore, { nextNumber, record }: Witness): SnapshotStore => {
-  const fenced = store.fenced!
   const storedDebits = new Set<string>()
   const noteEnd = (name: string): void => record({ is: "ended", name, atMs: Date.now() })
   const noteBooks = (name: string, bytes: Uint8Array | undefined): void => {
@@ -34,16 +31,13 @@ const watched = (store: SnapshotStore, { nextNumber, record }: Witness): Snapsho
       return true
     }
   )
-  const transactions = transactionsOf(store)!
-  return withTransactions<SnapshotStore>({
+  return {
     ...store,
     get: (sworm, name) => Effect.tap(store.get(sworm, name), noteRead(name)),
     remove: (sworm, name) => Effect.andThen(Effect.sync(() => noteEnd(name)), store.remove(sworm, name)),
-    fenced: {
-      fence: (sworm, name, epoch) => Effect.tap(fenced.fence(sworm, name, epoch), noteRead(name)),
-      put: (sworm, name, bytes, writer) => noteWrite(name, bytes, fenced.put(sworm, name, bytes, writer))
-    }
-  }, { ...transactions, commit: (change) => noteWrite(change.name, change.data, transactions.commit(change)) })
+    fence: (sworm, name, version) => Effect.tap(store.fence(sworm, name, version), noteRead(name)),
+    commit: (change) => noteWrite(change.name, change.data, store.commit(change))
+  }
 }
 
 export const layerWatched = (witness: Witness): Layer.Layer<SnapshotStore, never, SnapshotStore> =>
@@ -53,9 +47,9 @@ export const layerWatched = (witness: Witness): Layer.Layer<SnapshotStore, never
 export const remainsIn = Effect.fnUntraced(function* (
   sworm: string,
   names: ReadonlyArray<string>
-): Effect.fn.Return<ReadonlyArray<Remains>, SnapshotStoreError, NameStore | SnapshotStore> {
+): Effect.fn.Return<ReadonlyArray<Remains>, SnapshotStoreError, SnapshotStore> {
   const snapshots = yield* SnapshotStore
-  const records = yield* (yield* NameStore).read(sworm, names)
+  const records = yield* snapshots.names.read(sworm, names)
   const stored = yield* Effect.forEach(names, (name) => snapshots.get(sworm, name), { concurrency: 16 })
   return names.flatMap((name, at) => {
     const [bytes, record] = [stored[at], records[at]]

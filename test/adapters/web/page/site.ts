@@ -1,6 +1,6 @@
 /** A chat with a login, and pages that use its stores, in virtual time. */
 import { Context, Effect, Layer, Logger, Schema } from "effect"
-import { Memory, NameStore, SnapshotStore, View } from "@sworm/sworm"
+import { Memory, SnapshotStore, View } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 import { makeLink } from "../../../../adapters/remote/clientLink.ts"
@@ -48,7 +48,7 @@ export const serveSite = Effect.fnUntraced(function* (protocol: Protocol) {
   const logger = Logger.layer([Logger.make(({ message }) => void logs.push(String(message)))])
   const node = yield* Layer.build(chat.layer.pipe(
     Layer.provide(Memory.layerTest),
-    Layer.provide([SnapshotStore.layerMemory, NameStore.layerMemory]),
+    Layer.provide(SnapshotStore.layerMemory),
     Layer.provideMerge(logger)
   ))
   const chats = Context.get(node, Chats)

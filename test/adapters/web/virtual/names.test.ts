@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import type { HttpRouter } from "effect/http"
 import { Rpc } from "effect/rpc"
-import { Memory, NameStore, Process, SnapshotStore, Sworm, View } from "@sworm/sworm"
+import { Memory, Process, SnapshotStore, Sworm, View } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 import { itVirtual } from "../../../support/virtualTime.ts"
@@ -59,11 +59,10 @@ const open = Effect.fnUntraced(function* (
     Web.served(Market, PurseApi, { allow: anybody })
   ], { path: "/api" })
 ) {
-  const stores = Layer.merge(
-    Layer.succeed(NameStore.NameStore)(NameStore.makeMemory("names")),
-    Layer.succeed(SnapshotStore.SnapshotStore)(SnapshotStore.makeMemory())
+  const market = Context.get(
+    yield* Layer.build(Layer.fresh(Layer.provide(MarketLayer, SnapshotStore.layerMemory))),
+    Market
   )
-  const market = Context.get(yield* Layer.build(Layer.fresh(Layer.provide(MarketLayer, stores))), Market)
   const wire = yield* Wire.make(yield* Effect.provideService(serverOf(routes), Market, market))
   const options = { ...wire.options(protocol, "/api"), headers: { authorization: "ada" } }
   return { ...yield* Remote.connect({ lots: LotApi, purses: PurseApi }, options), market, options, wire }
