@@ -19,7 +19,7 @@ describe("the bank simulation with safes", () => {
     ["leaves no responses behind when a node leaves during a commit", 28080, 2],
     ["revives no deleted state on an evicted node", 10486, 2],
     ["keeps a state when an instance of an earlier registration is deleted late", 12213, 2],
-    ["deletes both registrations of a name that was registered on both sides of a partition", 15525, 3],
+    ["deletes a name that both sides of a partition have tried to register", 15525, 3],
     ["keeps the next registration when an instance learns that its own was deleted", 45794, 5],
     ["ends no lease on a node that is cut off from a strict backend", 40598, 3],
     ["keeps the timer of an instance that a paused one would overtake", 43501, 2],

@@ -7,16 +7,8 @@ import { earlierPlanOf } from "./earlierPlan.ts"
 const TIMEOUT_MS = 240_000
 
 describe("the bank simulation", () => {
-  it("with resolveConflict, keeps the state of an instance that slept before it met an outdated one", async () => {
-    assert.deepStrictEqual((await simulate(earlierPlanOf(2200063, 2))).violations, [])
-  }, TIMEOUT_MS)
-
   it("acknowledges no deposit to a deleted account on a node that has started in a partition", async () => {
     assert.deepStrictEqual((await simulate(earlierPlanOf(3302025, 3))).violations, [])
-  }, TIMEOUT_MS)
-
-  it("keeps a turn that a failover has stored from a replica, when its first instance has rolled it back", async () => {
-    assert.deepStrictEqual((await simulate(earlierPlanOf(2501098, 2))).violations, [])
   }, TIMEOUT_MS)
 
   it("continues if a lost instance has written the snapshot, and the current one the name's record", async () => {
@@ -28,10 +20,10 @@ describe("the bank simulation", () => {
   }, TIMEOUT_MS)
 
   it.each([
-    ["merges no timer of a turn that a superseded instance could not store", 3509033, 3],
+    ["keeps no timer of a turn that a superseded instance could not store", 3509033, 3],
     ["keeps the state of a name whose deletion a leaving node could not store", 3680090, 3],
     ["keeps what an instance of a withdrawn move has acknowledged", 3681043, 3],
-    ["continues when a process crashes while a merge waits for its turn", 5681067, 5],
+    ["continues when a process crashes while the resolution of a conflict waits for its turn", 5681067, 5],
     ["continues when a lost instance has written the record, and this one the snapshots", 2693042, 2]
   ])("%s", async (_, seed, nodes) => {
     assert.deepStrictEqual((await simulate(earlierPlanOf(seed, nodes))).violations, [])

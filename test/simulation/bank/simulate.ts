@@ -66,6 +66,8 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
   const { ledger, safes, world } = history
   const tally = new Tally()
   const violations = [
+    // clients on a node that fails to start record nothing, so the checkers would have nothing to judge
+    ...world.running.flatMap(({ machine }) => machine.warnings.filter((text) => text.startsWith("did not start:"))),
     ...ledger.mismatches.slice(0, 1),
     ...checkers.flatMap(({ check, name }) =>
       [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))

@@ -37,7 +37,7 @@ export const contentOf = (bytes: Uint8Array): Content | undefined => {
   return { state, sends: ledger, takenMs: snapshot.takenMs }
 }
 
-/** Whether a record of the store of names has the mark of sends. */
+/** Whether the record of a name has the mark of sends. */
 export const isMarked = (record: Uint8Array): boolean => decodeDurableName(record).claim?.extras?.hasSends === true
 
 export const remainsOf = (name: string, sends: SendsLedger | undefined, hasMark: boolean): ReadonlyArray<Remains> => [
@@ -50,7 +50,7 @@ export const remainsOf = (name: string, sends: SendsLedger | undefined, hasMark:
 export class StoredSends {
   readonly #ledger: Ledger
   readonly #ledgers = new Map<string, SendsLedger | undefined>()
-  /** Names whose record in the store of names has the mark. */
+  /** Names whose record has the mark. */
   readonly #marked = new Set<string>()
 
   constructor(ledger: Ledger) {

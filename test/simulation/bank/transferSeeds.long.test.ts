@@ -28,7 +28,7 @@ describe("the bank simulation with transfers", () => {
     )
   }, TIMEOUT_MS)
 
-  it("keeps its guarantees if a merge overrides the stop of a receiver", async () => {
+  it("keeps its guarantees if a receiver stops while it has two instances", async () => {
     assert.deepStrictEqual(
       (await simulate(planOf(5910777, { nodes: 5, without: ["safes", "groupCommit", "streams"] })))
         .violations,

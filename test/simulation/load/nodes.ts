@@ -12,7 +12,6 @@ export const ECHO_MS = 2000
 
 export const Sheet = Process.make("Sheet", {
   state: Schema.Array(Schema.Int),
-  snapshot: "eachCall",
   protocol: [
     Rpc.make("Compute", { payload: { id: Schema.Int, echo: Schema.UndefinedOr(Schema.String) } }),
     Rpc.make("Echo", { payload: { id: Schema.Int } }),
@@ -23,12 +22,12 @@ export const Sheet = Process.make("Sheet", {
 })
 export class Sheets extends Sworm.Service<Sheets>()("Sheets", { processes: [Sheet], durable: true }) {}
 
-/** Has no snapshots. */
+/** A counter is in memory, and has no snapshots. */
 export const Counter = Process.make("Counter", {
   state: Schema.Int,
   protocol: [Rpc.make("Add", { success: Schema.Int })]
 })
-export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
+export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false }) {}
 
 export interface Hooks {
   started(name: string, machine: Simulation.Machine): void

@@ -52,6 +52,8 @@ export const GROUP = "insured"
 export const aliasOf = (safe: string): string => `${safe}'s alias`
 
 class Vault extends Sworm.Service<Vault>()("Vault", { processes: [Safe], durable: true }) {}
+/** A durable sworm can't adopt, so guests are adopted here. */
+class Lobby extends Sworm.Service<Lobby>()("Lobby", { processes: [], durable: false }) {}
 
 const daemons = Layer.merge(
   Sworm.singleton("porter", Effect.never),
@@ -60,6 +62,7 @@ const daemons = Layer.merge(
 
 const services = Effect.all({
   vault: Vault,
+  lobby: Lobby,
   registry: Registry.Registry,
   supervisor: Supervisor.Supervisor,
   handoff: Handoff.Handoff,
@@ -150,7 +153,7 @@ export const safesOn = (
   })
 
   return Layer.effectDiscard(Effect.map(services, onBuilt)).pipe(
-    Layer.provide([Layer.provide(Vault.layer, SafeLayer), setup.daemons ? daemons : Layer.empty]),
+    Layer.provide([Layer.provide(Vault.layer, SafeLayer), Lobby.layer, setup.daemons ? daemons : Layer.empty]),
     Layer.provide(Fenced.layerMemory)
   )
 }
