@@ -68,7 +68,6 @@ const simulated = (backend: "gossip" | "strict", load: Load, expected: Partial<t
   const { form, pass, run, world } = makeWorld<Counters, unknown>({
     seed: 1,
     promises: false,
-    transactions: true,
     node: (id, seeds, _machine, stores) => {
       const node = backend === "gossip" ? Memory.layerNode({ id, seeds }) : Engine.layerOnStore(stores.strict, {}).pipe(
         Layer.provide(VirtualNetwork.layerTransportOn(id)),

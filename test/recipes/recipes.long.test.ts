@@ -17,7 +17,6 @@ const clientOf = (sworm: unknown) => sworm as Effect.Effect<Client>
 const start = async (live: unknown, ...processes: ReadonlyArray<[sworm: unknown, type: unknown, name: string]>) => {
   const simulation = makeWorld<never, unknown>({
     seed: 1,
-    transactions: true,
     node: (id, seeds, _machine, stores) =>
       (live as Layer.Layer<never>).pipe(Layer.provide(Memory.layerNode({ id, seeds })), Layer.provide(stores.layer))
   })

@@ -77,7 +77,6 @@ type Services = Memory.Services | Workflows.WorkflowServices | Workflows.QueueSe
 const start = async (partsOf: (id: string) => ReadonlyArray<Part>, ids = ["a"], finishWithin = 20_000) => {
   const made = makeWorld<Services, unknown>({
     seed: 1,
-    database: true,
     promises: true,
     node: (id, seeds, _, stores) => {
       const services = Layer.mergeAll(

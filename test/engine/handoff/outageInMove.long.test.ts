@@ -36,8 +36,8 @@ const beginMove = async (setup: Setup) => {
     })
   const cluster = new EngineCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLiveOn(id)) }), {
     seed,
-    transactions: durable,
-    strict: () => ({ sleepingNames: durable })
+    database: durable,
+    strict: () => ({})
   })
   await cluster.form("a", "b", "c")
   const { node: source } = await cluster.get("a", (jobs) => jobs.register("x", Job, {}))

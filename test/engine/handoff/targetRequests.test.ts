@@ -23,7 +23,7 @@ it.effect.each([
         requests: { ask: () => Effect.failSync(() => attempts.push(nowMs())) }
       }
     })
-    const backend = moveOnStrictBackend(core, stub({ accepted: () => Effect.succeed(isAccepted) }))
+    const backend = moveOnStrictBackend(core, stub({ accepted: () => Effect.succeed(isAccepted) }), stub({}))
     const commit = yield* Effect.forkChild(
       sendCommits(core, backend, "b", sectionId("b", 1), [stub({ process: {}, parts: [{ messages: [] }] })])
     )

@@ -10,7 +10,7 @@ const add = (name: string, timeout = 20_000) =>
 
 /** Calls so many names, and lets time pass. */
 const start = async (ids: string, count: number, thenMs: number) => {
-  const [plant, names] = [await Plant.open("strict", ids, { database: true }), namesOf(count)]
+  const [plant, names] = [await Plant.open("strict", ids), namesOf(count)]
   await plant.get(Effect.forEach(names, (name) => add(name), atOnce))
   await plant.pass(thenMs)
   const rows = { reads: 0, writes: 0 }

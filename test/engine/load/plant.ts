@@ -53,11 +53,10 @@ export class Plant {
   deaths = 0
   readonly #machines: Array<Simulation.Machine> = []
 
-  private constructor(backend: Backend, ids: string, transactions: boolean) {
+  private constructor(backend: Backend, ids: string) {
     this.ids = [...ids]
     this.world = new Simulation.World<Services, unknown>({
       seed: 1,
-      transactions,
       promises: false,
       node: (id, seeds, machine, stores) => {
         this.#machines.push(machine)
@@ -72,8 +71,8 @@ export class Plant {
     })
   }
 
-  static async open(backend: Backend, ids = "abc", { transactions = false } = {}): Promise<Plant> {
-    const plant = new Plant(backend, ids, transactions)
+  static async open(backend: Backend, ids = "abc"): Promise<Plant> {
+    const plant = new Plant(backend, ids)
     for (const id of ids) plant.start(id)
     await plant.pass(5000)
     return plant

@@ -47,7 +47,7 @@ const groupOn = async (
   })
   const cluster = new EngineCluster({ service: News, layer: Layer.provide(News.layer, implementation) }, {
     strict: () => isStrict ? { leaseTtl: 3000 } : undefined,
-    transactions: durable,
+    database: durable,
     settings: { shutdownTimeout: "8 seconds" }
   })
   await cluster.form(...ids)

@@ -14,7 +14,7 @@ it.effect("other hosts get batches of up to 200 awaited names, without those tha
     }
     const directory = { find: (_: string, name: string) => name === "0" ? {} : undefined }
     const awaited = new AwaitedNames(
-      stub({ directory, fork, requests, hasSnapshotStore: true, node: { id: "a" } }),
+      stub({ directory, fork, requests, isDurable: () => true, node: { id: "a" } }),
       stub({ of: () => [{ id: "a" }, { id: "b" }] })
     )
     for (const names of [times(201, String), ["0"], ["late", "late"]]) {

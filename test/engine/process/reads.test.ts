@@ -101,7 +101,7 @@ describe("a read-only message", () => {
       protocol: Counter.protocol,
       snapshot: "eachCall"
     })
-    class All extends Sworm.Service<All>()("All", { processes: [Stored] }) {}
+    class All extends Sworm.Service<All>()("All", { processes: [Stored], durable: true }) {}
     const AllLayer = All.toLayer(Stored, {
       init: () => Effect.succeed(0),
       handlers: {
@@ -112,16 +112,17 @@ describe("a read-only message", () => {
         Crash: () => Effect.void
       }
     })
+    let isHeld = false
     const memory = SnapshotStore.makeMemory()
     const Store = Layer.succeed(SnapshotStore.SnapshotStore)({
-      get: memory.get,
-      remove: memory.remove,
-      put: (...args) => Effect.andThen(stage.pass("store"), memory.put(...args))
+      ...memory,
+      commit: (commit) => Effect.andThen(isHeld ? stage.pass("store") : Effect.void, memory.commit(commit))
     })
     return Effect.gen(function* () {
       const all = yield* All
       yield* all.register("one", Stored, {})
       const one = all.client(Stored, "one")
+      isHeld = true
       const adding = yield* Effect.forkScoped(one.Add({ door: "" }))
       yield* stage.happened("at store")
       assert.strictEqual(yield* one.Get(), 0)

@@ -260,48 +260,51 @@ const Room = Process.make("Room", {
   snapshot: "eachCall"
 })
 
-it("call timings are divided into waiting, handler, replicas and store", async () => {
-  const kept = new Map<string, Uint8Array>()
-  const store: SnapshotStore.SnapshotStore = {
-    get: (sworm, name) => Effect.sync(() => kept.get(`${sworm} ${name}`)),
-    put: (sworm, name, bytes) => Effect.delay(Effect.sync(() => void kept.set(`${sworm} ${name}`, bytes)), "70 millis"),
-    remove: (sworm, name) => Effect.sync(() => void kept.delete(`${sworm} ${name}`))
-  }
-  class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], placement: steer }) {}
-  const layer = Layer.provide(
-    Rooms.layer,
-    Rooms.toLayer(Room, {
-      init: () => Effect.succeed(0),
-      handlers: {
-        Post: ({ takesMs }, { state }) => Effect.delay(Ref.update(state, (n) => n + 1), takesMs)
-      }
-    })
-  )
-  const cluster = new EngineCluster<Rooms, Sworm.SwormClient<typeof Room>>({ service: Rooms, layer }, {
-    store,
-    weather: { delay: { minMs: 15, maxMs: 15 } }
-  })
-  await cluster.form("a", "b")
-  await cluster.get("a", (rooms) => rooms.register("one@b", Room, {}))
-  const post = () => cluster.begin("a", (rooms) => rooms.client(Room, "one@b").Post({ takesMs: 100 }))
-  const calls = [post(), post()]
-  await cluster.until("both are answered", () => calls.every(({ exit }) => exit?._tag === "Success"))
-  const times = cluster.look(
-    "b",
-    Effect.map(Membership.Membership, (membership) => nodeInternalsOf(membership)!.times()),
-    {
-      forMs: 0,
-      messages: [],
-      processes: []
+it.each([false, true])(
+  "call timings are divided into waiting, handler, replicas and store (durable: %s)",
+  async (durable) => {
+    const memory = SnapshotStore.makeMemory()
+    const store: SnapshotStore.SnapshotStore = {
+      ...memory,
+      commit: (commit) => Effect.delay(memory.commit(commit), 70)
     }
-  )
-  const [found] = times.messages
-  assert.deepStrictEqual([found?.sworm, found?.message, found?.calls], ["Rooms", "Post", 2])
-  // the second waits for the whole of the first: 100 ms, 30 ms there and back, 70 ms
-  const { handler, replicas, store: stored, waiting } = found!.parts
-  assert.approximately(waiting, 100, 5)
-  assert.approximately(handler, 100, 2)
-  assert.approximately(replicas, 30, 2)
-  assert.approximately(stored, 70, 2)
-  assert.strictEqual(times.processes[0]?.name, "one@b")
-}, TIMEOUT_MS)
+    class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], placement: steer, durable }) {}
+    const layer = Layer.provide(
+      Rooms.layer,
+      Rooms.toLayer(Room, {
+        init: () => Effect.succeed(0),
+        handlers: {
+          Post: ({ takesMs }, { state }) => Effect.delay(Ref.update(state, (n) => n + 1), takesMs)
+        }
+      })
+    )
+    const cluster = new EngineCluster<Rooms, Sworm.SwormClient<typeof Room>>({ service: Rooms, layer }, {
+      store,
+      weather: { delay: { minMs: 15, maxMs: 15 } }
+    })
+    await cluster.form("a", "b")
+    await cluster.get("a", (rooms) => rooms.register("one@b", Room, {}))
+    const post = () => cluster.begin("a", (rooms) => rooms.client(Room, "one@b").Post({ takesMs: 100 }))
+    const calls = [post(), post()]
+    await cluster.until("both are answered", () => calls.every(({ exit }) => exit?._tag === "Success"))
+    const times = cluster.look(
+      "b",
+      Effect.map(Membership.Membership, (membership) => nodeInternalsOf(membership)!.times()),
+      {
+        forMs: 0,
+        messages: [],
+        processes: []
+      }
+    )
+    const [found] = times.messages
+    assert.deepStrictEqual([found?.sworm, found?.message, found?.calls], ["Rooms", "Post", 2])
+    // The second call waits for the whole of the first: 100 ms, and 70 ms for the store or 30 ms for the replica.
+    const { handler, replicas, store: stored, waiting } = found!.parts
+    assert.approximately(waiting, durable ? 85 : 65, 5)
+    assert.approximately(handler, 100, 2)
+    assert.approximately(replicas, durable ? 0 : 30, 2)
+    assert.approximately(stored, durable ? 70 : 0, 2)
+    assert.strictEqual(times.processes[0]?.name, "one@b")
+  },
+  TIMEOUT_MS
+)

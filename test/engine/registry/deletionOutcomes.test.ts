@@ -1,7 +1,6 @@
 // What `unregister` reports, and what remains, if a deletion is delayed, rejected or unconfirmed.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
-import { NameStore, SnapshotStore } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Account, ADA, type Bank, BO, openAlone } from "../storage/sends/tellers.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
@@ -55,8 +54,7 @@ it("a durable process keeps serving if the store rejects its deletion", async ()
 })
 
 it("a list of deletions has one outcome for each name, and removes an alias without its process", async () => {
-  const stores = { store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() }
-  const { cluster } = await open("ab", { durable: true }, stores)
+  const { cluster } = await open("ab", { durable: true }, { database: true })
   const others = ["1@a", "2@a", "3@b"]
   await cluster.get("b", (things) => things.registerAll(Thing, others.map((name) => ({ name, args: { start: 0 } }))))
   await cluster.get("b", (things) => things.alias("alias", NAME))
@@ -82,31 +80,26 @@ describe("an `unregister` of a process that no node runs", () => {
     expect(failureOf(await cluster.ask("b", unregister))).toBe("NotRegistered")
   })
 
-  it.each(
-    [
-      ["gossip", "one store"],
-      ["strict", "one store"],
-      ["strict", "two stores"]
-    ] as const
-  )("deletes the stored state of a process whose start keeps failing (%s, %s)", async (backend, stores) => {
-    let isBroken = false
-    const init = () => Effect.suspend(() => isBroken ? Effect.die("a bug") : Effect.void)
-    const { cluster } = await open("ab", { durable: true, init }, {
-      strict: () => backend === "strict" ? strict() : undefined,
-      ...stores === "one store"
-        ? { database: true }
-        : { store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() }
-    })
-    isBroken = true
-    cluster.world.crash("a")
-    await cluster.until("its node is dead", () => cluster.status("b", "a") === "dead")
-    expect(String(await cluster.ask("b", register))).toContain("NameTaken")
-    await cluster.get("b", unregister)
-    isBroken = false
-    expect(await cluster.get("b", (things) => things.exists(NAME))).toBe(false)
-    await cluster.get("b", register)
-    expect(await cluster.get("b", state)).toBe(1)
-  })
+  it.each(["gossip", "strict"])(
+    "deletes the stored state of a process whose start keeps failing (%s)",
+    async (backend) => {
+      let isBroken = false
+      const init = () => Effect.suspend(() => isBroken ? Effect.die("a bug") : Effect.void)
+      const { cluster } = await open("ab", { durable: true, init }, {
+        strict: () => backend === "strict" ? strict() : undefined,
+        database: true
+      })
+      isBroken = true
+      cluster.world.crash("a")
+      await cluster.until("its node is dead", () => cluster.status("b", "a") === "dead")
+      expect(String(await cluster.ask("b", register))).toContain("NameTaken")
+      await cluster.get("b", unregister)
+      isBroken = false
+      expect(await cluster.get("b", (things) => things.exists(NAME))).toBe(false)
+      await cluster.get("b", register)
+      expect(await cluster.get("b", state)).toBe(1)
+    }
+  )
 })
 
 describe("an `unregister` that would have to wait for sends", () => {

@@ -2,7 +2,7 @@
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { NameStore, Process, Sends, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Process, Sends, Sworm } from "@sworm/sworm"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
@@ -15,7 +15,6 @@ type CartsClient = Sworm.SwormClient<typeof Cart>
 
 const weather = { delay: { minMs: 1, maxMs: 40 } }
 const strict = () => ({})
-const separateStores = () => ({ store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() })
 
 interface Setup {
   readonly setup: string
@@ -26,15 +25,8 @@ interface Setup {
 const SETUPS: ReadonlyArray<Setup> = [
   { setup: "gossip", durable: false, options: () => ({}) },
   { setup: "strict", durable: false, options: () => ({ strict }) },
-  { setup: "gossip with transactions", durable: true, options: () => ({ database: true }) },
-  { setup: "strict with transactions", durable: true, options: () => ({ strict, database: true }) },
-  { setup: "gossip with two stores", durable: true, options: separateStores },
-  { setup: "strict with two stores", durable: true, options: () => ({ strict, ...separateStores() }) },
-  {
-    setup: "strict without sleep",
-    durable: true,
-    options: () => ({ strict: () => ({}), store: SnapshotStore.makeMemory() })
-  }
+  { setup: "gossip, durable", durable: true, options: () => ({ database: true }) },
+  { setup: "strict, durable", durable: true, options: () => ({ strict, database: true }) }
 ]
 
 interface Cause {
@@ -184,7 +176,7 @@ it("concurrent checks of whether 20 or 200 processes are alive share one request
   }
 })
 
-describe.each(SETUPS.slice(2, 4))("on $setup", { timeout: TIMEOUT_MS }, ({ options }) => {
+describe.each(SETUPS.filter(({ durable }) => durable))("on $setup", { timeout: TIMEOUT_MS }, ({ options }) => {
   it("a process that stops with a pending send counts as deleted, but registering its name waits until the send has arrived", async () => {
     const Till = Process.make("Till", { state: Schema.Int, protocol: [Rpc.make("Pay")] })
     class Shop extends Sworm.Service<Shop>()("Shop", { processes: [Cart, Till], durable: true, placement: steer }) {}

@@ -1,7 +1,6 @@
 // When the lease of a registration ends its process, and what postpones that.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
-import { NameStore, SnapshotStore } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Account, ADA, type Bank, BO, Tellers } from "../storage/sends/tellers.ts"
 import { Stage, Thing, type Things, thingsOf, type ThingsOptions } from "../support.ts"
@@ -105,8 +104,7 @@ describe("a lease that is renewed on one side of a network partition", () => {
   })
 
   it("keeps both instances of a durable process, until the renewals end", async () => {
-    const stores = { store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() }
-    const cluster = await open("ab", stores, { durable: true })
+    const cluster = await open("ab", { database: true }, { durable: true })
     const renew = () => cluster.get("a", (things) => things.renew(NAME))
     cluster.world.network.partition(["a"], ["b"])
     while (cluster.running().length < 2) await renew().then(() => cluster.pass(600))

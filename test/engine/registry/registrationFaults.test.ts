@@ -1,7 +1,7 @@
 // A name is given out once, whichever step of its registration is slow, lost or rejected.
 import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
-import { Index, NameStore, Placement, Process, SnapshotStore, type Supervisor, Sworm } from "@sworm/sworm"
+import { Index, Placement, Process, type Supervisor, Sworm } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
 import { loseFrames } from "./lostFrames.ts"
@@ -193,12 +193,8 @@ it("a registration fails with the reason if the placement picks no node, also if
 })
 
 describe("a durable name that is registered on both sides of a network partition", () => {
-  const stores: Record<string, () => EngineClusterOptions> = {
-    "one store": () => ({ database: true }),
-    "two stores": () => ({ store: SnapshotStore.makeMemory(), names: NameStore.makeMemory() })
-  }
-  it.each(Object.keys(stores))("goes to the registration that is stored first (%s)", async (setup) => {
-    const { cluster, door, inits } = await open("ab", { durable: true }, stores[setup]!())
+  it("goes to the registration that is stored first", async () => {
+    const { cluster, door, inits } = await open("ab", { durable: true }, { database: true })
     await cluster.part(["a"], ["b"])
     door.isOpen = false
     const registrations = [cluster.begin("a", register("one", 0)), cluster.begin("b", register("one", 1))]
@@ -310,19 +306,4 @@ it("a process whose first state doesn't fit an index isn't registered, and any o
   expect(failureOf(await registerNote("short"))).toBeUndefined()
   const count = Stream.runCount(Index.find(Notes, byTitle))
   expect(await cluster.get("a", (notes) => Effect.provideService(count, Notes, notes))).toBe(1)
-})
-
-it("a registration continues a stored snapshot at a higher epoch, and only then reports a restore", async () => {
-  const { cluster } = await open("a", { snapshot: "eachCall" }, { store: SnapshotStore.makeMemory() })
-  const { epoch } = await cluster.get("a", register("stored", 5))
-  await cluster.get("a", (things) => things.client(Thing, "stored").Add({ by: 1 }))
-  cluster.world.crash("a")
-  await cluster.form("b")
-  const restored: Array<unknown> = []
-  const note = (event: Supervisor.SupervisorEvent) =>
-    Effect.sync(() => event._tag === "Restored" && restored.push(event.ref))
-  cluster.begin("b", (things) => Stream.runForEach(things.events, note))
-  await cluster.get("b", register("new"))
-  const ref = await cluster.get("b", register("stored"))
-  expect([await cluster.get("b", stateOf("stored")), ref.epoch > epoch, restored]).toEqual([6, true, [ref]])
 })

@@ -29,8 +29,7 @@ const begin = Effect.fnUntraced(function* (status: string, others: ReadonlyArray
     core,
     stub({
       backend: startOnGossip(core),
-      registrar: { serve },
-      storedDeletions: { isStoredBy: () => Effect.succeed(true) }
+      registrar: { serve }
     })
   )
   const fiber = yield* forkNow(client.register(stub({ sworm: "Things", name: "p" })))

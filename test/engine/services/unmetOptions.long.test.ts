@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Exit, Layer, Logger, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
-import { Discovery, Memory, NameStore, Node, Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Discovery, Memory, Node, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
@@ -18,9 +18,7 @@ const hosting = (ofType: object, ofSworm: object = {}, implementation: object = 
 
 const kept = { state: Schema.Int, snapshot: "eachCall" }
 const durable = { durable: true }
-// copies, which a node can't tell from stores on a disk
-const lastingStates = Layer.sync(SnapshotStore.SnapshotStore)(() => ({ ...SnapshotStore.makeMemory() }))
-const lastingNames = Layer.sync(NameStore.NameStore)(() => ({ ...NameStore.makeMemory("names") }))
+const store = SnapshotStore.makeMemory()
 
 const onNetwork = (id: string) =>
   VirtualNetwork.layerTransport.pipe(
@@ -48,37 +46,6 @@ const warns = Effect.fnUntraced(function* (
   yield* Effect.provide(Effect.sleep(forMs), Layer.fresh(app.pipe(Layer.provide(backend), Layer.provide(logTo(lines)))))
   assert.lengthOf(lines, expected.length, lines.join("\n"))
   for (const [at, text] of expected.entries()) assert.match(lines[at]!, text)
-})
-
-describe("durable names", () => {
-  itVirtual(
-    "cause a warning if only the names or only the states are stored persistently",
-    () =>
-      Effect.gen(function* () {
-        const app = hosting(kept, durable)
-        const onlyStates = /durable: true of sworm "Rooms" is not met: .* gone after a restart\. Provide/
-        const onlyNames = /are durable, but no store keeps the snapshots of "Room": .* Provide/
-        yield* warns(app, Layer.provide(Memory.layerTest, lastingStates), [onlyStates])
-        yield* warns(app, Layer.provide(gossip(), [lastingStates, NameStore.layerMemory]), [onlyStates])
-        yield* warns(app, Layer.provide(gossip(), lastingNames), [onlyNames])
-        yield* warns(app, Layer.provide(gossip(), [lastingNames, SnapshotStore.layerMemory]), [onlyNames])
-        yield* warns(app, strict(), [onlyNames])
-
-        yield* warns(app, Memory.layerTest, [])
-        yield* warns(app, Layer.provide(Memory.layerTest, SnapshotStore.layerMemory), [])
-        yield* warns(app, Layer.provide(gossip(), [lastingNames, lastingStates]), [])
-        yield* warns(app, Layer.provide(strict(), lastingStates), [])
-        yield* warns(hosting({}, durable), strict(), [])
-        yield* warns(hosting(kept), Layer.provide(Memory.layerTest, lastingStates), [])
-      })
-  )
-
-  itVirtual("can't be turned off on a strict backend", () =>
-    Effect.gen(function* () {
-      yield* warns(hosting({}, { names: "memory" }), strict(), [/names: "memory" .* no effect: etcd keeps every name/])
-      yield* warns(hosting({}, { names: "memory" }), gossip(), [])
-      yield* warns(hosting({}), strict(), [])
-    }))
 })
 
 describe("options of a process type", () => {
@@ -125,12 +92,12 @@ describe("checks of the cluster", () => {
         const scope = yield* Scope.fork(yield* Effect.scope)
         const node = app.pipe(
           Layer.provide(Gossip.layer({ preset: "wan" })),
-          Layer.provide([onNetwork(id), lastingNames, lastingStates]),
+          Layer.provide([onNetwork(id), Layer.succeed(SnapshotStore.SnapshotStore)(store)]),
           Layer.provide([Layer.succeed(VirtualNetwork.VirtualNetwork)(network), logTo(lines)])
         )
         yield* Layer.buildWithScope(Layer.fresh(node), scope)
         return {
-          warnings: () => lines.filter((line) => /^(Snapshots|Option)/.test(line)),
+          warnings: () => lines.filter((line) => /^(Snapshots|Sworm)/.test(line)),
           end: Scope.close(scope, Exit.void)
         }
       })
@@ -139,7 +106,7 @@ describe("checks of the cluster", () => {
   itVirtual("warn once when too few nodes have hosted a process type for a minute", () =>
     Effect.gen(function* () {
       const start = yield* makeCluster
-      const app = hosting({ state: Schema.Int, snapshot: { every: "call", replicas: 2 } })
+      const app = hosting({ state: Schema.Int, snapshot: { every: "call", replicas: 2 } }, { durable: false })
       const [a] = [yield* start("a", app), yield* start("b", app)]
       yield* Effect.sleep("40 seconds")
       const c = yield* start("c", app)
@@ -151,20 +118,20 @@ describe("checks of the cluster", () => {
       assert.match(a.warnings()[0]!, /"Room" of "Rooms" have 1 of 2 replicas, .* Run 3 such nodes/)
     }))
 
-  itVirtual("warn of a lone gossip node only if no store keeps its snapshots", () =>
+  itVirtual("warn of a lone gossip node only if its sworm is in memory", () =>
     Effect.gen(function* () {
       yield* warns(hosting(kept), gossip(), [/0 of 1 replicas, .* the loss of this node loses their states/], 61_000)
-      yield* warns(hosting(kept), Layer.provide(gossip(), lastingStates), [], 61_000)
+      yield* warns(hosting(kept, durable), Layer.provide(gossip(), SnapshotStore.layerMemory), [], 61_000)
       yield* warns(hosting(kept), Memory.layerTest, [], 61_000)
     }))
 
-  itVirtual("warn of a host without durable names", () =>
+  itVirtual("warn of a host that keeps a durable sworm in memory", () =>
     Effect.gen(function* () {
       const start = yield* makeCluster
       const [a] = [yield* start("a", hosting({}, durable)), yield* start("b", hosting({}, durable))]
-      yield* start("c", hosting({}))
+      yield* start("c", hosting({}, { durable: false }))
       yield* Effect.sleep("70 seconds")
       assert.lengthOf(a.warnings(), 1)
-      assert.match(a.warnings()[0]!, /durable: true of sworm "Rooms" is not met on "c"/)
+      assert.match(a.warnings()[0]!, /"Rooms" is durable here, but "c" keeps it in memory/)
     }))
 })

@@ -22,7 +22,6 @@ it.effect("an instance times out once, counted from its preparation, and is over
           processes: { get: () => process }
         }
       }),
-      stub({}),
       () => timedOut.push(time.nowMs())
     )
     const isOverdue = (section: string) => timeouts.isOverdue(stub({ view: { claims: [{ section }] } }))

@@ -11,12 +11,12 @@ const crashOn = async (cluster: JournalCluster, node: string, name = NAME): Prom
 }
 
 describe("an instance whose counterpart has failed", () => {
-  it.each<[string, JournalOptions, boolean]>([
-    ["permanently", fragile, false],
-    ["as a temporary process", { restart: "temporary" }, false],
-    ["as a temporary process with snapshots in a store", { restart: "temporary", snapshot: { every: "1 hour" } }, true]
-  ])("%s keeps its state, and can still be deleted", async (_, options, transactions) => {
-    const cluster = await new JournalCluster(options, { transactions }).open("a", "b")
+  it.each<[string, JournalOptions]>([
+    ["permanently", fragile],
+    ["as a temporary process", { restart: "temporary" }],
+    ["as a temporary process with periodic snapshots", { restart: "temporary", snapshot: { every: "1 hour" } }]
+  ])("%s keeps its state, and can still be deleted", async (_, options) => {
+    const cluster = await new JournalCluster(options).open("a", "b")
     await cluster.write("a", "kept")
     await cluster.split(["a"], ["b"])
     const epoch = cluster.epoch("b", NAME)!

@@ -28,14 +28,16 @@ const reconcile = async (names: ReadonlyArray<string>, duplicates: number) => {
     }
   })
   const merger = {
-    unmergedStates: ({ name, view }: NameSlot) => {
-      if (name === "broken") throw new Error("no state")
-      return view.claims.slice(1, 1 + duplicates)
-    },
     merge: ({ name }: NameSlot, states: ReadonlyArray<unknown>) =>
       Effect.sync(() => merges.push(`${name}: ${states.length}`))
   }
-  const reconciler = new Reconciler(stub({ core, merger }))
+  const conflicts = {
+    catchUp: (slot: NameSlot) => {
+      if (slot.name === "broken") throw new Error("no state")
+      return duplicates === 0 ? undefined : () => merger.merge(slot, slot.view.claims.slice(1, 1 + duplicates))
+    }
+  }
+  const reconciler = new Reconciler(stub({ core, kinds: { ofSworm: () => ({ conflicts }) } }))
   for (const name of names) {
     const slot = new NameSlot("Things", name)
     const claim = { mode: "live", start: 0, continuity: 0, registrations: ["1/1/a"], merged: [], spec: {} }

@@ -2,7 +2,7 @@
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { assert, describe, it } from "vitest"
-import { Handoff, NameStore, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
+import { Handoff, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
 import { EngineCluster } from "../engineCluster.ts"
 import { countOf, steer } from "../support.ts"
 
@@ -11,12 +11,12 @@ const Kept = Process.make("Kept", { state: Schema.Int, protocol, snapshot: "each
 const Plain = Process.make("Plain", { state: Schema.Int, protocol: [Rpc.make("Add")] })
 const Stayer = Process.make("Stayer", { state: Schema.Int, protocol: [] })
 
-const formed = async (names?: "durable") => {
+const formed = async (durable = false) => {
   class Lots extends Sworm.Service<Lots>()("Lots", {
     processes: [Kept, Plain, Stayer],
     placement: steer,
     redistribution: "passive",
-    ...(names === undefined ? {} : { names })
+    durable
   }) {}
   const init = () => Effect.succeed(0)
   const add = (state: Ref.Ref<number>) => Ref.update(state, (n) => n + 1)
@@ -33,11 +33,7 @@ const formed = async (names?: "durable") => {
     Lots.toLayer(Plain, { init, handlers: { Add: (_, { state }) => add(state) } }),
     Lots.toLayer(Stayer, { init, handlers: {}, beginHandoff: () => Effect.succeed(Handoff.ignore) })
   ])
-  const stores = names === undefined ? {} : {
-    names: Effect.runSync(Effect.provide(Effect.service(NameStore.NameStore), NameStore.layerMemory)),
-    store: Effect.runSync(Effect.provide(Effect.service(SnapshotStore.SnapshotStore), SnapshotStore.layerMemory))
-  }
-  const cluster = new EngineCluster({ service: Lots, layer }, stores)
+  const cluster = new EngineCluster({ service: Lots, layer }, { store: SnapshotStore.makeMemory() })
   await cluster.form("a", "b")
   const events: Array<Supervisor.SupervisorEvent> = []
   const listen = Effect.flatMap(
@@ -59,7 +55,7 @@ const formed = async (names?: "durable") => {
 
 describe("an event, a metric and a log line report", () => {
   it("a dropped cast to a paused process", async () => {
-    const { lines, namesIn, cluster } = await formed("durable")
+    const { lines, namesIn, cluster } = await formed(true)
     await cluster.get(
       "a",
       (lots) => lots.register("one@a", Kept, {}, { restartLimit: { max: 0, within: "5 seconds" } })
@@ -75,7 +71,7 @@ describe("an event, a metric and a log line report", () => {
   })
 
   it("a state that reset drops", async () => {
-    const { lines, namesIn, cluster } = await formed("durable")
+    const { lines, namesIn, cluster } = await formed(true)
     await cluster.get("a", (lots) => lots.register("one@a", Kept, {}))
     await cluster.get("a", (lots) => lots.client(Kept, "one@a").Add())
     const before = countOf("sworm_states_dropped")

@@ -20,7 +20,6 @@ it.each([5e6, 2 ** 23 - 15, 1e12])(
   async (revision) => {
     const { form, pass, run, world } = makeWorld<Tills, unknown>({
       seed: 1,
-      database: true,
       node: (id, seeds, _, stores) => {
         const strict = Engine.layerOnStore(stores.strict, {}).pipe(
           Layer.provide(VirtualNetwork.layerTransportOn(id)),

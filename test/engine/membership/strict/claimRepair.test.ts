@@ -96,7 +96,6 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
     sections,
     leaseClock: new LeaseClock(() => 0, () => 0),
     maxKeptBytes: 1,
-    letsSleep: false,
     ttlSeconds,
     isBusy: (name) => busy.has(name),
     declines: (name, from, epoch) => {

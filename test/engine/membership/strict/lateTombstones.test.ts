@@ -95,7 +95,6 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
       sections,
       leaseClock: new LeaseClock(() => 0, () => 0),
       maxKeptBytes: 1,
-      letsSleep: false,
       ttlSeconds: 1,
       isBusy: () => false,
       declines: nothing

@@ -34,6 +34,7 @@ const makeDirectory = (): { readonly directory: Directory; readonly replica: Rep
   const replica: Replica = new Replica(SECTION, (section, key, _, value) => directory.apply(section, key, value))
   const directory: Directory = new Directory({
     isGone: () => false,
+    isOwn: () => false,
     cold: () => replica,
     coolAfterMs: 0,
     coolFrom: 0,

@@ -2,10 +2,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { minorityOf } from "../../../../src/handoff/stopProcesses.ts"
+import type { Exits } from "../../../../src/kinds/exits.ts"
 import type { Hosted } from "../../../../src/model/hosted/hostedSworm.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.ts"
-import type { FinalStates } from "../../../../src/replicas/finalStates.ts"
 import { SLICE_SIZE } from "../../../../src/util/pacing/timeSlicing.ts"
 
 describe("the minority side of a partition, with many processes,", () => {
@@ -29,6 +29,7 @@ describe("the minority side of a partition, with many processes,", () => {
       }
       const parts = {
         authority: undefined,
+        isDurable: () => false,
         nowMs: () => ++now,
         self: "a",
         stopWithinMs: 1000,
@@ -43,12 +44,12 @@ describe("the minority side of a partition, with many processes,", () => {
       }
       const quorum = new Quorum(parts as unknown as QuorumParts)
       const core = { parts, quorum } as unknown as Core
-      const finalStates = {
+      const exits = {
         exitWhenFree: ({ name }: { readonly name: string }) => close(name)
-      } as unknown as FinalStates
+      } as unknown as Exits
       const hasBroken = Effect.repeat(Effect.yieldNow, { until: () => held.length > 0 })
       const isBack = Effect.andThen(hasBroken, Effect.sync(() => void hosts.push({ id: "a" })))
-      yield* Effect.all([minorityOf(core, finalStates).stopMinority, isBack], { concurrency: "unbounded" })
+      yield* Effect.all([minorityOf(core, exits).stopMinority, isBack], { concurrency: "unbounded" })
       assert.lengthOf(closed, 3 * SLICE_SIZE)
       assert.lengthOf(held.filter(Boolean), 0)
       assert.isTrue(quorum.holds(hosted))

@@ -46,7 +46,7 @@ const moveRoom = async ({ durable = false, onInit = slowOnB }: RoomOptions = {})
     })
   const cluster = new EngineCluster(
     (node) => ({ service: Rooms, layer: Layer.provide(Rooms.layer, [noting(events), codeOn(node)]) }),
-    { transactions: durable, strict: () => ({ sleepingNames: durable }) }
+    { database: durable, strict: () => ({}) }
   )
   await cluster.form("a", "b")
   await cluster.get("a", (rooms) => rooms.register(NAME, Room, {}))

@@ -69,9 +69,9 @@ export const openWorkers = async (hooksOn: (note: Note, node: string) => Hooks, 
   const cluster = new EngineCluster(
     (node) => ({ service: Workers, layer: Layer.provide(Workers.layer, [noting, layerOn(node)]) }),
     {
-      transactions: durable,
+      database: durable,
       settings: { callTimeout: "40 seconds", shutdownTimeout: "20 seconds" },
-      strict: () => backend === "strict" ? { sleepingNames: durable, callTimeout: "40 seconds" } : undefined
+      strict: () => backend === "strict" ? { callTimeout: "40 seconds" } : undefined
     }
   )
   await cluster.form(...nodes)

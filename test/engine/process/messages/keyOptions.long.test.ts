@@ -2,7 +2,7 @@
 import { assert, beforeEach, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
-import { NameStore, Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Process, Sworm } from "@sworm/sworm"
 import { ineffectiveDeclarations } from "../../../../src/process/definition/annotations.ts"
 import { processOptionMistakes } from "../../../../src/process/definition/options.ts"
 import { lastWarnings } from "../../../../src/util/log.ts"
@@ -37,8 +37,8 @@ const Account = Process.make("Account", {
 /** The same type in a program that has chosen nothing. */
 const Earlier = Process.make("Account", { ...options, protocol: [Pay, ...others] })
 
-const serviceOf = (type: typeof Account, names: "memory" | "durable" = "memory") =>
-  Sworm.Service<Books>()("Books", { processes: [type], placement: steer, redistribution: "passive", names })
+const serviceOf = (type: typeof Account, durable: boolean) =>
+  Sworm.Service<Books>()("Books", { processes: [type], placement: steer, redistribution: "passive", durable })
 class Books extends Sworm.Service<Books>()("Books", { processes: [Account] }) {}
 type Client = Context.Service.Shape<typeof Books>
 
@@ -48,12 +48,12 @@ const pay = ({ cents }: { readonly cents: number }, self: Process.Self<ReadonlyA
     Ref.modify(self.state, (all) => [all.length + 1, [...all, cents]])
   )
 
-const appOf = (type: typeof Account, names?: "durable"): App<Books, Client> => {
-  const service = serviceOf(type, names)
+const appOf = (type: typeof Account, durable: boolean): App<Books, Client> => {
+  const service = serviceOf(type, durable)
   const layer = service.toLayer(type, {
     init: () => Effect.succeed([]),
     handlers: { Pay: pay, Unnamed: pay, All: (_, { state }) => Ref.get(state) },
-    resolveConflict: (mine, theirs) => [...new Set([...mine, ...theirs])]
+    resolveConflict: durable ? undefined : (mine, theirs) => [...new Set([...mine, ...theirs])]
   })
   return { service, layer: service.layer.pipe(Layer.provide(Layer.provide(layer, AuthLayer))) }
 }
@@ -62,7 +62,7 @@ const ONE = "one@a"
 const MINUTE_MS = 60_000
 
 const form = async (typeOn: (id: string) => typeof Account = () => Account, options: EngineClusterOptions = {}) => {
-  const cluster = new EngineCluster<Books, Client>((id) => appOf(typeOn(id), options.names && "durable"), options)
+  const cluster = new EngineCluster<Books, Client>((id) => appOf(typeOn(id), options.database === true), options)
   await cluster.form("a", "b")
   await cluster.get("b", (books) => books.register(ONE, typeOn("b"), {}))
   const client = (books: Client, on: string) => books.client(typeOn(on), ONE, { timeout: "20 seconds" })
@@ -199,8 +199,7 @@ describe("the option `rememberKeys`", { timeout: TIMEOUT_MS }, () => {
 
   it("keeps the responses of a sleeping process for the configured time, and no longer", async () => {
     const Brief = { ...Account, options: { ...Account.options, rememberKeys: "20 seconds" } } as const
-    const stores = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { pay, refused, cluster } = await form(() => Brief, stores)
+    const { pay, refused, cluster } = await form(() => Brief, { database: true })
     assert.strictEqual(await pay("b", "ada", 10), 1)
     await cluster.until("it has left memory", () => cluster.running().length === 0 && cluster.names("b").length === 0)
     assert.propertyVal(await refused("b", "ada", 11), "code", "KeyReused")

@@ -1,9 +1,9 @@
 // Answers to messages with a key are as durable as the state that they belong to: over a takeover, a split, the loss of all
-// nodes, and the sleep of a durable name.
+// nodes, and the sleep of a durable process.
 import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { NameStore, Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Process, Sworm } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { type App, steer, TIMEOUT_MS } from "../../support.ts"
 
@@ -57,7 +57,9 @@ const appOf = (service: typeof Books): App<Books, Client> => ({
     service.toLayer(Forgetful, stateless),
     service.toLayer(Merged, {
       ...implementation,
-      resolveConflict: (mine, theirs) => [...mine, ...theirs.filter((id) => !mine.includes(id))]
+      resolveConflict: service === DurableBooks
+        ? undefined
+        : (mine, theirs) => [...mine, ...theirs.filter((id) => !mine.includes(id))]
     })
   ]))
 })
@@ -68,7 +70,7 @@ type Type = typeof Kept | typeof Lost | typeof Merged | typeof Gate | typeof For
 /** A cluster with one process. */
 const form = async (type: Type, options: EngineClusterOptions = {}) => {
   till.length = 0
-  const cluster = new EngineCluster<Books, Client>(appOf(options.names === undefined ? Books : DurableBooks), options)
+  const cluster = new EngineCluster<Books, Client>(appOf(options.database ? DurableBooks : Books), options)
   await cluster.form("a", "b", "c")
   await cluster.get("b", (books) => books.register(ONE, type as typeof Kept, {}))
   const client = (books: Client) => books.client(type as typeof Kept, ONE, { timeout: "20 seconds" })
@@ -113,34 +115,32 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     assert.deepStrictEqual(await all(from!), ["x", "y", "z"])
   })
 
-  it("survive the loss of all nodes if there is a store", async () => {
-    const { all, pay, cluster } = await form(Kept, { store: SnapshotStore.makeMemory() })
+  it("survive the loss of all nodes if their process is durable", async () => {
+    const { all, pay, cluster } = await form(Kept, { database: true })
     for (const round of [1, 2, 3]) {
       assert.strictEqual(await pay("b", "x"), 1)
       assert.strictEqual(await pay("c", `in round ${round}`), round + 1)
       assert.strictEqual((await all("a")).length, round + 1)
       for (const { id } of [...cluster.world.running]) cluster.world.crash(id)
       await cluster.form("a", "b", "c")
-      await cluster.get("b", (books) => books.register(ONE, Kept, {}))
     }
   })
 
   it("survive the sleep of a durable process", async () => {
-    const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { all, pay, cluster } = await form(Kept, options)
+    const { all, pay, cluster } = await form(Kept, { database: true })
     assert.strictEqual(await pay("b", "x"), 1)
     await cluster.until("it has left memory", () => cluster.running().length === 0 && cluster.names("b").length === 0)
     assert.deepStrictEqual([await pay("b", "x"), await pay("c", "y")], [1, 2])
     assert.deepStrictEqual(await all("b"), ["x", "y"])
   })
 
-  it("keep a durable process without snapshots in memory until they expire", async () => {
-    const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { pay, cluster } = await form(Forgetful, options)
+  it("survive the sleep of a durable process that has no state, until they expire", async () => {
+    const { pay, cluster } = await form(Forgetful, { database: true })
     assert.strictEqual(await pay("b", "x"), 1)
+    await cluster.until("it has left memory", () => cluster.names("b").length === 0)
     await cluster.pass(9 * 60_000)
     assert.strictEqual(await pay("c", "x"), 1)
-    await cluster.until("it has left memory", () => cluster.names("b").length === 0, 3 * 60_000)
+    await cluster.pass(3 * 60_000)
     assert.strictEqual(await pay("c", "x"), 2)
   })
 
@@ -165,8 +165,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
   }
 
   it("are not sent by an instance whose changes the store rejects", async () => {
-    const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
-    const { all, pay, cluster } = await form(Kept, options)
+    const { all, pay, cluster } = await form(Kept, { database: true })
     await pay("b", "before")
     await cluster.part(["a"], ["b", "c"])
     await cluster.until("both sides run it", () => cluster.running().length === 2)
@@ -182,15 +181,12 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
   })
 
   it("make a retry take effect once after a call has timed out on a hanging store", async () => {
-    const store = SnapshotStore.makeMemory()
-    let isAway = false
-    const put: SnapshotStore.SnapshotStore["put"] = (...args) => isAway ? Effect.never : store.put(...args)
-    const { all, pay, cluster } = await form(Kept, { store: { get: store.get, remove: store.remove, put } })
+    const { all, pay, cluster } = await form(Kept, { database: true })
     assert.strictEqual(await pay("b", "x"), 1)
-    isAway = true
+    cluster.world.stores.change({ away: "silent" })
     const late = await cluster.ask("b", (books) => books.client(Kept, ONE, { timeout: "1 second" }).Pay({ id: "y" }))
     assert.isTrue(Exit.isFailure(late))
-    isAway = false
+    cluster.world.stores.heal()
     // the next write waits until the hanging one is given up
     await cluster.pass(30_000)
     assert.strictEqual(await pay("b", "y"), 2)

@@ -11,7 +11,6 @@ export const durableWorld = <A>(app: Layer.Layer<A, unknown, unknown>, backend: 
   const made = makeWorld<A | Handoff.Handoff, unknown>({
     seed: 1,
     promises: false,
-    database: true,
     node: (id, seeds, machine, stores) => {
       machines.push(machine)
       const node = backend === "gossip"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import { Process, Sworm } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 
@@ -47,7 +47,7 @@ const DURABLE: ReadonlyArray<readonly [string, Storage, EngineClusterOptions]> =
 ]
 const EACH_CALL: typeof DURABLE = [
   ...DURABLE,
-  ["a store without durable names", { durable: false, snapshot: "eachCall" }, { database: true, strict }],
+  ["replicas, strict", { snapshot: "eachCall" }, { strict }],
   ["replicas", { snapshot: "eachCall" }, {}]
 ]
 const ALL: typeof DURABLE = [...EACH_CALL, ["periodic snapshots", { snapshot: { every: "1 minute" } }, {}]]
@@ -100,21 +100,14 @@ describe("a timer that init sets at the first start of a process", { timeout: TI
     }
   )
 
-  it("neither delays `register` nor fires twice if the first state is never stored", async () => {
-    let isHanging = true
-    const store: SnapshotStore.SnapshotStore = {
-      get: () => Effect.undefined,
-      put: (_, name) => isHanging && name === NAME ? Effect.never : Effect.void,
-      remove: () => Effect.void
-    }
+  it("neither delays `register` nor fires twice if the first state has no replica", async () => {
     const storage: Storage = { durable: false, snapshot: { every: "call", replicas: 0 } }
-    const { cluster, facts, finalCharges, register } = await shopOn(storage, { store, strict })
+    const { cluster, facts, finalCharges, register } = await shopOn(storage, { strict })
     const sinceMs = cluster.nowMs
     await register()
     assert.isBelow(cluster.nowMs - sinceMs, 100)
     await cluster.pass(DELAY_MS - 100)
     cluster.world.crash("c")
-    isHanging = false
     assert.deepStrictEqual([await finalCharges(), facts.badDeployDetector], [1, 2])
   })
 })

@@ -3,8 +3,8 @@ import { assert } from "@effect/vitest"
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { Process, type SnapshotStore, Supervisor, Sworm, SwormError } from "@sworm/sworm"
-import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
+import { Process, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
+import { Stores } from "../../storage/names/rooms.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 import { encodeSnapshot } from "../../../../src/protocol/rules/snapshots.ts"
@@ -29,14 +29,14 @@ const protocol = [
 const options = { args: { init: Lines }, state: Lines, protocol }
 export const Account = Process.make("Account", { ...options, snapshot: "eachCall" })
 export const Sleeper = Process.make("Sleeper", { ...options, snapshot: "eachCall", idleTimeout: "1 second" })
+/** Only a sworm in memory has this type. */
 export const Periodic = Process.make("Periodic", {
   ...options,
   snapshot: { every: "100 millis" },
   idleTimeout: "1 second"
 })
 export const Plain = Process.make("Plain", options)
-const processes = [Account, Sleeper, Periodic, Plain] as const
-export type Type = typeof processes[number]
+export type Type = typeof Account | typeof Sleeper | typeof Periodic | typeof Plain
 
 interface Bank {
   readonly "~bank": never
@@ -49,22 +49,15 @@ type Self = Pick<Process.Self<ReadonlyArray<string>, typeof protocol[number]>, "
 
 export const NAME = "ada@a"
 
-/** Hides the tickets by which nodes learn that they share a store. As during an upgrade, processes then have replicas, and merge. */
-export const withoutTickets = (store: SnapshotStore.SnapshotStore): SnapshotStore.SnapshotStore => ({
-  ...store,
-  get: (sworm, name) =>
-    name === "store id" ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "hidden" })) : store.get(sworm, name)
-})
-
 export interface BankOptions {
-  /** With `false`, the store is `withoutTickets`. */
-  readonly isShared?: boolean
-  readonly names?: "memory" | "durable"
+  /** Default `true`, unless the account merges. */
+  readonly durable?: boolean
+  /** Whether the account has `resolveConflict`. */
   readonly merges?: boolean
   /** Decides how long the stores take. */
   readonly seed?: number
-  /** Replaces the store of snapshots, or adds faults to it. */
-  readonly store?: (store: SnapshotStore.SnapshotStore) => SnapshotStore.SnapshotStore | undefined
+  /** Adds faults to the store of a node. */
+  readonly store?: (store: SnapshotStore.SnapshotStore, id: string) => SnapshotStore.SnapshotStore
   readonly cluster?: Pick<EngineClusterOptions, "memory" | "settings" | "strict">
 }
 
@@ -80,10 +73,11 @@ export class AccountCluster {
   #type: Type = Account
 
   constructor(
-    { isShared = true, merges = false, names = "durable", seed = 1, store = (same) => same, cluster }: BankOptions = {}
+    { merges = false, durable = !merges, seed = 1, store = (same) => same, cluster }: BankOptions = {}
   ) {
     this.stores = new Stores(seed)
-    class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, names }) {}
+    const processes = durable ? [Account, Sleeper, Plain] : [Account, Sleeper, Plain, Periodic]
+    class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, durable }) {}
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) =>
       Effect.andThen(this.#run(steps, self), Ref.get(self.state!))
     const layers = processes.map((type) =>
@@ -108,11 +102,9 @@ export class AccountCluster {
       ({ events }) => Effect.forkScoped(Stream.runForEach(events, (one) => Effect.sync(() => this.events.push(one))))
     ))
     const layer = Service.layer.pipe(Layer.provide([noting, ...layers]), Layer.provide(login))
-    const usual = clusterOptions(this.stores, 1)
     this.cluster = new EngineCluster({ service: Service, layer } as never, {
-      ...usual,
       ...cluster,
-      store: store(isShared ? usual.store! : withoutTickets(usual.store!))
+      store: (id) => durable ? store(this.stores.storeFor(id), id) : undefined
     })
   }
 
@@ -176,7 +168,9 @@ export class AccountCluster {
     const { snapshots } = this.stores
     const row = decodeRow(Effect.runSync(snapshots.get("Bank", NAME))!)
     const data = new Uint8Array(msgpack.encode(encodeSnapshot({ ...row, handled: [[], [], []] })))
-    Effect.runSync(snapshots.fenced!.put("Bank", NAME, data, { epoch: row.epoch, copy: row.holder }))
+    Effect.runSync(snapshots.remove("Bank", NAME))
+    const version = { version: row.epoch, id: row.holder, over: undefined }
+    assert.isTrue(Effect.runSync(snapshots.commit({ sworm: "Bank", name: NAME, ...version, data, items: [] })))
   }
 
   /** Kills all nodes, and starts "a" again after this time. */

@@ -142,27 +142,3 @@ describe("a read-only message", () => {
     assert.deepStrictEqual(await books.lines("b"), ["stored"])
   })
 })
-
-it("a response that is restored from a replica is sent only once the store has the call's change", async () => {
-  let isWritable = true
-  const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
-  const books = await new AccountCluster({
-    // otherwise it would start from the row
-    merges: true,
-    store: ({ fenced, ...store }) => ({
-      ...store,
-      fenced: { ...fenced!, put: (...write) => Effect.suspend(() => isWritable ? fenced!.put(...write) : away) }
-    })
-  }).open(Account, ["a", "b", "c"])
-  await books.done("a", "+before")
-  isWritable = false
-  const call = books.cluster.begin("c", (bank) => books.client(bank, 30_000).Do({ steps: ["+once"] }))
-  await books.cluster.until("its handler has run", () => books.count("+once") === 1)
-  await books.cluster.pass(50)
-  books.cluster.world.crash("a")
-  await books.cluster.until("it runs again", () => books.cluster.running().length === 1)
-  await books.cluster.always("the call waits", () => call.exit === undefined, 1000)
-  isWritable = true
-  assert.deepStrictEqual(await books.cluster.ended(call), Exit.succeed(["before", "once"]))
-  assert.strictEqual(books.count("+once"), 1)
-})

@@ -6,34 +6,37 @@ import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 
 /** A split in which the slow side has registered the name, and lost the stores before it wrote. The epochs of "b" are higher. */
 const withSlowRecord = async (
-  slow: string,
-  isShared: boolean
+  slow: string
 ): Promise<{ readonly books: AccountCluster; readonly release: () => void }> => {
-  const books = new AccountCluster({ isShared })
+  let isArmed = false
+  const books: AccountCluster = new AccountCluster({
+    store: (store) => ({
+      ...store,
+      commit: (commit) => {
+        if (isArmed) books.stores.cut.add(slow)
+        isArmed = false
+        return store.commit(commit)
+      }
+    })
+  })
   const { stores, cluster } = books
   await cluster.form("a", "b")
   await cluster.leave("b")
   cluster.world.network.partition(["a"], ["b"])
   cluster.start("b")
   await cluster.until("b has formed a cluster", () => cluster.isTogether(["b"]))
-  const { write } = stores.names
-  const cutOff: typeof write = () => {
-    stores.cut.add(slow)
-    Object.assign(stores.names, { write })
-    return Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is away" }))
-  }
-  Object.assign(stores.names, { write: cutOff })
+  isArmed = true
   cluster.begin(slow, (bank) => bank.register(NAME, Account, { init: [] }))
   await cluster.until("the slow side has lost the stores", () => stores.cut.has(slow))
   await cluster.pass(100)
   return { books, release: () => stores.cut.clear() }
 }
 
-describe.each([["a", "b", true], ["b", "a", true], ["a", "b", false], ["b", "a", false]])(
-  "a process that both sides of a partition register (first on %s, stored first by %s, store known as shared: %s)",
-  (slow, fast, isShared) => {
+describe.each([["a", "b"], ["b", "a"]])(
+  "a process that both sides of a partition register (first on %s, stored first by %s)",
+  (slow, fast) => {
     const acknowledged = async () => {
-      const { books, release } = await withSlowRecord(slow, isShared)
+      const { books, release } = await withSlowRecord(slow)
       await books.register(fast)
       await books.done(fast, "+paid")
       return { books, release }

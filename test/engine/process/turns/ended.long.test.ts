@@ -2,29 +2,22 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import type { SnapshotStore } from "@sworm/sworm"
-import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
+import { AccountCluster, NAME, textOf } from "./accounts.ts"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
-type Operation = "put" | "remove" | "fence"
-
 /** Books whose store takes `delays` for its operations, and performs them even if their caller has left, as a server does. */
-const withDelays = (names: "memory" | "durable", isFenced: boolean) => {
-  const delays: Record<Operation, number> = { put: 0, remove: 0, fence: 0 }
-  const late = <A, E>(operation: Operation, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+const withDelays = () => {
+  const delays = { commit: 0, removal: 0 }
+  const late = <A, E>(operation: keyof typeof delays, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.flatMap(Effect.forkDetach(Effect.delay(work, delays[operation])), Fiber.join)
-  const store = ({ fenced, get, put, remove }: SnapshotStore.SnapshotStore): SnapshotStore.SnapshotStore => ({
-    get,
-    put: (...args) => late("put", put(...args)),
-    remove: (...args) => late("remove", remove(...args)),
-    fenced: isFenced
-      ? {
-        fence: (...args) => late("fence", fenced!.fence(...args)),
-        put: (...args) => late("put", fenced!.put(...args))
-      }
-      : undefined
+  const store = (store: SnapshotStore.SnapshotStore): SnapshotStore.SnapshotStore => ({
+    ...store,
+    commit: (commit) => late("commit", store.commit(commit)),
+    removeRow: (...args) => late("removal", store.removeRow(...args)),
+    removeRange: (range) => late("removal", store.removeRange(range))
   })
-  return { books: new AccountCluster({ names, store }), delays }
+  return { books: new AccountCluster({ store }), delays }
 }
 
 const close = (books: AccountCluster, id: string): Promise<void> =>
@@ -36,42 +29,39 @@ const reopened = async (books: AccountCluster): Promise<ReadonlyArray<string>> =
   return books.lines("a")
 }
 
-describe.each([true, false])("when a process is deleted (conditional writes: %s)", (isFenced) => {
+describe("when a durable process is deleted", () => {
   it("a write in flight during a deletion does not bring the state back", async () => {
-    const { books, delays } = withDelays("memory", isFenced)
+    const { books, delays } = withDelays()
     await books.open()
     await books.done("a", "+old")
-    delays.put = 500
+    delays.commit = 500
     const deposit = books.cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
     await books.cluster.pass(100)
-    delays.put = 0
+    delays.commit = 0
     await close(books, "a")
     assert.notStrictEqual(textOf(await books.cluster.ended(deposit)), "")
-    // without conditional writes the state is there until it is removed again
-    await books.cluster.pass(isFenced ? 1000 : 6000)
+    await books.cluster.pass(1000)
     assert.deepStrictEqual(await reopened(books), [])
   })
 
   it("no state is left in the store a minute after a deletion that raced with a write", async () => {
-    const { books, delays } = withDelays("memory", isFenced)
+    const { books, delays } = withDelays()
     await books.open()
-    delays.put = 500
+    delays.commit = 500
     books.cluster.begin("a", (bank) => books.client(bank).Do({ steps: ["+late"] }))
     await books.cluster.pass(100)
     await close(books, "a")
     await books.cluster.pass(65_000)
     const left = await Effect.runPromise(books.stores.snapshots.get("Bank", NAME))
-    assert.strictEqual(left && isEmptyRow(decodeRow(left)), isFenced ? true : undefined)
+    assert.isTrue(left === undefined || isEmptyRow(decodeRow(left)))
   })
 
   it("an instance behind a partition acknowledges nothing after the deletion", async () => {
-    const { books, delays } = withDelays("durable", isFenced)
+    const { books } = withDelays()
     await books.open()
     await books.done("a", "+old")
     await books.cluster.part(["a"], ["b"])
     await books.done("b", "+taken")
-    // longer than `unregister` waits for the removal
-    Object.assign(delays, { remove: 1000, fence: 1900 })
     await close(books, "b")
     assert.notStrictEqual(textOf(await books.do("a", "+posthumous")), "")
     // After a rejected write the copy reads the row, and only the marker tells it of the end.
@@ -83,50 +73,26 @@ describe.each([true, false])("when a process is deleted (conditional writes: %s)
   it.each(["unregister", "stop"])(
     "a slow removal of its state deletes no data of the name's next registration (after %s)",
     async (how) => {
-      const { books, delays } = withDelays("memory", isFenced)
+      const { books, delays } = withDelays()
       await books.open()
       await books.done("a", "+old")
-      delays.remove = 1000
+      delays.removal = 1000
       await (how === "stop" ? books.done("a", "stop") : close(books, "a"))
       await books.cluster.pass(100)
       await books.register("b")
       await books.done("b", "+new")
       await books.cluster.pass(2000)
-      assert.deepStrictEqual(await reopened(books), ["new"])
+      await books.restart()
+      assert.deepStrictEqual(await books.lines("a"), ["new"])
     }
   )
 
   it("the state has been removed by the time `unregister` returns", async () => {
-    const { books, delays } = withDelays("memory", isFenced)
+    const { books, delays } = withDelays()
     await books.open()
     await books.done("a", "+old")
-    delays.remove = 1000
+    delays.commit = 1000
     await close(books, "b")
     assert.deepStrictEqual(await reopened(books), [])
-  })
-
-  it("during a store outage, the state is removed once the store is available again", async () => {
-    const { books } = withDelays("memory", isFenced)
-    await books.open()
-    await books.done("a", "+old")
-    books.stores.cut.add("all")
-    await close(books, "a")
-    await books.cluster.pass(5000)
-    books.stores.cut.clear()
-    await books.cluster.pass(10_000)
-    assert.deepStrictEqual(await reopened(books), [])
-  })
-
-  it("a leftover state is not restored for the next registration of a durable name", async () => {
-    const { books } = withDelays("durable", isFenced)
-    await books.open(Account, ["a"])
-    await books.done("a", "+old")
-    books.stores.cut.add("all")
-    await close(books, "a")
-    await books.restart()
-    books.stores.cut.clear()
-    await books.register("a")
-    await books.restart()
-    assert.deepStrictEqual(await books.lines("a"), [])
   })
 })

@@ -5,7 +5,7 @@ import { Account, AccountCluster } from "./accounts.ts"
 it.each(["a", "b"])(
   "a merge during a handler that is later interrupted stores none of its changes (called on %s)",
   async (id) => {
-    const books = await new AccountCluster({ names: "memory", merges: true }).open(Account)
+    const books = await new AccountCluster({ merges: true }).open(Account)
     const { cluster } = books
     await books.done("a", "+before")
     await cluster.part(["a"], ["b"])

@@ -29,14 +29,14 @@ const restart = ({ cluster }: AccountCluster, id: string, name = NAME) =>
 const logOf = ({ cluster }: AccountCluster, id: string): string =>
   cluster.world.nodes.get(id)!.machine.warnings.join("|")
 
-/** A store of snapshots whose writes can hang, as under a lock, or fail. */
+/** A store whose writes can hang, as under a lock, or fail. */
 class Faults {
   put: (sworm: string, name: string) => Effect.Effect<void, SwormError.SnapshotStoreError> = () => Effect.void
   readonly copies = new Set<string>()
 
   readonly store = (store: SnapshotStore.SnapshotStore): SnapshotStore.SnapshotStore => ({
     ...store,
-    fenced: undefined,
+    commit: (commit) => Effect.andThen(Effect.suspend(() => this.put(commit.sworm, commit.name)), store.commit(commit)),
     put: (sworm, name, bytes) =>
       Effect.suspend(() => this.put(sworm, name)).pipe(
         Effect.andThen(store.put(sworm, name, bytes)),
@@ -103,7 +103,7 @@ describe("a store under a write lock", () => {
   })
 })
 
-describe("a call to a sleeping process while the name store is unavailable", () => {
+describe("a call to a sleeping process while the store is unavailable", () => {
   it("fails with StoreUnavailable, which is repeatable if the message has a key", async () => {
     const books = await new AccountCluster().open(Sleeper, ["a"])
     await books.cluster.until("it sleeps", () => books.cluster.whereis("a", NAME) === undefined)

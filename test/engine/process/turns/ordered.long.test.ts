@@ -1,4 +1,4 @@
-// Commits are ordered: a snapshot that was taken before a merge never replaces the merged state.
+// Commits are ordered: an outdated instance never replaces a newer state.
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -14,7 +14,7 @@ const Account = Process.make("Account", {
   protocol: [Rpc.make("Deposit", { payload: { id: Schema.Int }, success: Ids })],
   snapshot: "eachCall"
 })
-class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], placement: steer }) {}
+class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], placement: steer, durable: true }) {}
 const layer = Bank.layer.pipe(Layer.provide(Bank.toLayer(Account, {
   init: () => Effect.succeed([]),
   handlers: { Deposit: ({ id }, { state }) => Ref.updateAndGet(state, (all) => [...all, id]) }
@@ -24,20 +24,18 @@ it.each([1, 2, 3, 4, 5, 6])(
   "a partition that heals, and recurs after the next write, loses no change (seed %i)",
   async (seed) => {
     const memory = SnapshotStore.makeMemory()
-    const { fence, put } = memory.fenced!
     let splitsAfterWrite = false
     const split = (): void => cluster.world.network.partition(["a"], ["b", "c"])
     const store: SnapshotStore.SnapshotStore = {
       ...memory,
       get: (...args) => Effect.delay(memory.get(...args), 30),
-      fenced: {
-        fence: (...args) => Effect.delay(fence(...args), 30),
-        put: (...args) =>
-          Effect.map(Effect.delay(put(...args), 30), (isWritten) => {
-            if (isWritten && splitsAfterWrite && args[1] === NAME && decodeRow(args[2]).holder.endsWith("/a")) split()
-            return isWritten
-          })
-      }
+      fence: (...args) => Effect.delay(memory.fence(...args), 30),
+      commit: (commit) =>
+        Effect.map(Effect.delay(memory.commit(commit), 30), (isWritten) => {
+          const isFromA = commit.name === NAME && decodeRow(commit.data).holder.endsWith("/a")
+          if (isWritten && splitsAfterWrite && isFromA) split()
+          return isWritten
+        })
     }
     const cluster = new EngineCluster({ service: Bank, layer }, {
       seed,
@@ -65,38 +63,32 @@ it.each([1, 2, 3, 4, 5, 6])(
   }
 )
 
-it.each([true, false])(
-  "a partitioned instance that crashes before its first snapshot overwrites nothing (store known as shared: %s)",
-  async (isShared) => {
-    const books = await new AccountCluster({ isShared }).open()
-    await books.cluster.part(["a"], ["b"])
-    await books.cluster.until("both run it", () => books.cluster.running().length === 2)
-    await books.done("b", "+on b")
-    // each restart raises its epoch
-    for (const _ of [1, 2]) await books.do("a", "die")
-    const isAcknowledged = textOf(await books.do("a", "+on a")) === ""
-    await books.cluster.heal()
-    await books.cluster.pass(5000)
-    assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["on b", "on a"] : ["on b"])
-  }
-)
+it("a partitioned instance that crashes before its first snapshot overwrites nothing", async () => {
+  const books = await new AccountCluster().open()
+  await books.cluster.part(["a"], ["b"])
+  await books.cluster.until("both run it", () => books.cluster.running().length === 2)
+  await books.done("b", "+on b")
+  // each restart raises its epoch
+  for (const _ of [1, 2]) await books.do("a", "die")
+  const isAcknowledged = textOf(await books.do("a", "+on a")) === ""
+  await books.cluster.heal()
+  await books.cluster.pass(5000)
+  assert.includeMembers([...await books.lines("a")], isAcknowledged ? ["on b", "on a"] : ["on b"])
+})
 
-it.each([false, true])(
-  "an outdated instance continues from the store if the other side is lost (merges: %s)",
-  async (merges) => {
-    const books = await new AccountCluster({ merges }).open()
-    await books.done("a", "+before")
-    await books.cluster.part(["a"], ["b"])
-    await books.cluster.until("both run it", () => books.cluster.running().length === 2)
-    // the other copy keeps its role while it is in use
-    for (let n = 0; n < 4; n++) {
-      await books.done("b", "+on b")
-      assert.match(textOf(await books.do("a", "+refused")), /OutcomeUnknown/)
-      await books.cluster.pass(10_000)
-    }
-    books.cluster.world.crash("b")
-    await books.cluster.pass(35_000)
-    await books.done("a", "+after")
-    assert.deepStrictEqual([...new Set(await books.lines("a"))], ["before", "on b", "after"])
+it("an outdated instance continues from the store if the other side is lost", async () => {
+  const books = await new AccountCluster().open()
+  await books.done("a", "+before")
+  await books.cluster.part(["a"], ["b"])
+  await books.cluster.until("both run it", () => books.cluster.running().length === 2)
+  // the other copy keeps its role while it is in use
+  for (let n = 0; n < 4; n++) {
+    await books.done("b", "+on b")
+    assert.match(textOf(await books.do("a", "+refused")), /OutcomeUnknown/)
+    await books.cluster.pass(10_000)
   }
-)
+  books.cluster.world.crash("b")
+  await books.cluster.pass(35_000)
+  await books.done("a", "+after")
+  assert.deepStrictEqual([...new Set(await books.lines("a"))], ["before", "on b", "after"])
+})

@@ -58,11 +58,11 @@ describe("a durable process that exceeds its restart limit", () => {
   })
 })
 
-describe.each(["durable", "memory"] as const)("`reset` of a permanently failed process, with %s names,", (names) => {
+describe.each([true, false])("`reset` of a permanently failed process (durable: %s)", (durable) => {
   it.each([[false, ["kept"]], [true, []]])(
     "restarts the process, and keeps its state unless dropState is set (dropState: %s, state: %j)",
     async (dropState, lines) => {
-      const books = await new AccountCluster({ names }).open()
+      const books = await new AccountCluster({ durable }).open()
       await books.done("b", "+kept")
       await crashOften(books, "b")
       const sinceMs = books.cluster.nowMs
@@ -73,8 +73,8 @@ describe.each(["durable", "memory"] as const)("`reset` of a permanently failed p
   )
 })
 
-it("a permanently failed process continues from its stored state when it is registered again", async () => {
-  const books = await new AccountCluster({ names: "memory" }).open()
+it("a permanently failed process continues from its last snapshot when it is registered again", async () => {
+  const books = await new AccountCluster({ durable: false }).open()
   await books.done("b", "+kept")
   await crashOften(books, "b")
   assert.match(textOf(await books.do("b")), /NotRegistered/)

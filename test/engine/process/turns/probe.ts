@@ -41,7 +41,7 @@ export const NAME = "counter@a"
 
 export interface Probe {
   readonly type?: Pick<Parameters<typeof Process.make>[1], "snapshot" | "idleTimeout" | "reentrant">
-  readonly sworm?: { readonly names?: "durable"; readonly restart?: "transient" }
+  readonly sworm?: { readonly durable?: true; readonly restart?: "transient" }
   readonly init?: (start: Pick<Self, "timers"> & { readonly handoff?: unknown }) => Effect.Effect<number>
   readonly run?: (self: Self) => Effect.Effect<void>
   /** `to` gives the client of a name. */
@@ -78,7 +78,7 @@ export const open = async (
   names: ReadonlyArray<string> = [NAME]
 ) => {
   const apps = new Map(ids.map((id) => [id, appOf(typeof probe === "function" ? probe(id) : probe)]))
-  const isDurable = typeof probe !== "function" && probe.sworm?.names === "durable"
+  const isDurable = typeof probe !== "function" && probe.sworm?.durable === true
   const options = isDurable ? clusterOptions(new Stores(1), 1) : {}
   const cluster = new EngineCluster<Counters, Service>(((id: string) => apps.get(id)) as never, options)
   await cluster.form(...ids)

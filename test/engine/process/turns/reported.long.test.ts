@@ -2,8 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Account, AccountCluster, type BankOptions, NAME, Periodic, Plain, type Type } from "./accounts.ts"
 
-const withoutStore = (merges = false): AccountCluster =>
-  new AccountCluster({ merges, names: "memory", store: () => undefined })
+const inMemory = (merges = false): AccountCluster => new AccountCluster({ merges, durable: false })
 
 const split = async (books: AccountCluster): Promise<void> => {
   await books.cluster.part(["a"], ["b"])
@@ -25,7 +24,7 @@ describe("resolving a conflict between two instances", () => {
   it.each([[Account, false], [Account, true], [Periodic, false], [Plain, true]] as const)(
     "reports each dropped timer once (case %#)",
     async (type, merges) => {
-      const books = await withoutStore(merges).open(type)
+      const books = await inMemory(merges).open(type)
       await books.done("a", "+both")
       await books.cluster.pass(500)
       await split(books)
@@ -38,7 +37,7 @@ describe("resolving a conflict between two instances", () => {
   )
 
   it.each([Account, Plain])("doesn't report a timer that both instances have, for $name", async (type) => {
-    const books = await withoutStore().open(type, ["a", "b"], ["every 60000 +tick"])
+    const books = await inMemory().open(type, ["a", "b"], ["every 60000 +tick"])
     await books.done("a", "+both")
     await split(books)
     for (const id of ["a", "b"]) await books.done(id, `+${id}`)
@@ -47,7 +46,7 @@ describe("resolving a conflict between two instances", () => {
   })
 
   it("doesn't report a timer that the other instance has cancelled", async () => {
-    const books = await withoutStore(true).open()
+    const books = await inMemory(true).open()
     await books.done("a", "after 60000 +rang")
     await split(books)
     await books.done("a", "+a", "cancel")
@@ -59,7 +58,7 @@ describe("resolving a conflict between two instances", () => {
 
 describe("a state whose node and replica are behind a partition", () => {
   const apart = async () => {
-    const books = await withoutStore().open(Account, ["a", "b"])
+    const books = await inMemory().open(Account, ["a", "b"])
     await books.done("a", "+kept")
     await books.cluster.form("c")
     await books.cluster.pass(1000)
@@ -107,17 +106,16 @@ describe("a node that leaves while no other has room", () => {
   it.each([[Account, 0], [Plain, 1]] as const)(
     "reports a state as lost only if it can't be restored from the store (case %#)",
     async (type, count) => {
-      const { leave } = await opened({}, type, ["a", "b"])
+      const { leave } = await opened({ durable: type === Account }, type, ["a", "b"])
       assert.lengthOf(await leave(), count)
     }
   )
 })
 
 describe("an instance whose state is too large to be sent after a partition", () => {
-  it.each([true, false])("has its last snapshot merged, and nothing is lost (with a store: %s)", async (hasStore) => {
+  it("has its last snapshot merged, and nothing is lost", async () => {
     const settings = { maxStateBytes: 64 * 1024, settleTimeout: "3 seconds" } as const
-    const store = hasStore ? undefined : () => undefined
-    const books = new AccountCluster({ merges: true, names: "memory", cluster: { settings }, ...store && { store } })
+    const books = new AccountCluster({ merges: true, cluster: { settings } })
     await books.open(Account, ["a", "b", "c"])
     await books.done("a", "+both")
     await books.cluster.part(["a"], ["b", "c"])
@@ -132,15 +130,4 @@ describe("an instance whose state is too large to be sent after a partition", ()
     assert.lengthOf(books.cluster.running(), 1)
     assert.deepStrictEqual([(await books.lines("a")).length, books.told("StateLost")], [3, []])
   })
-})
-
-it("the loss of a stored state is reported if its name is registered with another process type", async () => {
-  const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
-  await books.done("a", "+old")
-  await books.restart()
-  await books.cluster.get("a", (bank) => bank.register(NAME, Periodic as never, { init: [] } as never))
-  await books.cluster.pass(100)
-  assert.deepStrictEqual(books.told("StateDropped"), [
-    'it was stored by a "Account", and its name is registered as a "Periodic" now'
-  ])
 })

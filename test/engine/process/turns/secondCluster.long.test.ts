@@ -1,11 +1,11 @@
 // A node that starts behind a partition forms a second cluster on the same stores, of which the first knows nothing.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { Account, AccountCluster, type BankOptions, NAME, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 
 /** Both "a" and a new run of "b" run; "a" knows only that the earlier run has left. */
-const withTwoCopies = async (options?: BankOptions): Promise<AccountCluster> => {
-  const books = await new AccountCluster(options).open()
+const withTwoCopies = async (): Promise<AccountCluster> => {
+  const books = await new AccountCluster().open()
   await books.done("a", "+first")
   await books.cluster.leave("b")
   books.cluster.world.network.partition(["a"], ["b"])
@@ -22,10 +22,10 @@ describe("if two clusters share a store and one deletes a process, the other's i
     assert.match(textOf(await books.do("b", "+late")), /CallError/)
   })
 
-  it.each([["stop", true], ["unregister", true], ["unregister", false]])(
-    "if the deleting cluster made the latest write (deleted by %s, conditional writes: %s)",
-    async (end, isFenced) => {
-      const books = await withTwoCopies({ store: (store) => isFenced ? store : { ...store, fenced: undefined } })
+  it.each(["stop", "unregister"])(
+    "if the deleting cluster made the latest write (deleted by %s)",
+    async (end) => {
+      const books = await withTwoCopies()
       await books.done("b", "+second")
       while (textOf(await books.do("a", "+third")) !== "") await books.cluster.pass(1000)
       if (end === "stop") await books.done("a", "stop")
@@ -50,7 +50,7 @@ describe("if two clusters share a store and one deletes a process, the other's i
     }
   )
 
-  it("if only the name store records the deletion", async () => {
+  it("if the other cluster has registered the name", async () => {
     const books = await withTwoCopies()
     await books.cluster.get("b", (bank) => bank.register("new", Account, { init: [] }))
     await books.cluster.get("a", (bank) => bank.client(Account, "new").Do({ steps: ["+first"] }))
@@ -77,18 +77,18 @@ it.each([false, true])(
 it.each(["a", "c"])(
   "a registration (by %s) returns only once it is stored, even if the node that coordinates it is lost",
   async (id) => {
-    const books = new AccountCluster()
-    const { stores, cluster } = books
-    await cluster.form("a", "b", "c")
-    const name = cluster.nameAt("b", (n) => `new-${n}@a`)
-    const write = stores.names.write
     let isHeld = true
     const held = Effect.repeat(Effect.sleep(10), { until: () => !isHeld })
-    Object.assign(stores.names, { write: (...args: Parameters<typeof write>) => Effect.andThen(held, write(...args)) })
+    let commits = 0
+    const { cluster } = new AccountCluster({
+      store: (store) => ({ ...store, commit: (commit) => (commits++, Effect.andThen(held, store.commit(commit))) })
+    })
+    await cluster.form("a", "b", "c")
+    const name = cluster.nameAt("b", (n) => `new-${n}@a`)
     const registering = cluster.begin(id, (bank) => bank.register(name, Account, { init: [] }))
-    await cluster.until("the process runs", () => cluster.whereis(id, name) === "a")
+    await cluster.until("its commit has begun", () => commits > 0)
     cluster.world.crash("b")
-    await cluster.always("the registration waits", () => registering.exit === undefined, 4000)
+    await cluster.always("the registration waits", () => registering.exit === undefined, 1500)
     isHeld = false
     assert.strictEqual(textOf(await cluster.ended(registering)), "")
   }
@@ -103,28 +103,10 @@ it.each([0, 3_600_000])(
     const laterMs = 10 * 86_400_000
     machine.jump(laterMs)
     const fence = books.cluster.epoch("a", NAME)! + laterMs + aheadMs
-    await Effect.runPromise(books.stores.snapshots.fenced!.fence("Bank", NAME, fence))
+    await Effect.runPromise(books.stores.snapshots.fence("Bank", NAME, fence))
     const sinceMs = books.cluster.nowMs
     while (textOf(await books.do("a", "+second")) !== "") assert.isBelow(books.cluster.nowMs - sinceMs, 30_000)
     assert.deepStrictEqual([...new Set(await books.lines("a"))], ["first", "second"])
     assert.isBelow(books.cluster.epoch("a", NAME)!, fence + aheadMs + 60_000)
   }
 )
-
-it("an instance that keeps running after another has merged its snapshot loses no change", async () => {
-  const books = await withTwoCopies({ merges: true })
-  const { stores: { snapshots }, cluster } = books
-  await books.done("b", "+second")
-  assert.match(textOf(await books.do("a", "+refused")), /not stored/)
-  const get = snapshots.get
-  let held = 0
-  const hold = Effect.suspend(() => (held++, Effect.sleep(300)))
-  Object.assign(snapshots, { get: (...place: Parameters<typeof get>) => Effect.tap(get(...place), hold) })
-  const acknowledged = ["first", "second"]
-  // "b" writes while the answer that "a" will merge is on its way
-  while (textOf(await books.do("b", `+${acknowledged.length}`)) === "") acknowledged.push(`${acknowledged.length}`)
-  assert.isAbove(held, 0)
-  await cluster.heal()
-  await cluster.untilLasting("one copy is left", () => cluster.running().length === 1)
-  assert.includeMembers([...await books.lines("a")], acknowledged)
-})

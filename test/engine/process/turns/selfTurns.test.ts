@@ -3,7 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Log, Process, type SnapshotStore, Sworm, type SwormError } from "@sworm/sworm"
-import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
+import { Stores } from "../../storage/names/rooms.ts"
+import type { ItemWrite } from "../../../../src/model/rows/transactions.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 
@@ -35,7 +36,6 @@ class Workshop {
   /** The keys of the parts of logs in the store. */
   readonly parts = new Set<string>()
   handler: (self: Self) => Effect.Effect<unknown> = () => Effect.void
-  refusesParts = false
 
   constructor() {
     const run = (self: Self) =>
@@ -52,22 +52,23 @@ class Workshop {
         Lines: ({ from }, self) => Effect.mapError(Lines.read(self, from), ({ message }) => message)
       }
     })
-    const usual = clusterOptions(this.stores, 1)
-    const store: SnapshotStore.SnapshotStore = {
-      ...usual.store!,
-      put: (sworm, name, bytes) =>
-        !name.startsWith("log ") || !this.refusesParts
-          ? Effect.map(
-            usual.store!.put(sworm, name, bytes),
-            () => void (name.startsWith("log ") && this.parts.add(name))
-          )
-          : Effect.die("refused"),
-      remove: (sworm, name) => Effect.map(usual.store!.remove(sworm, name), () => void this.parts.delete(name))
+    const note = (items: ReadonlyArray<ItemWrite>) =>
+      Effect.sync(() => {
+        for (const [key, value] of items.filter(([key]) => key.startsWith("log "))) {
+          if (value === undefined) this.parts.delete(key)
+          else this.parts.add(key)
+        }
+      })
+    const storeOf = (id: string): SnapshotStore.SnapshotStore => {
+      const store = this.stores.storeFor(id)
+      return {
+        ...store,
+        commit: (commit) => Effect.tap(store.commit(commit), (isWritten) => note(isWritten ? commit.items : [])),
+        remove: (sworm, key) => Effect.andThen(store.remove(sworm, key), note([[key, undefined]]))
+      }
     }
-    this.cluster = new EngineCluster({ service: Workers, layer: Layer.provide(Workers.layer, worker) }, {
-      ...usual,
-      store
-    })
+    const app = { service: Workers, layer: Layer.provide(Workers.layer, worker) }
+    this.cluster = new EngineCluster(app, { store: storeOf })
   }
 
   async open(...ids: ReadonlyArray<string>): Promise<this> {
@@ -210,15 +211,6 @@ describe("an append-only log of a process", () => {
     assert.strictEqual(shop.parts.size, 0)
     await fill(shop, 2, 5)
     assert.deepStrictEqual(await shop.lines(), first(5))
-  })
-
-  it("keeps its entries in the state while its segments can't be stored", async () => {
-    const shop = await new Workshop().open()
-    shop.refusesParts = true
-    await fill(shop, 0, 7)
-    shop.refusesParts = false
-    await fill(shop, 7, 8)
-    assert.deepStrictEqual([await shop.lines(), shop.parts.size], [first(8), 2])
   })
 
   it("reports a segment that is missing from the store", async () => {

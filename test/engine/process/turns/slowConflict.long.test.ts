@@ -1,13 +1,11 @@
-// A conflict may take long, as when the surviving copy waits for its store.
+// A conflict may take long, as when the surviving copy restarts.
 import { assert, it } from "@effect/vitest"
 import { Account, AccountCluster, NAME } from "./accounts.ts"
 
 it("a conflict whose resolution takes most of settleTimeout keeps the remembered responses of the losing instance", async () => {
   const settings = { settleTimeout: "5 seconds" } as const
   const books = await new AccountCluster({
-    names: "memory",
     merges: true,
-    store: () => undefined,
     cluster: { settings }
   })
     .open(Account, ["a", "b"], ["sleep 4000"])

@@ -37,7 +37,7 @@ describe("a one-shot timer", () => {
 
 describe("a timer whose handler dies", () => {
   it("is tried again after growing pauses, and its process doesn't exceed the restart limit", async () => {
-    const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
+    const books = await new AccountCluster({ durable: false }).open(Account, ["a"])
     await books.done("a", "after 100 +rang;flaky")
     const pauses: Array<number> = []
     for (let tries = 1; tries <= 5; tries++) {
@@ -67,7 +67,7 @@ describe("a timer whose handler dies", () => {
   )
 
   it("seven times stops firing if its process isn't durable, and the report says that a move resumes it", async () => {
-    const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
+    const books = await new AccountCluster({ durable: false }).open(Account, ["a"])
     await books.done("a", "after 100 die")
     await books.cluster.pass(200_000)
     assert.strictEqual(books.count("die"), 7)
@@ -75,7 +75,7 @@ describe("a timer whose handler dies", () => {
   })
 
   it('is dropped and reported if the process has no "eachCall" snapshots', async () => {
-    const books = await new AccountCluster().open(Plain, ["a"])
+    const books = await new AccountCluster({ durable: false }).open(Plain, ["a"])
     await books.done("a", "after 100 die")
     await books.cluster.pass(5000)
     assert.strictEqual(books.count("die"), 1)

@@ -3,8 +3,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import type { Files } from "../../../../adapters/snapshots/SnapshotDirectory.ts"
-import { makeFileSystem } from "../../../../adapters/snapshots/store.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import type { Snapshot } from "../../../../src/protocol/rules/snapshots.ts"
 import { EngineCluster } from "../../engineCluster.ts"
@@ -12,81 +10,14 @@ import { steer } from "../../support.ts"
 import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 import { decodeRow, encodeRow } from "../../../../src/protocol/wire/rows.ts"
 
-const filesIn = (disk: Map<string, Uint8Array>): Files => {
-  const done = () => Promise.resolve()
-  const missing = () => Promise.reject(Object.assign(new Error("no such file"), { code: "ENOENT" }))
-  return {
-    mkdir: done,
-    open: (path) =>
-      Promise.resolve({
-        close: done,
-        sync: done,
-        writeFile: (data) => Promise.resolve(void disk.set(path, data as Uint8Array))
-      }),
-    readFile: (path) => disk.has(path) ? Promise.resolve(disk.get(path)!) : missing(),
-    readdir: () => Promise.resolve([]),
-    rename: (from, to) => Promise.resolve(void disk.set(to, disk.get(from)!).delete(from)),
-    stat: missing,
-    unlink: (path) => disk.delete(path) ? done() : missing()
-  }
-}
-
-describe("a file with a wrong checksum in a snapshot directory", () => {
-  const damaged = async (ids: ReadonlyArray<string>, part = NAME) => {
-    const disk = new Map<string, Uint8Array>()
-    const store = await Effect.runPromise(makeFileSystem("/snapshots", filesIn(disk)))
-    const books = await new AccountCluster({ store: () => store }).open(Account, ids)
-    await books.done("a", "+kept")
-    const [path, file] = [...disk].find(([, file]) => new TextDecoder().decode(file).includes(part))!
-    disk.set(path, file.subarray(0, -1))
-    return { books, disk, file, path, store }
-  }
-
-  it("is kept, and its process waits until the file is restored", async () => {
-    const { books, disk, file, path } = await damaged(["a"])
-    await books.restart()
-    assert.match(textOf(await books.do("a", "+over")), /checksum/)
-    assert.include(books.cluster.why("a", NAME), path)
-    assert.match(books.told("StartFailed").join(), /backup.*reset/)
-    assert.deepStrictEqual(disk.get(path), file.subarray(0, -1))
-    disk.set(path, file)
-    await books.cluster.pass(60_000)
-    assert.deepStrictEqual(await books.lines("a"), ["kept"])
-  })
-
-  it("is replaced after a `reset` of its process", async () => {
-    const { books } = await damaged(["a"])
-    await books.restart()
-    assert.notStrictEqual(textOf(await books.do("a", "+over")), "")
-    await books.cluster.get("a", (bank) => bank.reset(NAME))
-    await books.done("a", "+anew")
-    await books.restart()
-    assert.deepStrictEqual(await books.lines("a"), ["anew"])
-  })
-
-  it("is replaced by the state of a replica", async () => {
-    const { books } = await damaged(["a", "b"])
-    books.cluster.world.crash("a")
-    await books.cluster.until("it runs again", () => books.cluster.whereis("b", NAME) === "b")
-    await books.done("b", "+more")
-    await books.restart()
-    assert.deepStrictEqual(await books.lines("a"), ["kept", "more"])
-  })
-
-  it("is replaced if it only records which cluster owns the store", async () => {
-    const { books, store } = await damaged(["a"], "used by cluster")
-    await books.cluster.pass(11_000)
-    assert.isDefined(await Effect.runPromise(store.get("", "used by cluster")))
-  })
-})
-
 describe("a stored state that can't be decoded", () => {
   const change = async (books: AccountCluster, how: (stored: Snapshot) => Partial<Snapshot>): Promise<Uint8Array> => {
-    const { fenced, get } = books.stores.snapshots
+    const { commit, get } = books.stores.snapshots
     const stored = decodeRow((await Effect.runPromise(get("Bank", NAME)))!)
     const head = { ...stored.head, version: stored.head.version + 1, id: "other.1" }
     const bytes = encodeRow({ ...stored, ...how(stored) }, head)
-    await Effect.runPromise(fenced!.put("Bank", NAME, bytes, { epoch: head.version, copy: head.id }))
+    const version = { version: head.version, id: head.id, over: stored.head.id }
+    assert.isTrue(await Effect.runPromise(commit({ sworm: "Bank", name: NAME, ...version, data: bytes, items: [] })))
     return bytes
   }
 

@@ -102,8 +102,9 @@ describe("a follower of a view", { timeout: TIMEOUT_MS }, () => {
 
   it("sees no change before it is stored", async () => {
     const memory = SnapshotStore.makeMemory()
-    const put = (...args: Parameters<typeof memory.put>) => Effect.andThen(Effect.sleep(300), memory.put(...args))
-    const cluster = clusterOf({ store: { get: memory.get, remove: memory.remove, put } })
+    const commit = (...args: Parameters<typeof memory.commit>) =>
+      Effect.andThen(Effect.sleep(300), memory.commit(...args))
+    const cluster = clusterOf({ store: { ...memory, commit } })
     await cluster.form("a", "b")
     await cluster.get("a", (games) => games.register("kept@a", Kept, {}))
     const followers = ["a", "b"].map((id) => follow(cluster, id, "kept@a", { type: "Kept" }))
@@ -121,11 +122,11 @@ describe("a follower of a view", { timeout: TIMEOUT_MS }, () => {
   it("sees no change of the `run` hook before it is stored", async () => {
     const memory = SnapshotStore.makeMemory()
     let isAway = false
-    const put = (...args: Parameters<typeof memory.put>) =>
+    const commit = (...args: Parameters<typeof memory.commit>) =>
       Effect.suspend(() =>
-        isAway ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is away" })) : memory.put(...args)
+        isAway ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is away" })) : memory.commit(...args)
       )
-    const cluster = clusterOf({ store: { get: memory.get, remove: memory.remove, put } })
+    const cluster = clusterOf({ store: { ...memory, commit } })
     await cluster.form("a", "b")
     await cluster.get("a", (games) => games.register("clock@a", KeptClock, {}))
     const { turns } = follow(cluster, "b", "clock@a", { type: "KeptClock" })

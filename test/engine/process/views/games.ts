@@ -1,7 +1,7 @@
 /** Games whose states are followed, in simulated time, and followers that record what they see. */
 import { Context, Deferred, Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { NameStore, Process, SnapshotStore, Sworm, type SwormError, View } from "@sworm/sworm"
+import { Process, Sworm, type SwormError, View } from "@sworm/sworm"
 import type { LocalDispatch } from "../../../../src/messaging/calls/dispatch.ts"
 import { Dispatch } from "../../../../src/Dispatch.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
@@ -36,12 +36,13 @@ export const views = {
   KeptClock: View.of(KeptClock, "Turn", Turn, (state) => state)
 }
 
-export class Games extends Sworm.Service<Games>()("Games", {
+const declaration = {
   processes: [Game, Kept, Lazy, Clock, KeptClock],
   placement: steer,
-  redistribution: "passive",
-  durable: true
-}) {}
+  redistribution: "passive"
+} as const
+export class Games extends Sworm.Service<Games>()("Games", declaration) {}
+class DurableGames extends Sworm.Service<Games>()("Games", { ...declaration, durable: true }) {}
 
 export type GamesClient = Context.Service.Shape<typeof Games>
 type Self = Process.Self<State>
@@ -71,22 +72,22 @@ const implementation = (type: string) => ({
 const tick = ({ state }: Self) =>
   Effect.forever(Effect.andThen(Effect.sleep(100), Ref.update(state, (all) => ({ ...all, turn: all.turn + 1 }))))
 
-const layer = Games.layer.pipe(Layer.provide([
-  Games.toLayer(Game, implementation("Game")),
-  Games.toLayer(Kept, implementation("Kept")),
-  Games.toLayer(Lazy, implementation("Lazy")),
-  Games.toLayer(Clock, { ...implementation("Clock"), run: tick }),
-  Games.toLayer(KeptClock, { ...implementation("KeptClock"), run: tick })
-]))
+const layerOf = (service: typeof Games) =>
+  service.layer.pipe(Layer.provide([
+    service.toLayer(Game, implementation("Game")),
+    service.toLayer(Kept, implementation("Kept")),
+    service.toLayer(Lazy, implementation("Lazy")),
+    service.toLayer(Clock, { ...implementation("Clock"), run: tick }),
+    service.toLayer(KeptClock, { ...implementation("KeptClock"), run: tick })
+  ]))
 
 export type GameCluster = EngineCluster<Games, GamesClient>
 
-export const clusterOf = (options?: EngineClusterOptions): GameCluster =>
-  new EngineCluster<Games, GamesClient>({ service: Games, layer }, {
-    store: SnapshotStore.makeMemory(),
-    names: NameStore.makeMemory("names"),
-    ...options
-  })
+/** Returns a cluster whose games are durable if it has a store. */
+export const clusterOf = (options: EngineClusterOptions = {}): GameCluster => {
+  const layer = layerOf(options.database === true || options.store !== undefined ? DurableGames : Games)
+  return new EngineCluster<Games, GamesClient>({ service: Games, layer }, options)
+}
 
 /** What one follower has seen. */
 export interface Follower {
