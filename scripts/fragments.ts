@@ -31,11 +31,12 @@ const imports: ReadonlyMap<string, string> = new Map([
   ]),
   ...importsFrom("effect/rpc", ["Rpc"]),
   ...apiModules.flatMap(({ name, statement }) => statement === undefined ? [] : [[name, statement] as const]),
-  ...importsFrom("./counters.ts", ["Counter", "CounterLive", "Counters", "Live", "Total", "handlers", "init"])
+  ...importsFrom("./counters.ts", ["Counter", "CounterLive", "Counters", "Guests", "Live", "Total", "handlers", "init"])
 ])
 
 const services: ReadonlyMap<string, string> = new Map([
   ["counters", "const counters = yield* Counters"],
+  ["guests", "const guests = yield* Guests"],
   ["registry", "const registry = yield* Registry.Registry"],
   ["supervisor", "const supervisor = yield* Supervisor.Supervisor"],
   ["membership", "const membership = yield* Membership.Membership"],
@@ -51,7 +52,10 @@ const withDeclarations = (declarations: ReadonlyMap<string, string>, code: strin
 
 /** The nodes of a test cluster print nothing, so the program has to fail for their warnings. */
 const inCluster = (body: string): string =>
-  `const program = Layer.provide(Counters.layer, CounterLive)
+  `const program = Layer.merge(
+Layer.provide(Counters.layer, CounterLive),
+Guests.layerClient
+)
 const nodes = ${body.includes('"b"') ? '["a", "b"]' : '["a"]'}
 await TestCluster.run(program, { nodes }, function* (cluster) {
 yield* cluster.client(Counters).register("visits", Counter, { start: 0 })

@@ -84,7 +84,7 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   }
 }, {
   id: "all nodes lost",
-  cites: ["cluster-reference", 'Without "eachCall", the latest change to groups and timers can also be rolled back.'],
+  cites: ["cluster-reference", "survives unless the process fails permanently or all nodes are lost"],
   applies: (change, { faults, program }) =>
     program.backend !== "strict" && !program.durable && is(change, "join", "leave") &&
     faults.losesAllNodes(Infinity) && faults.during(since(change.startMs), [...KILLS, ...STOPPING]).length > 0
