@@ -155,7 +155,9 @@ export class ProcessCode {
       )
     }
     this.#isSelfIncomplete = false
-    process.image.start(handoff ?? { state: exit.value })
+    // A snapshot of a type without a state has only timers and responses, so the value of `init` counts.
+    const inheritsState = handoff !== undefined && (process.type.hasState || handoff.state !== undefined)
+    process.image.start(inheritsState ? handoff : { ...handoff, state: exit.value })
     return Exit.void
   }
 

@@ -1,6 +1,6 @@
 // A durable process without a state has a life and a row like any other, and its row keeps its timers.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { decodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
@@ -89,4 +89,23 @@ describe.each(["gossip", "strict"])("on %s, a durable process without a state", 
     await restartAll()
     await cluster.always("it is silent", () => rungMs.length === 0, ARMED_MS + 5000)
   })
+})
+
+it("a type without a state schema gets the value of its `init` again when it starts from its row", async () => {
+  const Door = Process.make("Door", {
+    state: undefined as never as typeof Schema.Int,
+    protocol: [Rpc.make("Knock", { success: Schema.Int })]
+  })
+  class Doors extends Sworm.Service<Doors>()("Doors", { processes: [Door], durable: true }) {}
+  const code = Doors.toLayer(Door, {
+    init: () => Effect.succeed(10),
+    handlers: { Knock: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+  })
+  const cluster = new EngineCluster({ service: Doors, layer: Layer.provide(Doors.layer, code) }, { database: true })
+  const knock = (id: string) => cluster.get(id, (doors) => doors.ensure(Door, "front", {}).Knock())
+  await cluster.form("a")
+  assert.deepStrictEqual([await knock("a"), await knock("a")], [11, 12])
+  await cluster.leave("a")
+  await cluster.form("b")
+  assert.strictEqual(await knock("b"), 11)
 })
