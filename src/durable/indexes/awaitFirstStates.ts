@@ -37,9 +37,7 @@ export const awaitFirstStates = Effect.fnUntraced(
   function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, StoreRequestFailure> {
     const { durable, sworm } = index
     const query = { after: build.from || undefined, limit: BUILD_PAGE_SIZE }
-    const listNames = durable.hasStore
-      ? durable.access.use("list names", (store) => store.list(sworm, query))
-      : Effect.succeed([])
+    const listNames = durable.access.use("list names", (store) => store.list(sworm, query))
     const page = yield* Effect.mapError(listNames, (detail) => ({ detail }))
     const progress = page.length < BUILD_PAGE_SIZE ? { from: "", phase: "whole" as const } : { from: page.at(-1)!.name }
     return yield* Effect.forEach(page, (stored) => awaitState(index, stored), { concurrency: MAX_CONCURRENT_READS })

@@ -2,8 +2,8 @@
  * Manages the records of this node's durable names. The store has a record of each name from its registration to its
  * deletion, so a new cluster finds the names of the previous cluster.
  *
- * Normally the holder of a name writes its claim whenever the claim changes, and `register` and `unregister` return
- * once the write is durable. A name that no node knows is looked up in the store and woken (`waker.ts`).
+ * Transactions register and delete a name (`lives.ts`), and in between its holder writes the claim whenever the claim
+ * changes. A name that no node knows is looked up in the store and woken (`waker.ts`).
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { StoredName, WrittenName } from "../../model/rows/nameRecords.ts"

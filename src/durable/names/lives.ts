@@ -68,9 +68,9 @@ export class Lives {
   }
 
   /**
-   * Gives a life to a process that has come from a host without the store, which keeps it from returning there. The process has just
-   * committed under `epoch`, so every later life of the name gets a higher number. A process that is being moved or
-   * merged is skipped, since its claim must stay as it was sent to the other node.
+   * Gives a life to a process that has come from a host without the store, so that the process never returns there. The
+   * process has just committed under `epoch`, so every later life of the name gets a higher number. A process that is
+   * being moved or merged is skipped, since its claim must stay as it was sent to the other node.
    */
   convert(process: LocalProcess, epoch: number): void {
     const { names, nameLocks } = this.#core
@@ -101,8 +101,8 @@ export class Lives {
     for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
       const { after, known } = yield* withRetries(this.#readRecordDraft(process))
       if (haveRegistrationsEnded(withoutLives(claim.registrations), endedRegistrationsOfRecord(known))) return "over"
-      // The name also counts as free if the registry shows that the stored registration has been deleted. For a
-      // registration without a life, the deletion reaches the name store only later.
+      // The name also counts as free if the registry shows that the stored registration has been deleted. The
+      // record learns only later of a deletion by a host that keeps the sworm in memory.
       const ended = known?.claim?.registrations ?? []
       const isNameFree = haveRegistrationsEnded(ended, directory.view(process.sworm, process.name).deletedIds)
       if (!isNameFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"

@@ -2,10 +2,10 @@
  * Lists durable names page by page, in the order of their UTF-8 bytes. A node that has no store for a sworm sends a
  * request to a host that has one.
  *
- * On gossip, the store has all names. On a strict backend, the registry has the names in memory, and a name store, if
- * any host uses one, has the others, so the two are merged. The registry is read before the store, so a process that
- * falls asleep in between is not missed. A list of all registered names always merges the two, since no store has
- * adopted names.
+ * On gossip, the store has all names. A strict backend stores the claims of the processes in memory itself, and they may
+ * be newer than their records, so the registry and the store are merged. The registry is read before the store, so a
+ * process that falls asleep in between is not missed. A list of all registered names always merges the two, since only
+ * the registry has the names of a sworm in memory.
  */
 import { Effect, Option, Schedule, Stream } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
@@ -251,8 +251,7 @@ export class NameLister {
     return Effect.flatMap(access.use("list names", (store) => store.list(sworm, { ...query, limit })), (records) => {
       const listed = records.flatMap((record) => {
         const decoded = access.decode(record)
-        // The record of a deleted process is skipped. The name store lists such a record until the process's state is
-        // erased.
+        // A store lists the record of a deleted process while that record shows an unfinished erasure of the row.
         if (decoded !== "undecodable" && decoded.claim === undefined) return []
         const claim = decoded === "undecodable" ? undefined : decoded.claim
         return this.#isDeleted(sworm, record.name, claim) ? [] : [toListedEntry(record.name, claim, record.groups)]
@@ -274,7 +273,7 @@ export class NameLister {
   }
 }
 
-const NOT_DURABLE_REASON = 'its hosts keep no names in a store: give it the option names: "durable", or use list'
+const NOT_DURABLE_REASON = "its hosts keep it in memory. Declare it with durable: true, or use list"
 
 const noStoreHost = (sworm: string): string => `no node that keeps the names of "${sworm}" is there`
 

@@ -37,8 +37,8 @@ export class NameReader {
   }
 
   /**
-   * Reads the record that has `name` as its name, and the record that has `name` as an alias. If the store offers
-   * `lookUp` and `withRow` is set, the same request also reads the process's row.
+   * Reads the record that has `name` as its name, and the record that has `name` as an alias. With `lookUp`, one request
+   * reads both, and also the process's row if `withRow` is set.
    */
   find(
     sworm: string,

@@ -318,10 +318,7 @@ const completeWrite = ({ outcomes }: UnwrittenName, outcome: Rules.WriteOutcome)
 
 const NONE: ReadonlyArray<string> = []
 
-/**
- * Builds the record to write to the name store. The record of a deleted process keeps a due time until the process's
- * row is erased, so that the search for due names finds an unfinished erasure.
- */
+/** Builds the record to write to the name store, with its indexed fields. */
 export const recordOf = (
   { name, sworm, write: { atMs } }: Pick<UnwrittenName, "name" | "sworm" | "write">,
   after: Rules.DurableName,

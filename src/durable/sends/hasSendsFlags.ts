@@ -1,8 +1,7 @@
 /**
  * Marks a process's claim with the flag `hasSends` while the process's stored data may include pending sends or
  * remembered senders. A marked name is always due, so the process is woken after the loss of all nodes, and doesn't
- * sleep. The mark is sent as part of the process type, and hosts without durable names don't offer the marked type, so
- * no marked process is placed on them.
+ * sleep.
  *
  * The mark is stored before the first snapshot with such data, or in the same transaction, and is removed after the
  * last such snapshot.

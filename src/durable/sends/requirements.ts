@@ -1,6 +1,7 @@
 /**
  * The requirements that the sender and the receiver of a stored send must meet. They are checked when a sworm's layer
- * is built, and again for each process. Logs and collections have the same requirements.
+ * is built, and again for each process, since another node may have declared a receiver differently. Logs, collections
+ * and indexes have the same requirements.
  */
 import { hasCollections } from "../../model/hosted/declaredCollections.ts"
 import { indexesOf, isProjection } from "../../model/hosted/declaredIndexes.ts"

@@ -40,7 +40,7 @@ export type LedgerCallOutcome<Reply> =
 
 export interface SendRouterParts {
   readonly core: Core
-  readonly durable: Pick<DurableNames, "hasStore" | "read">
+  readonly durable: Pick<DurableNames, "read">
   readonly waker: Pick<Waker, "declare">
   readonly registerClient: { register(registration: Registration): Effect.Effect<ProcessRef, RegisterError> }
 }
@@ -137,7 +137,6 @@ export class SendRouter {
    */
   mayHaveBeenDeletedSince(send: StoredSend): Effect.Effect<boolean, string> {
     const { core: { parts: { directory } }, durable } = this.#parts
-    if (!durable.hasStore) return Exit.succeed(false)
     const { name, pinned = name, sworm } = send
     return Effect.map(
       durable.read(sworm, pinned),

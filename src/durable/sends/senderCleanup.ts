@@ -105,7 +105,7 @@ export class SenderCleanup {
     return Effect.map(this.#router.call({ sworm, name }, IsDone, query, queryState.failures > 1), (outcome) => {
       this.#pendingQueryCount--
       // A sender that no longer exists can be forgotten, too: a process with pending sends is never deleted, and never
-      // runs on a host without durable names.
+      // runs on a host that keeps its sworm in memory.
       const isDone = outcome._tag === "Replied" ? outcome.reply : outcome._tag !== "Unknown"
       queryState.state = isDone ? "done" : "open"
       queryState.askedMs = this.#process.nowMs()

@@ -1,16 +1,18 @@
 // `exists`, `list` and `monitor` see sleeping names without waking them, and don't guess while the store is away.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { Device, type DevicesClient, socketOf, startGateways, who } from "../../registry/devices.ts"
-import { failureOf } from "../../engineCluster.ts"
+import { EngineCluster, failureOf } from "../../engineCluster.ts"
+import { layer, Room, Rooms, type RoomsClient } from "./rooms.ts"
 
 const same = assert.deepStrictEqual
 
 /** The most names that one request to the store returns. */
 const MAX_PAGE = 200
 
-const listed = (query?: Parameters<DevicesClient["list"]>[0]) => (devices: DevicesClient) =>
-  Stream.runCollect(Stream.map(devices.list(query), ({ isAsleep, name }) => isAsleep ? `${name} asleep` : name))
+const listed = (query?: Parameters<RoomsClient["list"]>[0]) => (rooms: RoomsClient) =>
+  Stream.runCollect(Stream.map(rooms.list(query), ({ isAsleep, name }) => isAsleep ? `${name} asleep` : name))
+
+const call = (name: string) => (rooms: RoomsClient) => rooms.client(Room, name).Lines()
 
 describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "abc"]] as const)(
   "sleeping processes (%s, nodes %s)",
@@ -19,23 +21,27 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
 
     /** The first name has an alias, and is in a group. */
     const withSleeping = async (...names: ReadonlyArray<string>) => {
-      const cluster = await startGateways({ backend, ids: [...ids] })
-      await cluster.get("a", (devices) =>
+      const cluster = new EngineCluster<Rooms, RoomsClient>({ service: Rooms, layer }, {
+        database: true,
+        strict: () => backend === "strict" ? { leaseTtl: 10_000 } : undefined
+      })
+      await cluster.form(...ids)
+      await cluster.get("a", (rooms) =>
         Effect.all([
-          Effect.forEach(names, (name) => devices.register(name, Device, {}), { concurrency: 100 }),
-          devices.alias("alias", names[0]!),
-          devices.join("group", names[0]!)
+          Effect.forEach(names, (name) => rooms.register(name, Room, {}), { concurrency: 100 }),
+          rooms.alias("alias", names[0]!),
+          rooms.join("group", names[0]!)
         ]))
       await cluster.pass(90_000)
       same(cluster.names(asker), [])
       return cluster
     }
 
-    it("exist and are listed among the awake and the adopted ones, and stay asleep", async () => {
+    it("exist and are listed among the awake ones, and stay asleep", async () => {
       const cluster = await withSleeping("d1", "d2", "d4", "ended")
-      await cluster.get("a", who("d2"))
-      await cluster.get("a", socketOf("d3", "adopted").open)
-      await cluster.get("a", (devices) => devices.unregister("ended"))
+      await cluster.get("a", call("d2"))
+      await cluster.get("a", (rooms) => rooms.register("d3", Room, {}))
+      await cluster.get("a", (rooms) => rooms.unregister("ended"))
       await cluster.pass(1000)
       const present = ["d1", "d2", "d3", "d4", "alias"]
       same(
@@ -54,7 +60,7 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
 
     it("make `exists` fail with Unavailable under runSync, whereas a process in memory is still found", async () => {
       const cluster = await withSleeping("d1", "d2")
-      await cluster.get(asker, who("d2"))
+      await cluster.get(asker, call("d2"))
       await cluster.pass(1000)
       const { exists } = await cluster.get(asker, Effect.succeed)
       const now = (name: string) => Effect.runSync(Effect.catch(exists(name), ({ _tag }) => Effect.succeed(_tag)))
@@ -64,9 +70,9 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
     it("are listed once each over several pages", async () => {
       const names = Array.from({ length: MAX_PAGE + 10 }, (_, at) => `d${at}`).sort()
       const cluster = await withSleeping(...names)
-      const adopted = [0, MAX_PAGE - 1, MAX_PAGE + 9].map((at) => `${names[at]}+`)
-      for (const name of adopted) await cluster.get(asker, socketOf(name, "adopted").open)
-      same(await cluster.get(asker, listed()), [...names.map((name) => `${name} asleep`), ...adopted].sort())
+      const awake = [0, MAX_PAGE - 1, MAX_PAGE + 9].map((at) => `${names[at]}+`)
+      for (const name of awake) await cluster.get(asker, (rooms) => rooms.register(name, Room, {}))
+      same(await cluster.get(asker, listed()), [...names.map((name) => `${name} asleep`), ...awake].sort())
     })
 
     it("make `exists` and `list` fail with Unavailable during a store outage", async () => {
@@ -103,7 +109,7 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
       cluster.world.stores.heal()
       await cluster.pass(20_000)
       same(seen, { d: ["Stopped"], nobody: ["Stopped", "NotRegistered"] })
-      await cluster.get("a", who("d"))
+      await cluster.get("a", call("d"))
       await cluster.pass(1000)
       same(seen.d, ["Stopped", "Up"])
     })

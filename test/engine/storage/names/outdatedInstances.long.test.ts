@@ -1,8 +1,15 @@
 // Nightly only.
 // An outdated copy or write undoes nothing that is stored, and an end leaves no log.
 import { assert, it } from "@effect/vitest"
-import { inParts } from "../../../simulation/bank/arrivals.ts"
+import type { Simulation } from "@sworm/sworm/testing"
+import type { ItemWrite, RowCommit } from "../../../../src/model/rows/transactions.ts"
 import { startBank } from "./accounts.ts"
+
+/** Returns the items that a request has written or removed. */
+const itemsOf = ({ args, method, result }: Simulation.StoreArrival): ReadonlyArray<ItemWrite> => {
+  if (method === "commit") return result === true ? (args[0] as RowCommit).items : []
+  return method === "put" || method === "remove" ? [args.slice(1) as unknown as ItemWrite] : []
+}
 
 for (const side of ["other", "holder"] as const) {
   it(`a process keeps its state if its lease is renewed on only one side of a partition (the ${side}'s)`, async () => {
@@ -40,11 +47,11 @@ it("idempotency keys survive an instance that takes over and dies while storing 
   await cutOff(holder)
   await deposit(other, 1)
   let isKilled = false
-  world.stores.observe(inParts(({ args, method, node }) => {
-    if (isKilled || node !== holder || method !== "put") return
-    isKilled = String(args[1]).startsWith("answers")
+  world.stores.observe((arrival) => {
+    if (isKilled || arrival.node !== holder) return
+    isKilled = itemsOf(arrival).some(([key, value]) => key.startsWith("answers") && value !== undefined)
     if (isKilled) world.crash(holder)
-  }))
+  })
   for (let tries = 0; tries < 20 && !isKilled; tries++) await deposit(holder, 0).catch(() => pass(3000))
   assert.isTrue(isKilled)
   await restart()
@@ -100,10 +107,11 @@ it("a delayed write doesn't overwrite a newer one", async () => {
 it("deleting a process deletes its stored log", async () => {
   const { Account, on, open, pass, world } = await startBank()
   const parts = new Set<unknown>()
-  world.stores.observe(inParts(({ args: [, key], method }) => {
-    if (method === "put" && String(key).startsWith("log ")) parts.add(key)
-    if (method === "remove") parts.delete(key)
-  }))
+  world.stores.observe((arrival) => {
+    for (const [key, value] of itemsOf(arrival)) {
+      if (key.startsWith("log ")) parts[value === undefined ? "delete" : "add"](key)
+    }
+  })
   const { holder } = await open()
   for (let n = 0; n < 30; n++) await on(holder, (bank) => bank.client(Account, "ada").Note({ text: "x".repeat(1000) }))
   assert.isAbove(parts.size, 0)

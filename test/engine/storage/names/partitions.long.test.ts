@@ -1,6 +1,6 @@
-// Durable names while nodes or stores can't reach each other.
+// Durable names while nodes or the store can't reach each other.
 import { assert, describe, it } from "@effect/vitest"
-import { Exit } from "effect"
+import { Effect, Exit } from "effect"
 import { failureOf } from "../../engineCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { clusterOn, crashAll, messageOf, Room, type RoomCluster, Sleeper, startLater, Stores } from "./rooms.ts"
@@ -42,19 +42,20 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
     assert.isTrue(Exit.isSuccess(await say(cluster, "d", "together")))
   })
 
-  it("lets an outdated instance respond until the partition heals, but not acknowledge changes", async () => {
+  it("closes an outdated instance at its first change, and its side waits while the other side uses the process", async () => {
     const cluster = await withSleeping(new Stores())
     assert.isTrue(Exit.isSuccess(await say(cluster, "b", "together")))
     await cluster.part(["a", "b"], ["c", "d"])
     assert.isTrue(Exit.isSuccess(await say(cluster, "d", "kept")))
     const beganMs = cluster.nowMs
     assert.match(messageOf(await say(cluster, "b", "unknown")), /OutcomeUnknown/)
-    assert.deepStrictEqual(await linesOf(cluster, "b"), ["before", "together"], "the refused change is undone")
-    assert.match(messageOf(await say(cluster, "b", "unknown, too")), /OutcomeUnknown/)
-    assert.isBelow(cluster.nowMs - beganMs, 2000)
+    assert.isBelow(cluster.nowMs - beganMs, 1000)
+    const error = await cluster.get("b", (rooms) => Effect.flip(rooms.client(Room, HALL).Lines()))
+    assert.deepInclude(error, { code: "Timeout", mayHaveRun: false })
+    assert.include(error.message, "which this node can't reach")
     await cluster.heal()
     await cluster.until("one copy is left", () => cluster.running().length === 1)
-    assert.includeMembers([...await linesOf(cluster, "c")], ["before", "together", "kept"])
+    assert.deepStrictEqual(await linesOf(cluster, "c"), ["before", "together", "kept"])
     assert.isTrue(Exit.isSuccess(await say(cluster, "b", "again")))
   })
 
@@ -106,7 +107,7 @@ describe("a store that can't be reached", { timeout: TIMEOUT_MS }, () => {
     for (const id of ["a", "b", "c", "d"]) stores.cut.add(id)
     assert.strictEqual(failureOf(await cluster.ask("d", (rooms) => rooms.unregister("new@c"))), "Unavailable")
     stores.cut.clear()
-    await cluster.pass(5000)
+    await cluster.get("d", (rooms) => rooms.unregister("new@c"))
     crashAll(cluster)
     const last = clusterOn(stores, { seed: 3 })
     await startLater(last, 7_200_000, "a", "b")

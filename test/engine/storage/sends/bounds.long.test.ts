@@ -153,7 +153,7 @@ describe.each(backends)("on %s", (backend) => {
     }
     const written = await writesOf(false)
     assert.deepStrictEqual(written, await writesOf(true))
-    assert.lengthOf(written.filter(({ store }) => store === "snapshots"), 3)
+    assert.lengthOf(written.filter(({ store }) => store === "snapshots"), 5, "two registrations and three turns")
   })
 })
 
