@@ -176,7 +176,7 @@ export const quoteNodes = (nodes: ReadonlyArray<string>): string => nodes.map((n
 export const obstaclesInReports = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
   reports.map((report) => ({ node: report.node, obstacles: "error" in report ? [] : report.problems?.obstacles ?? [] }))
 
-/** Whether the node reports that its snapshot store or its name store fails. */
+/** Whether the node reports that its store fails. */
 export const hasFailingStore = ({ obstacles }: NodeObstacles): boolean =>
   obstacles.some(({ kind }) => Object.hasOwn(rules.StoreFails.advice, kind))
 

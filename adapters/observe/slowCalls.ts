@@ -30,7 +30,7 @@ const adviceByPhase: Readonly<Record<keyof PhaseTimes, readonly [of: string, adv
     "copying the state to other nodes",
     "look at the network and at how large the state is, or take snapshots less often"
   ],
-  store: ["in the snapshot store", "look at why the store is slow, or take snapshots less often"],
+  store: ["in the snapshot store", "look at why the store is slow, or let calls share their writes with groupCommit"],
   busy: [
     "waiting for the node's busy event loop",
     "other code keeps the node busy: shorten handlers that compute, move that work to a worker thread, or add nodes"

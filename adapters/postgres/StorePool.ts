@@ -1,5 +1,5 @@
 /**
- * The connection pool of the snapshot store and the name store. Each connection is in a `SessionSlot`, so a closed
+ * The connection pool of the SQL store. Each connection is in a `SessionSlot`, so a closed
  * connection counts against the pool's size until the server has ended its session. The pool shrinks to one session
  * when the other sessions are idle, or when the backend can't get a connection.
  */

@@ -1,4 +1,4 @@
-/** Determines the PostgreSQL schema in which the snapshot store and the name store have created their tables. */
+/** Determines the PostgreSQL schema in which the SQL store has created its tables. */
 import { Effect } from "effect"
 import { SqlClient } from "effect/sql"
 import { InvalidInput, type SnapshotStoreError } from "../../src/SwormError.ts"
@@ -13,7 +13,7 @@ export const storesDatabase: Effect.Effect<Database, SnapshotStoreError, SqlClie
   fromClient
 )
 
-/** Returns the schema in which PostgreSQL's `search_path` finds the tables of the snapshot store and the name store. */
+/** Returns the schema in which PostgreSQL's `search_path` finds the tables of the SQL store. */
 export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
   const [row] = yield* database.read({
     sql: `SELECT CAST(n.nspname AS TEXT) AS found, CAST(current_schema() AS TEXT) AS first,

@@ -17,8 +17,8 @@ export const LEASE_MS = 30_000
 /** The maximum number of items in memory on one node. */
 const MAX_ITEMS = 100_000
 /**
- * The maximum total length of the queue elements that one node hosts. Each element is in memory several times: as a
- * string, encoded, and on replicas.
+ * The maximum total length of the queue elements that one node hosts. Each element is in memory twice: as a string, and
+ * encoded.
  */
 const MAX_BACKLOG_LENGTH = 128 * 2 ** 20
 

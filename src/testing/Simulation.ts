@@ -11,8 +11,7 @@
  * Advance the virtual time with `timeline.pass(untilMs, isDone?)`. After `leave`, advance the time until its result has
  * an `exit` before you start the node again. An earlier `start` kills the node that is still leaving.
  *
- * `stores.layer` provides a snapshot store and a name store with the transactions of the `Sql` stores.
- * `stores.unfencedSnapshots` is the snapshot store without conditional writes.
+ * `stores.layer` provides the store of durable processes, which has the transactions of the `Sql` stores.
  *
  * @module
  */

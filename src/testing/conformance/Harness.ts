@@ -21,7 +21,7 @@ export interface BackendNode {
   readonly kill?: Effect.Effect<void> | undefined
 }
 
-/** The snapshot store and the name store. */
+/** The store of durable processes. */
 export type HarnessStores = SnapshotStore
 
 /** The options with which a case asks its harness to start a node. */
@@ -29,7 +29,7 @@ export interface StartOptions {
   readonly id: string
   /** The running nodes of the cluster. The list is empty for the first node. */
   readonly seeds: ReadonlyArray<BackendNode>
-  /** The stores that the nodes of the case share, to be provided to the backend. Missing if the case needs none. */
+  /** The store that the nodes of the case share, to be provided to the backend. Missing if the case needs none. */
   readonly stores?: Layer.Layer<HarnessStores> | undefined
 }
 
@@ -46,7 +46,7 @@ export interface Harness {
   /** The capabilities that the backend lacks, each with the reason to show for skipped cases. */
   readonly missing?: Missing | undefined
   /**
-   * Whether `start` provides its option `stores` to the backend. Otherwise the cases about durable names must be
+   * Whether `start` provides its option `stores` to the backend. Otherwise the cases about durable processes must be
    * skipped.
    */
   readonly takesStores?: boolean | undefined

@@ -80,8 +80,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     let hasFired = false
     fixture.intercept("due", () => Effect.sync(() => void (hasFired = true)))
     yield* fixture.register(a, "timed@b")
-    const millis = DISTANT_TIMER_MS
-    yield* fixture.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
+    yield* fixture.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis: DISTANT_TIMER_MS }))
     // The case waits until the process is idle or the timer has fired. On a busy machine, the timer may become due
     // before the process has fallen asleep.
     const awaitFiring = eventually(Effect.sync(() => hasFired), "the timer fires")

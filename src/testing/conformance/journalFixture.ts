@@ -1,6 +1,6 @@
 /**
- * Sets up conformance cases whose nodes host `Journal` processes (see `journals.ts`). If a case needs stores, all its
- * nodes share the same in-memory stores.
+ * Sets up conformance cases whose nodes host `Journal` processes (see `journals.ts`). If a case needs a store, all its
+ * nodes share one in memory.
  */
 import { Context, Deferred, Effect, Layer, Option, type Scope } from "effect"
 import { eventually, eventuallyEqual, eventuallySucceeds } from "./assertions.ts"
@@ -82,7 +82,7 @@ export class JournalFixture {
   readonly #sworm: JournalSworm
   readonly #caseState: SharedCaseState
 
-  constructor(harness: Harness, sworm: JournalSworm, caseState: SharedCaseState, cluster: TestCluster) {
+  constructor(sworm: JournalSworm, caseState: SharedCaseState, cluster: TestCluster) {
     this.cluster = cluster
     this.eventLog = caseState.eventLog
     this.#sworm = sworm
@@ -151,10 +151,7 @@ export class JournalFixture {
     })
   }
 
-  /**
-   * Waits until the process `name` is passive. If the backend lets processes sleep, also waits until no node has the
-   * process in memory.
-   */
+  /** Waits until the process `name` is passive, and then until no node has it in memory. */
   awaitIdle(name: string): Effect.Effect<void, unknown> {
     const { cluster, eventLog } = this
     const isClosed = Effect.sync(() => eventLog.count("acquired", name) === eventLog.count("released", name))
@@ -170,7 +167,7 @@ export class JournalFixture {
     )
   }
 
-  /** Makes every later `list` request to the name store fail. */
+  /** Makes every later `list` request to the store fail. */
   readonly failNameListing: Effect.Effect<void> = Effect.sync(() =>
     void (this.#caseState.stores.isListingFailing = true)
   )
@@ -206,8 +203,11 @@ export const groupWithJournals = (
         }
         const caseState = new SharedCaseState()
         const hostingHarness = caseState.hosting(harness, sworm, needsStores)
-        return runCase(hostingHarness, nodes, (all, cluster) =>
-          body(all, new JournalFixture(harness, sworm, caseState, cluster)))
+        return runCase(
+          hostingHarness,
+          nodes,
+          (all, cluster) => body(all, new JournalFixture(sworm, caseState, cluster))
+        )
       })
   }
   return testCase
