@@ -1,8 +1,8 @@
-// With an external store all names are in the registry, also those that no node runs yet.
+// A group of a durable sworm also has the members that no node runs yet.
 import { assert } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope } from "effect"
 import { Rpc } from "effect/rpc"
-import { Membership, Process, Sworm } from "@sworm/sworm"
+import { Membership, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { harnessOn } from "./nodes.ts"
@@ -18,9 +18,10 @@ for (const isKilled of [false, true]) {
       Effect.scoped(Effect.gen(function* () {
         const etcd = yield* EtcdMemory.make
         const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis" }))
+        const stores = Layer.succeed(SnapshotStore.SnapshotStore)(SnapshotStore.makeMemory())
         const start = Effect.fnUntraced(function* (id: string) {
           const scope = yield* Scope.fork(yield* Effect.scope)
-          const { kill, services } = yield* Scope.provide(harness.start({ id, seeds: [] }), scope)
+          const { kill, services } = yield* Scope.provide(harness.start({ id, seeds: [], stores }), scope)
           yield* Context.get(services, Membership.Membership).awaitSynced
           const app = Bells.layer.pipe(Layer.provide(BellLayer), Layer.provide(Layer.succeedContext(services)))
           const built = yield* Layer.buildWithScope(Layer.fresh(app), scope)

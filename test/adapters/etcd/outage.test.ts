@@ -2,7 +2,7 @@
 // states.
 import { assert, describe } from "@effect/vitest"
 import { type Context, Effect, Exit, Layer, Metric, Option, Scope, Stream } from "effect"
-import { Membership, Node, Process, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Membership, Node, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
@@ -30,14 +30,13 @@ interface Running {
 const startTestCluster = Effect.fnUntraced(function* (leaseTtl: "2 seconds" | "6 seconds" | "20 seconds") {
   const network = yield* VirtualNetwork.make()
   const etcd = yield* EtcdMemory.make
-  const snapshots = yield* Layer.build(SnapshotStore.layerMemory)
   const start = Effect.fnUntraced(function* (id: string) {
     const scope = yield* Scope.fork(yield* Effect.scope)
     const client = etcd.client({ name: id, requestTimeout: "500 millis", retryFor: 0 })
     const context: Context.Context<Has> = yield* App.pipe(
       Layer.provideMerge(Etcd.layerClient({ leaseTtl })),
       Layer.provide([VirtualNetwork.layerTransport, Layer.effect(Etcd.EtcdClient)(client)]),
-      Layer.provide([Node.layer({ id }), Layer.succeedContext(snapshots)]),
+      Layer.provide(Node.layer({ id })),
       Layer.provide(Layer.succeed(VirtualNetwork.VirtualNetwork)(network)),
       Layer.fresh,
       Layer.buildWithScope(scope)

@@ -1,13 +1,16 @@
-// `list` and the pages of stored names have the same names on a strict backend as on gossip, from the registry and from a store beside it.
+// `list` and the pages of stored names have the same names on a strict backend as on gossip.
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
-import { Memory, Registry } from "@sworm/sworm"
+import { Memory, Registry, SnapshotStore } from "@sworm/sworm"
 import { ColdStorageThreshold, CoolAfterMs } from "../../../src/node/directory/coldStorageManager.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { Hall, Hosting, inOrder, Lot, Lots, namesOf, onEtcd, partsOf } from "./storedFixtures.ts"
 
 const backends = {
-  gossip: Effect.map(Layer.build(Layer.fresh(Layer.provideMerge(Hosting, Memory.layerTest))), partsOf),
+  gossip: Effect.map(
+    Layer.build(Layer.fresh(Layer.provideMerge(Hosting, Layer.provide(Memory.layerTest, SnapshotStore.layerMemory)))),
+    partsOf
+  ),
   "a strict backend": Effect.flatMap(onEtcd, (start) => start("a")),
   "a strict backend with cold names": Effect.flatMap(onEtcd, (start) => start("a")).pipe(
     Effect.provideService(ColdStorageThreshold, 0),

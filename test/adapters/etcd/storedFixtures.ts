@@ -1,6 +1,6 @@
 /** The fixtures that the quick and long tests of stored names share. */
 import { Context, Effect, Layer, Schema, Scope, Stream } from "effect"
-import { Membership, Process, Registry, Sworm } from "@sworm/sworm"
+import { Membership, Process, Registry, SnapshotStore, Sworm } from "@sworm/sworm"
 import { Buffer } from "node:buffer"
 import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { harnessOn } from "./nodes.ts"
@@ -28,9 +28,10 @@ export const partsOf = (context: Context.Context<Lots | Registry.Registry>) => (
 export const onEtcd = Effect.gen(function* () {
   const etcd = yield* EtcdMemory.make
   const harness = yield* harnessOn((name) => etcd.client({ name, requestTimeout: "500 millis" }))
+  const stores = Layer.succeed(SnapshotStore.SnapshotStore)(SnapshotStore.makeMemory())
   return Effect.fnUntraced(function* (id: string, app: Layer.Layer<Lots, never, Sworm.Backend> = Hosting) {
     const scope = yield* Scope.fork(yield* Effect.scope)
-    const { kill, services } = yield* Scope.provide(harness.start({ id, seeds: [] }), scope)
+    const { kill, services } = yield* Scope.provide(harness.start({ id, seeds: [], stores }), scope)
     yield* Context.get(services, Membership.Membership).awaitSynced
     const layer = Layer.fresh(Layer.provideMerge(app, Layer.succeedContext(services)))
     return { ...partsOf(yield* Layer.buildWithScope(layer, scope)), kill: kill! }

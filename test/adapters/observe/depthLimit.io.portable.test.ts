@@ -29,7 +29,7 @@ const chainOf = (levels: number, text: string): string =>
 it.live("a payload and a state may be nested up to the limit", () =>
   Effect.gen(function* () {
     const also = Layer.provide(Keepers.layer, KeeperLayer)
-    const { ask, read, services } = yield* start({ also, storesStates: true, states: true, token: TOKEN })
+    const { ask, read, services } = yield* start({ also, hasStore: true, states: true, token: TOKEN })
     const keepers = yield* Effect.provideContext(Keepers, services as unknown as Context.Context<Keepers>)
     yield* keepers.register("one", Keeper, {})
     const post = Effect.fnUntraced(function* (path: string, fields: string) {

@@ -32,7 +32,7 @@ it.live("an operator lists, retries and discards dead letters, and sees no paylo
       }
     })
     const also = Layer.merge(CardInbox.layer, Layer.provide(Cards.layer, cards))
-    const { act, address, ask, read, services } = yield* start({ also, storesStates: true, states: true, token: TOKEN })
+    const { act, address, ask, read, services } = yield* start({ also, hasStore: true, states: true, token: TOKEN })
     const command = (line: string) => sworm(address, line.split(" "))
     const headers = { authorization: `Bearer ${TOKEN}` }
     for (const [name, id] of [["ada", "1"], ["ada", "2"], ["bo", "1"]] as const) {

@@ -34,7 +34,7 @@ if (has("forks")) {
 }
 
 const Job = Process.make("Job", { protocol: [] })
-class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job] }) {}
+class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable: false }) {}
 const JobLayer = Jobs.toLayer(Job, {
   init: () => Effect.void,
   handlers: {},

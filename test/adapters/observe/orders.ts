@@ -17,7 +17,7 @@ export const withOrders = Effect.fnUntraced(function* (options: StartOptions = {
     if (key === "waiting") yield* DurableDeferred.await(DurableDeferred.make("Approval"))
     return PIN
   }))
-  const node = yield* start({ also: Layer.provideMerge(orders, Workflows.layer()), storesStates: true, ...options })
+  const node = yield* start({ also: Layer.provideMerge(orders, Workflows.layer()), hasStore: true, ...options })
   const place = (key: string, tag: "Complete" | "Suspended") =>
     Effect.tap(
       (key === "done" ? Shown : Order).execute({ key }, { discard: true }),

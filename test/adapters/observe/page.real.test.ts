@@ -64,7 +64,7 @@ needing(withChromium).describe("the dashboard of a node", () => {
   it.live("charts the connections and events of rooms once a room is used", () =>
     Effect.gen(function* () {
       const { Chat, ChatApi, Chats, layer } = makeChat()
-      const a = yield* start({ id: "a", also: layer as never, storesStates: true })
+      const a = yield* start({ id: "a", also: layer as never, hasStore: true })
       const b = yield* Effect.provideService(
         start({ id: "b", join: [a.nodeAddress] }),
         Metric.MetricRegistry,

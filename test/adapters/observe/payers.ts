@@ -28,7 +28,7 @@ const withPayers = Effect.suspend(() => {
     },
     returned: () => Effect.void
   })
-  return start({ also: Layer.provide(Payers.layer, payer), storesStates: true })
+  return start({ also: Layer.provide(Payers.layer, payer), hasStore: true })
 })
 
 /** "ada" has two sends to a receiver that never answers, and one has come back to it. */

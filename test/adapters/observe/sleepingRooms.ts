@@ -1,4 +1,4 @@
-/** A node with durable names, some of which are asleep. */
+/** A node with durable processes, some of which are asleep. */
 import { Context, Effect, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
@@ -15,7 +15,7 @@ export const Hosting = Rooms.layer.pipe(
 
 /** A node with a hall in memory, and rooms that are asleep. */
 export const startAsleep = Effect.fnUntraced(function* (...names: ReadonlyArray<string>) {
-  const node = yield* start({ also: Hosting })
+  const node = yield* start({ also: Hosting, hasStore: true })
   const rooms = Context.getUnsafe(node.services, Rooms) as Context.Service.Shape<typeof Rooms>
   yield* rooms.register("room-hall", Hall, {})
   for (const name of names) yield* rooms.register(name, Room, {})

@@ -77,7 +77,7 @@ describe("sleeping processes", () => {
 
 describe("durable names are filtered and counted", () => {
   const startWithHalls = Effect.fnUntraced(function* (isStrict: boolean) {
-    const node = yield* start({ also: Hosting, isStrict })
+    const node = yield* start({ also: Hosting, hasStore: true, isStrict })
     const rooms = Context.getUnsafe(node.services, Rooms) as Context.Service.Shape<typeof Rooms>
     const halls = Array.from({ length: 250 }, (_, at) => ({
       name: `hall-${String(at).padStart(3, "0")}`,

@@ -19,6 +19,7 @@ export const Counter = Process.make("Counter", {
 /** Passive, so that a process stays where a test has moved it. */
 export class Counters extends Sworm.Service<Counters>()("Counters", {
   processes: [Counter],
+  durable: false,
   redistribution: "passive"
 }) {}
 const Hosting = Counters.layer.pipe(Layer.provide(Counters.toLayer(Counter, {
@@ -42,10 +43,10 @@ export interface StartOptions extends Observe.ServeOptions {
   readonly secret?: string
   /** Whether the node joins its cluster, so that it is ready. Default `true`. */
   readonly comesIn?: boolean
-  /** Further sworms. Durable ones need `storesStates`. */
+  /** Further sworms. Durable ones need `hasStore`. */
   readonly also?: Layer.Layer<never, never, Sworm.Backend>
   /** Whether the node has a store, in memory. Default `false`. */
-  readonly storesStates?: boolean
+  readonly hasStore?: boolean
   /** Whether the backend is etcd, in memory and for this node alone. Default: gossip. */
   readonly isStrict?: boolean
   /** On gossip, in milliseconds. */
@@ -62,7 +63,7 @@ export const start = Effect.fnUntraced(
       isStrict,
       join = [],
       secret,
-      storesStates,
+      hasStore,
       ...options
     }: StartOptions = {}
   ) {
@@ -76,7 +77,7 @@ export const start = Effect.fnUntraced(
         Layer.provideMerge(
           isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout, callTimeout, formDelay })
         ),
-        Layer.provide(storesStates === true ? SnapshotStore.layerMemory : Layer.empty),
+        Layer.provide(hasStore === true ? SnapshotStore.layerMemory : Layer.empty),
         Layer.provide(
           WebSocketTransport.layer({ id, secret, listen: "127.0.0.1:0", discovery: Discovery.seeds(join) })
         ),

@@ -31,7 +31,7 @@ const open = Effect.fnUntraced(function* (states: boolean) {
     yield* Effect.orDie(notes.step(EVIL, Effect.die(new TypeError(EVIL))))
   }))
   const also = Layer.merge(Layer.provideMerge(orders, Workflows.layer()), shelves.layer)
-  const node = yield* start({ also, storesStates: true, token: TOKEN, states })
+  const node = yield* start({ also, hasStore: true, token: TOKEN, states })
   yield* Effect.provideContext(
     Effect.andThen(Order.execute(card, { discard: true }), shelves.fill(upTo(30, -2), card, "shelf")),
     node.services as unknown as Context.Context<Workflows.WorkflowServices | "Shelves">

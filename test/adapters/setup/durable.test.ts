@@ -2,7 +2,6 @@ import { Clock, Effect, Layer, Schema } from "effect"
 import { expect } from "vitest"
 import * as Setup from "../../../adapters/setup/mod.ts"
 import { Memory, Process, SnapshotStore, Sworm } from "../../../mod.ts"
-import { layerPlainStore } from "../../support/plainStore.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { Account, Bank, bankNoting, Live } from "./bank.ts"
 
@@ -38,11 +37,6 @@ itVirtual("a process with a `run` hook stays awake", () => {
 for (
   const [what, node, words] of [
     ["no store", Memory.layer, /has no store.*Setup\.layer/],
-    [
-      "a store without conditional writes",
-      Layer.provide(Memory.layer, layerPlainStore),
-      /no conditional writes/
-    ],
     ["a store beside the backend", Layer.merge(Memory.layer, SnapshotStore.layerMemory), /store to the backend/]
   ] as const
 ) {

@@ -19,7 +19,7 @@ const MAX_SLEEPS = 1000
 
 const settings = {
   durable: { durable: true },
-  "in memory": {},
+  "in memory": { durable: false },
   "above maxResident": { durable: true, maxResident: 1 }
 } as const
 

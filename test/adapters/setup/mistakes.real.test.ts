@@ -4,7 +4,7 @@ import { Cause, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Setup from "../../../adapters/setup/mod.ts"
 import * as Sql from "../../../adapters/sql/mod.ts"
-import { Memory, Process, SnapshotStore, Sworm } from "../../../mod.ts"
+import { Memory, Process, Sworm } from "../../../mod.ts"
 import * as Shared from "./bank.ts"
 import { loggingTo, newFile } from "./support.ts"
 
@@ -67,7 +67,6 @@ const outcomeOf = Effect.fnUntraced(function* (program: Program) {
   return { isKept: Exit.isSuccess(exit) && exit.value === 5, said }
 })
 
-const byHand = { durable: true, snapshot: "eachCall" }
 const beside = (file: string) => Layer.merge(Memory.layer, Sql.layerSqlite({ file }))
 const reads = [Rpc.make("Deposit").annotate(Process.Reads, true), Rpc.make("Balance", { success: Schema.Unknown })]
 
@@ -79,19 +78,14 @@ const mistakes: Record<string, readonly [RegExp, Program]> = {
   "durable on the type": [/option.*durable/i, { sworm: {}, type: { durable: true } }],
   "durable on the handlers": [/option.*durable/i, { sworm: {}, implementation: { durable: true } }],
   "durable on the setup": [/option.*durable/i, { sworm: {}, setup: { durable: true } }],
-  "only durable names": [/no snapshots/, { sworm: { durable: true } }],
   "only snapshots": [/durable/, { sworm: { snapshot: "eachCall" } }],
-  "eachCall in lower case": [/eachcall/, { sworm: { ...byHand, snapshot: "eachcall" } }],
+  "eachCall in lower case": [/eachcall/, { sworm: { durable: true, snapshot: "eachcall" } }],
   "snapshot: true": [/snapshot/, { type: { snapshot: true } }],
   "handoff: false": [/handoff/, { type: { handoff: false } }],
   "a temporary process": [/temporary/, { type: { restart: "temporary" } }],
   "Memory.layer left in": [/no store/, { node: (database) => Layer.provide(Memory.layer, Setup.layer({ database })) }],
-  "snapshots without a store": [/no store/, { sworm: byHand, node: () => Memory.layer }],
-  "a store beside the backend": [/not used/, { sworm: byHand, node: beside }],
-  "the tests' store left in": [/no store keeps/, {
-    node: (file) =>
-      Memory.layer.pipe(Layer.provide(SnapshotStore.layerMemory), Layer.provide(Sql.layerSqlite({ file })))
-  }],
+  "snapshots without a store": [/restart loses/, { sworm: { snapshot: "eachCall" }, node: () => Memory.layer }],
+  "a store beside the backend": [/Provide the store to the backend/, { node: beside }],
   "`url` instead of `database`": [/url/, { node: (url) => Setup.layer({ url } as never) }],
   "a path instead of the options": [/database|options/, { node: (file) => Setup.layer(file as never) }],
   "a variable that is not set": [/variable/, { setup: { database: undefined } }],

@@ -21,7 +21,7 @@ const talk = (): void => {
 const talkForAWhile = Effect.repeat(Effect.sync(talk), { schedule: Schedule.spaced(20), times: 10 })
 
 const Talker = Process.make("Talker", { protocol: [] })
-class Talkers extends Sworm.Service<Talkers>()("Talkers", { processes: [Talker] }) {}
+class Talkers extends Sworm.Service<Talkers>()("Talkers", { processes: [Talker], durable: false }) {}
 const Live = Layer.effectDiscard(Talkers.use((talkers) => talkers.register("one", Talker, {}))).pipe(
   Layer.provide(Talkers.layer),
   Layer.provide(Talkers.toLayer(Talker, {

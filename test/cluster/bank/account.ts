@@ -103,7 +103,6 @@ const pay = Effect.fnUntraced(function* (clerk: Clerk, self: Self, payment: Paym
     : self.send(Account, payment.to, "Credit", payload)
 })
 
-/** The accounts have no `resolveConflict`: a merge could hide an entry that both copies have. */
 const accountsOf = (clerk: Clerk, witness: Witness) =>
   Bank.toLayer(Sender, {
     init: ({ epoch, handoff, name }) =>

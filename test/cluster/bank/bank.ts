@@ -1,5 +1,5 @@
 /**
- * Three nodes on Deno, Bun and Node run accounts with durable names and `"eachCall"`, without `resolveConflict`. For
+ * Three nodes on Deno, Bun and Node run durable accounts. For
  * ten minutes, up to 25 orders arrive each second: deposits with idempotency keys, timers, transfers, retries, and
  * orders to open and close accounts. The transfers are generated as in the simulated bank (`test/simulation/bank`).
  *
