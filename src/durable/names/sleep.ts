@@ -12,13 +12,15 @@
  * - while its `stop` hook and its finalizers run, which may change the state;
  * - until it has been idle for a second, so that a node which has woken it still finds it.
  */
-import { Effect, Iterable } from "effect"
+import { Effect, Exit, Iterable } from "effect"
 import { Exits } from "../../kinds/exits.ts"
+import { isClusterWhole } from "../../kinds/formerHolders.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { STORED } from "../../process/state/storage.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt } from "../../protocol/rules/durableNames.ts"
+import { isTransactional, overlap } from "../../protocol/rules/lives.ts"
 import { isEvidenceNeeded } from "../../protocol/rules/quarantine.ts"
 import { earliestMs } from "../../protocol/rules/timers.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
@@ -129,11 +131,15 @@ export class SleepScheduler {
     if (claim === undefined || process.waiting > 0) return false
     const nowMs = this.#core.parts.wallMs()
     if (isEvidenceNeeded(claim.extras?.suspicion, nowMs)) return false
-    // The process's own timers are checked as well, because `dueAt` skips the overdue tick of a repeating timer. The
-    // attempts of that tick are counted only in memory.
-    const dueMs = Math.min(dueAt(claim, nowMs) ?? Infinity, earliestMs(process.image.committedTimers))
-    return dueMs - nowMs > TIMER_HORIZON_MS &&
-      !this.#core.nameLocks.isLocked(sworm, name)
+    return this.#dueMsOf(process, claim) - nowMs > TIMER_HORIZON_MS && !this.#core.nameLocks.isLocked(sworm, name)
+  }
+
+  /**
+   * Returns when a process has to run next. The process's own timers are checked as well, because `dueAt` skips the
+   * overdue tick of a repeating timer. The attempts of that tick are counted only in memory.
+   */
+  #dueMsOf(process: LocalProcess, claim: Claim): number {
+    return Math.min(dueAt(claim, this.#core.parts.wallMs()) ?? Infinity, earliestMs(process.image.committedTimers))
   }
 
   /** Returns this node's claim for the process, provided that no other node has an entry for the name. */
@@ -146,7 +152,21 @@ export class SleepScheduler {
   #putToSleep(process: LocalProcess): Effect.Effect<void> {
     const { name, sworm } = process
     const passivePeriod = this.#passiveProcesses.get(process)
+    // The process stays in memory if it was active during the requests to the store, because it may have changes that
+    // the store lacks.
+    const isUnchanged = (claim: Claim): boolean =>
+      this.#onlyClaim(process) === claim && this.#passiveProcesses.get(process) === passivePeriod &&
+      process.status === "passive" && process.waiting === 0 && !process.isFollowed &&
+      !process.image.history.hasUnstoredChange && !process.isEnding
+    const exit = (): Effect.Effect<void> => {
+      this.#passiveProcesses.delete(process)
+      return this.#exits.exit(process, "asleep")
+    }
     const leave = Effect.gen({ self: this }, function* () {
+      const firstClaim = this.#onlyClaim(process)
+      if (firstClaim !== undefined && (yield* this.#hasSuccessor(process, firstClaim)) && isUnchanged(firstClaim)) {
+        return yield* exit()
+      }
       // The snapshot is stored again even without a change of state, since the calls that changed nothing are recorded
       // only in this node's deduplication table.
       process.snapshots!.expire()
@@ -155,17 +175,27 @@ export class SleepScheduler {
       if (commitOutcome !== STORED || claim === undefined) return
       this.#durable.fallingAsleep(sworm, name, claim)
       const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
-      // The process stays in memory if it was active during these writes, because it may have changes that the writes
-      // lack.
-      const isUnchanged = this.#onlyClaim(process) === claim && this.#passiveProcesses.get(process) === passivePeriod &&
-        process.status === "passive" && process.waiting === 0 && !process.isFollowed &&
-        !process.image.history.hasUnstoredChange && !process.isEnding
-      if (outcome === "written" && isUnchanged) {
-        this.#passiveProcesses.delete(process)
-        return yield* this.#exits.exit(process, "asleep")
-      }
+      if (outcome === "written" && isUnchanged(claim)) return yield* exit()
       if (this.#durable.resumes(process)) this.#durable.claimed(sworm, name, this.#core.names.claimOf(process))
     })
     return this.#core.nameLocks.run(sworm, name, () => leave) ?? Effect.void
+  }
+
+  /**
+   * Whether a later instance behind a network partition has the name's record, and that record wakes the process in
+   * time. This instance then leaves without a write. The store would reject that write, and the restart would in turn
+   * outdate the other instance, so that neither would ever fall asleep.
+   */
+  #hasSuccessor(process: LocalProcess, claim: Claim): Effect.Effect<boolean> {
+    const { authority, members } = this.#core.parts
+    if (authority !== undefined || isClusterWhole(members) || !isTransactional(claim)) return Exit.succeed(false)
+    return Effect.match(this.#durable.read(process.sworm, process.name), {
+      // Failures need no logging here, because `StoreAccess` has already logged them.
+      onFailure: () => false,
+      onSuccess: (record) =>
+        record?.claim !== undefined && record.claim.epoch > claim.epoch &&
+        overlap(record.claim.registrations, claim.registrations) &&
+        (record.dueMs ?? Infinity) <= this.#dueMsOf(process, claim) && process.snapshots!.pendingChanges.length === 0
+    })
   }
 }

@@ -2,7 +2,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { type Registry, SnapshotStore } from "@sworm/sworm"
+import { AUDIT_MS } from "../../../../src/durable/names/ownershipAudit.ts"
+import { decodeDurableName, encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { TIMEOUT_MS } from "../../support.ts"
+import { withLine } from "./crowds.ts"
 import { clusterOn, messageOf, Room, type RoomCluster, Sleeper, Stores } from "./rooms.ts"
 
 const sleeper = Sleeper as unknown as typeof Room
@@ -79,6 +82,38 @@ describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(cluster.names("b"), ["one@a"])
     cluster.start("c")
     await asleep(cluster)
+  })
+
+  it("falls asleep behind a network partition without disturbing a later instance, whose timer still fires", async () => {
+    const stores = new Stores()
+    const cluster = clusterOn(stores)
+    await cluster.form("a", "b")
+    await cluster.get("a", (rooms) => rooms.register("one@a", Room, {}, { idleTimeout: "10 seconds" }))
+    await cluster.part(["a"], ["b"])
+    await cluster.get("b", (rooms) => rooms.client(Room, "one@a").Arm({ afterMs: 100_000 }))
+    const epoch = cluster.epoch("a", "one@a")
+    await cluster.until("the earlier instance has left", () => cluster.epoch("a", "one@a") !== epoch)
+    await cluster.always("it doesn't restart", () => cluster.running("a").length === 0, 3000)
+    cluster.world.crash("b")
+    await cluster.until("the timer has fired", () => withLine(stores, ["one@a"], "rang").length === 1, 100_000)
+  })
+
+  it("keeps a timer that the record of a later, lost instance lacks", async () => {
+    const stores = new Stores()
+    const cluster = clusterOn(stores)
+    await cluster.form("a", "b")
+    await cluster.get("a", (rooms) => rooms.register("one@a", Room, {}))
+    const [stored] = Effect.runSync(stores.names.read("Rooms", ["one@a"]))
+    await cluster.get("a", (rooms) => rooms.client(Room, "one@a").Arm({ afterMs: 150_000 }))
+    cluster.world.crash("b")
+    // The first audit takes the call for a use, and would find the other record.
+    await cluster.pass(AUDIT_MS + 5000)
+    const record = decodeDurableName(stored!.data)
+    const epoch = record.epoch + 1
+    const data = encodeDurableName({ ...record, epoch, holder: "1/lost", claim: { ...record.claim!, epoch } })
+    const { revision } = Effect.runSync(stores.names.read("Rooms", ["one@a"]))[0]!
+    assert.deepStrictEqual(Effect.runSync(stores.names.write([{ ...stored!, revision: revision + 1, data }])), [true])
+    await cluster.until("the timer has fired", () => withLine(stores, ["one@a"], "rang").length === 1, 130_000)
   })
 
   it("is not reported as unregistered to watchers and monitors when it falls asleep", async () => {

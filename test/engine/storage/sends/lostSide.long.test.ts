@@ -65,13 +65,14 @@ describe("an idle instance whose counterpart on the other side of a partition is
   })
 })
 
-it("two idle instances of a process on the two sides of a partition don't disturb each other", async () => {
+it("two idle instances of a process on the two sides of a partition fall asleep without a restart", async () => {
   const bank = await new Tellers("gossip").open(["a", "b"], CY)
   await bank.cluster.get("a", (accounts) => accounts.client(Account, CY).Do({ steps: ["+before"] }))
   await bank.cluster.pass(35_000)
   await bank.cluster.part(["a"], ["b"])
   await bank.until("both run it", () => bank.cluster.running().length === 2)
-  const epochs = (): string => `${bank.cluster.epoch("a", CY)} ${bank.cluster.epoch("b", CY)}`
-  const first = epochs()
-  await bank.cluster.always("the epochs stay", () => epochs() === first, 100_000)
+  const starts = bank.told("Started")
+  await bank.until("both have fallen asleep", () => bank.cluster.running().length === 0, 200_000)
+  assert.strictEqual(bank.told("Started"), starts)
+  for (const id of ["a", "b"]) assert.deepStrictEqual(await bank.lines(id, CY), ["before"])
 })
