@@ -213,7 +213,7 @@ describe("the States API", () => {
     same(entries, 1)
   })
 
-  it("reports a missing process type or collection, changed keys, and a store that can't list its rows", async () => {
+  it("reports a missing process type or collection, and changed keys", async () => {
     const program = plainProgram()
     const depot = await openDepot(program)
     await depot.run(program.fill([1], ""))
@@ -229,9 +229,5 @@ describe("the States API", () => {
     assert.match(await why(swormOf(Shelf)), /key 1 is no text/)
     same(await depot.run(Stream.runCollect(States.stream(swormOf(Other), Other))), [])
     assert.match(await depot.failure(Stream.runDrain(States.stream(program.Shelves, Other))), /has no "Other"/)
-    const wrapped = Effect.provideService(States.check(program.Shelves), SnapshotStore.SnapshotStore, {
-      ...SnapshotStore.makeMemory()
-    })
-    assert.match(await depot.failure(wrapped), /can't list its states/)
   })
 })

@@ -1,9 +1,9 @@
-// A registration whose record is stored late.
+// A registration that the store is too late for.
 import { assert, it } from "@effect/vitest"
 import { Account, AccountCluster, NAME } from "../../process/turns/accounts.ts"
 import { failureOf } from "../../engineCluster.ts"
 
-it("a durable process that was returned to a caller keeps existing, although storing its registration timed out", async () => {
+it("a durable process is returned to no caller until its registration is stored", async () => {
   const books = new AccountCluster()
   const { stores, cluster } = books
   await cluster.form("a", "b")
@@ -11,9 +11,11 @@ it("a durable process that was returned to a caller keeps existing, although sto
   await cluster.until("it starts", () => books.count("sleep 100") === 1)
   stores.cut.add("a")
   await cluster.pass(1000)
-  await cluster.get("b", (bank) => bank.whereisOrRegister(NAME, Account, { init: [] }))
+  const findOrRegister = () => cluster.ask("b", (bank) => bank.whereisOrRegister(NAME, Account, { init: [] }))
+  assert.strictEqual(failureOf(await findOrRegister()), "Unavailable")
   assert.strictEqual(failureOf(await cluster.ended(first)), "Unavailable")
   stores.cut.clear()
+  assert.strictEqual((await findOrRegister())._tag, "Success")
   await books.done("b", "+kept")
   await books.restart()
   assert.deepStrictEqual(await books.lines("a"), ["kept"])
