@@ -1,7 +1,7 @@
 // An index follows the stored states, and answers completely or not at all.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
-import { Index } from "@sworm/sworm"
+import { Index, SnapshotStore } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
 import { correct, open, refusal } from "./cluster.ts"
