@@ -4,6 +4,7 @@ import type { StoredEnd } from "../kinds/kind.ts"
 import { Core } from "../node/core.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 import { headShowsDeleted } from "../protocol/rules/rows.ts"
+import { amendRow } from "./commit/amendments.ts"
 import { RowWriter } from "./commit/rowWriter.ts"
 import { DurableNames } from "./names/durableNames.ts"
 import { Lives } from "./names/lives.ts"
@@ -22,6 +23,8 @@ export const storedEnd = ({ core: { parts }, durable, lives, rows, rowWriter }: 
   delete: (sworm, name, claim, isForced) => lives.end({ sworm, name }, claim, isForced),
   expire: (process, leaseMs, isDue) =>
     parts.nowMs() - process.snapshots!.row!.otherChangedMs < leaseMs ? undefined : rowWriter.end(process, isDue),
+  postponeExpiry: (sworm, name, claim) =>
+    Effect.orElseSucceed(amendRow(rows, { sworm, name }, claim, [{ _tag: "Renew" }]), () => false),
   isLiving: (sworm, name, claim) =>
     Effect.map(orMissing(rows.read({ sworm, name })), (row) => {
       const isDeleted = row !== undefined &&

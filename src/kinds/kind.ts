@@ -157,6 +157,11 @@ export interface StoredEnd {
   delete(sworm: string, name: string, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, unknown>
   /** Deletes a process whose lease has expired, unless `isDue` fails or another instance has stored a renewal. */
   expire(process: LocalProcess, leaseMs: number, isDue: () => boolean): Effect.Effect<CommitOutcome> | undefined
+  /**
+   * Stores a renewal for a process that has no instance on this side of a network partition, so that the other side's
+   * instance doesn't let the lease expire. Returns whether the renewal is stored.
+   */
+  postponeExpiry(sworm: string, name: string, claim: Claim): Effect.Effect<boolean>
   /** Checks that the store has neither a deletion nor a `stop` of this claim's process. */
   isLiving(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, unknown>
   /** Tells the senders to a process that a `reset` may make it forget their sends. Returns whether that is stored. */

@@ -26,6 +26,7 @@ import { type InvalidInput, NotOwner, NotRegistered, Unavailable } from "../Swor
 import type { Leases } from "./leases.ts"
 import type { Lookups } from "./lookups.ts"
 import { StartDeadlocks } from "./startDeadlocks.ts"
+import type { VacantLeases } from "./vacantLeases.ts"
 
 /**
  * Returns an effect that waits until the earlier turns of the calling process are stored, which must precede a change
@@ -62,12 +63,14 @@ export class RegistrationChanges {
   readonly #core: Core
   readonly #lookups: Lookups
   readonly #leases: Leases
+  readonly #vacantLeases: VacantLeases
 
-  constructor(core: Core, lookups: Lookups, leases: Leases) {
+  constructor(core: Core, lookups: Lookups, leases: Leases, vacantLeases: VacantLeases) {
     this.starts = new StartDeadlocks(core)
     this.#core = core
     this.#lookups = lookups
     this.#leases = leases
+    this.#vacantLeases = vacantLeases
     core.parts.requests.answer(
       Method.change,
       ({ change, maxLife, name, sworm }) =>
@@ -126,7 +129,8 @@ export class RegistrationChanges {
     const { node } = this.#core.parts
     const operation = `change "${name}" (${change._tag})`
     const attempt = Effect.gen({ self: this }, function* () {
-      const location = yield* this.#holderOf(sworm, name)
+      const vacancy = change._tag === "Renew" ? this.#vacancyOf(sworm, name) : undefined
+      const location = vacancy ?? (yield* this.#holderOf(sworm, name))
       if (location === RETRY) return RETRY
       if (this.#lifeOf(sworm, location.name) > maxLife) return yield* new NotRegistered({ sworm, name })
       if (location.section === node.section) {
@@ -135,7 +139,8 @@ export class RegistrationChanges {
       }
       // An alias is confirmed with the process's node first. The change request carries no alias, so that node couldn't
       // detect that the alias belonged to an earlier, deleted process with the same name.
-      if (location.name !== name && (yield* this.#lookups.requestHolderEpoch(sworm, location)) !== location.epoch) {
+      const isAlias = vacancy === undefined && location.name !== name
+      if (isAlias && (yield* this.#lookups.requestHolderEpoch(sworm, location)) !== location.epoch) {
         return RETRY
       }
       const body = { sworm, name: location.name, change, maxLife: Math.min(maxLife, location.epoch) }
@@ -168,7 +173,7 @@ export class RegistrationChanges {
         return yield* Effect.fail(new NotOwner({ ref }))
       }
       const claim = core.names.entry(sworm, location.name)?.claim
-      if (claim === undefined || this.#isLockedOrArriving(sworm, location.name)) return RETRY
+      if (claim === undefined || this.#defersChanges(sworm, location.name)) return RETRY
       const metadata = update(claim.metadata)
       const validationError = checkMetadata(location.name, metadata, options.deltaBytes)
       if (validationError !== undefined) return yield* Effect.fail(validationError)
@@ -204,7 +209,7 @@ export class RegistrationChanges {
 
   /**
    * Waits for a limited time until a change of a durable process's metadata, groups or aliases is in the store. Returns
-   * `false` if the process has closed or lost its quorum without storing the change.
+   * `false` if the process has closed, was rejected or has lost its quorum without storing the change.
    */
   #awaitStored(sworm: string, name: string, change: PendingChange): Effect.Effect<boolean> {
     const process = this.#core.parts.processes.get(sworm, name)
@@ -212,7 +217,8 @@ export class RegistrationChanges {
     if (process === undefined || snapshots === undefined) return Exit.succeed(true)
     // The change is lost unless this instance commits it, since the next instance takes its groups, aliases and
     // metadata from the row.
-    return Effect.mapEager(snapshots.commitClaimChange(change), () => {
+    return Effect.mapEager(snapshots.commitClaimChange(change), (mayBeStored) => {
+      if (!mayBeStored) return false
       if (!includesChange(snapshots.pendingChanges, change)) return true
       return process.status === "closed"
         ? deletesProcess(process.lifecycle.stopReason)
@@ -229,13 +235,23 @@ export class RegistrationChanges {
     })
   }
 
+  /** Locates the node that renews a lease in place of a holder, if the process has none (`vacantLeases.ts`). */
+  #vacancyOf(sworm: string, nameOrAlias: string): Pick<Location, "epoch" | "name" | "section"> | undefined {
+    const { directory } = this.#core.parts
+    const name = directory.resolve(sworm, nameOrAlias)?.name ?? nameOrAlias
+    const host = this.#vacantLeases.hostFor(sworm, name)
+    return host && { name, section: host.section, epoch: directory.view(sworm, name).highestEpoch }
+  }
+
   /**
-   * True if an operation has locked the name, or the process is arriving by a move. A move may still be rolled back,
-   * and a change made here would be lost with it.
+   * True if an operation has locked the name, the process is arriving by a move, or the store has rejected the instance.
+   * A move may still be rolled back, and a change made here would be lost with it, or with the rejected instance.
    */
-  #isLockedOrArriving(sworm: string, name: string): boolean {
+  #defersChanges(sworm: string, name: string): boolean {
     const { names, nameLocks, parts: { processes } } = this.#core
-    if (processes.get(sworm, name)?.lifecycle.acceptsOwnChanges === true) return false
+    const process = processes.get(sworm, name)
+    if (process?.snapshots?.row?.status === "rejected") return true
+    if (process?.lifecycle.acceptsOwnChanges === true) return false
     return nameLocks.isLocked(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 
@@ -249,10 +265,13 @@ export class RegistrationChanges {
    */
   #applyChange(sworm: string, name: string, change: Change, maxLife = Infinity): Effect.Effect<number | typeof RETRY> {
     return Effect.suspend((): Effect.Effect<number | typeof RETRY> => {
+      const isRenewal = change._tag === "Renew" && this.#lifeOf(sworm, name) <= maxLife
+      const vacantRenewal = isRenewal ? this.#vacantLeases.renew(sworm, name) : undefined
+      if (vacantRenewal !== undefined) return vacantRenewal
       // The lease is extended locally even if the renewal has to be retried, since the move or the deletion that delays
       // the renewal may fail.
       if (change._tag === "Renew") this.#leases.prolong(sworm, name)
-      if (this.#isLockedOrArriving(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return tryAgain
+      if (this.#defersChanges(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return tryAgain
       // The change is retried later if the process's deletion for an expired lease may be on its way to the store,
       // since that deletion would succeed despite a renewal.
       if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row?.status === "deleting") return tryAgain

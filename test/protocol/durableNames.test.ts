@@ -132,10 +132,15 @@ describe("writing to a durable name's record", () => {
 
 describe("a durable name's record", () => {
   it("decodes to what was written, and invalid data is rejected", () => {
-    const record = after(ending(A, 5, "1"), running(B, 6, "2"))
+    const record = after(ending(A, 5, "1"), running(B, 6, "2", "#6"))
     assert.deepStrictEqual(decodeDurableName(encodeDurableName(record)), record)
     assert.throws(() => decodeDurableName(Uint8Array.of(1, 2, 3)))
     assert.throws(() => decodeDurableName(encodeDurableName({ ...record, holder: 7 as unknown as string })), BadFrame)
+  })
+
+  it("that was stored without a life gets the number of its epoch", () => {
+    const { claim } = decodeDurableName(encodeDurableName(after(running(B, 6, "2"))))
+    assert.deepStrictEqual(claim?.registrations, ["2", "#6"])
   })
 
   it("is due for its next timer, or when nobody renews its lease", () => {

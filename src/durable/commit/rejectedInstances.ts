@@ -8,10 +8,9 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import { Exits } from "../../kinds/exits.ts"
-import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { Core } from "../../node/core.ts"
 import { LocalProcess } from "../../process/localProcess.ts"
-import { type Claim, union } from "../../protocol/rules/claims.ts"
+import { union } from "../../protocol/rules/claims.ts"
 import {
   claimToWake,
   type DurableName,
@@ -19,13 +18,11 @@ import {
   type WriteOutcome
 } from "../../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { areDifferentLives } from "../../protocol/rules/lives.ts"
-import { amendedRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { LateBound } from "../../util/lateBound.ts"
-import { MAX_READS } from "../store/rowDeletion.ts"
 import { RowStore } from "../store/rowStore.ts"
 import type { NamedProcess } from "../store/storedResponses.ts"
 import { isStandalone, SECOND_PROGRAM_ADVICE } from "../store/storeGuard.ts"
+import { amendRow } from "./amendments.ts"
 
 /** The pause between attempts to close an instance whose process has been deleted elsewhere. */
 const CLOSE_RETRY_MS = 100
@@ -100,10 +97,15 @@ export class RejectedInstances {
       const paused = record === undefined ? closed : Effect.andThen(closed, Effect.sleep(RECORD_PAUSE_MS))
       fork(this.#exits.whenFree(process, () => Effect.flatMap(paused, () => this.#release(process, record))))
     }
-    if (claim === undefined || cursor.pendingChanges.length === 0) return Exit.succeed(close())
+    const { pendingChanges } = cursor
+    if (claim === undefined || pendingChanges.length === 0) return Exit.succeed(close())
+    // The next instance takes the metadata, groups and aliases from the row, so the pending changes are stored first.
+    const storeChanges = Effect.map(amendRow(this.#rows, process, claim, pendingChanges), (isStored) => {
+      if (isStored) cursor.removeStoredClaimChanges(pendingChanges)
+    })
     // The closing is forked, because it interrupts the commit that may be running this effect.
     const closing = Deferred.makeUnsafe<void>()
-    fork(Deferred.complete(closing, Effect.map(Effect.ignore(storePendingChanges(this.#rows, process, claim)), close)))
+    fork(Deferred.complete(closing, Effect.map(Effect.ignore(storeChanges), close)))
     return Deferred.await(closing)
   }
 
@@ -142,20 +144,3 @@ export class RejectedInstances {
     fork(attempt(0))
   }
 }
-
-/**
- * Applies an outdated instance's pending changes of groups, aliases and metadata to the stored row, from which the next
- * instance takes them.
- */
-const storePendingChanges = Effect.fnUntraced(function* (rows: RowStore, process: LocalProcess, claim: Claim) {
-  const cursor = process.snapshots!.row!
-  for (let base: RowBase | undefined, reads = 0; reads < MAX_READS && cursor.pendingChanges.length > 0; reads++) {
-    const row: ProcessRow | undefined = yield* rows.read(process, base?.over)
-    if (row?.head.details === undefined || areDifferentLives(row.head.registrations, claim.registrations)) return
-    const { pendingChanges } = cursor
-    const snapshot = amendedRow(row, claim, pendingChanges, rows.newId())
-    const change = { snapshot, head: snapshot.head, items: [], parts: [], unused: [] }
-    base = rows.baseOf(process, row, base?.over)
-    if ((yield* rows.commit(process, base, change)) !== undefined) cursor.removeStoredClaimChanges(pendingChanges)
-  }
-})

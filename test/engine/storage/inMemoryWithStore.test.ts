@@ -4,7 +4,7 @@ import { HEARTBEAT_KEY } from "../../../src/model/rows/storeHeartbeat.ts"
 import { JournalCluster, NAME } from "../supervisor/journals.ts"
 
 it.each(["gossip", "strict"])("a process in memory never touches the store of its node (%s)", async (backend) => {
-  const cluster = new JournalCluster({ durable: false, snapshot: "eachCall", merges: true }, {
+  const cluster = new JournalCluster({ durable: false, snapshot: "eachCall" }, {
     database: true,
     strict: () => backend === "strict" ? {} : undefined
   })

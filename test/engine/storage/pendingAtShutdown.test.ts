@@ -23,7 +23,7 @@ describe.each(FAULTS)("a write that %s before its node shuts down", (_, fault) =
         Effect.andThen(writes.isFaulty ? (writes.faultCount++, fault) : Effect.void, memory.names.write(records))
       )
     const store = { ...memory, names: { ...memory.names, write } }
-    const cluster = new EngineCluster(thingsOf(new Stage(), { durable: true }), { store })
+    const cluster = new EngineCluster(thingsOf(new Stage(), { durable: true }), { store, strict: () => ({}) })
     await cluster.form("a")
     for (const name of ["member", "other"]) {
       await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))

@@ -32,8 +32,9 @@ describe.each(["holder", "other"] as const)("on one side of a partition (the %s'
       await label(wallet, "a", "old")
       await wallet.split()
       await wallet.add(wallet.other, 2)
-      await relabel(wallet, wallet[side])
-      await wallet.add(wallet.other, 3)
+      // The side whose instance is rejected has to wait until the other is idle.
+      await wallet.until(() => relabel(wallet, wallet[side]).then(() => true))
+      await wallet.until(() => wallet.pay(wallet.other, 3))
       await wallet[then]()
       await assertRelabelled(wallet, [1, 2, 3])
     }
@@ -97,7 +98,7 @@ it("a delayed write of a lease's expiry that reaches the store after a failover 
   await wallet.pass(LEASE_MS - 50)
   world.stores.change({ away: "refusing" }, { node: holder })
   await wallet.split()
-  assert.isUndefined(await wallet.entry(holder).catch(() => undefined))
+  assert.isDefined(await wallet.entry(holder))
   await wallet.add(other, 2)
   world.stores.heal()
   await renewForThreeLeases(wallet, other)

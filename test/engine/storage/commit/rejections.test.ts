@@ -6,18 +6,19 @@ import { OTHER_INSTANCE_IDLE_MS } from "../../../../src/durable/restore/conteste
 import { decodeDurableName, encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import type { ProcessRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow, encodeRow } from "../../../../src/protocol/wire/rows.ts"
-import { JournalCluster, NAME } from "../../supervisor/journals.ts"
+import { Journal, JournalCluster, type JournalOptions, NAME } from "../../supervisor/journals.ts"
 
 const same = assert.deepStrictEqual
 const SWORM = "Journals"
 
 /** Starts "a" and "b", and a durable journal on "a" that has the line "first". */
-const open = async (backend: string, options: { readonly groupCommit?: boolean } = {}) => {
+const open = async (backend: string, options: JournalOptions = {}) => {
   const memory = SnapshotStore.makeMemory()
   const faults = { lostResponses: 0, refusesCommitsOf: "" }
   const failure = Effect.fail(new SwormError.SnapshotStoreError({ detail: "the connection broke" }))
   const store = (node: string): SnapshotStore.SnapshotStore => ({
     ...memory,
+    get: (sworm, name) => Effect.tap(memory.get(sworm, name), Effect.sleep(20)),
     commit: (commit) =>
       Effect.delay(
         Effect.suspend(() => {
@@ -63,25 +64,41 @@ const open = async (backend: string, options: { readonly groupCommit?: boolean }
     await cluster.form("a", "b")
     return await cluster.read("a")
   }
-  return { afterLossOfAllNodes, beginWrite, cluster, commitElsewhere, faults, memory, replaceRow, rowOf, starts, tryWrite }
+  return {
+    afterLossOfAllNodes,
+    beginWrite,
+    cluster,
+    commitElsewhere,
+    faults,
+    memory,
+    replaceRow,
+    rowOf,
+    starts,
+    tryWrite
+  }
 }
 
 describe.each(["gossip", "strict"])("on the %s backend", (backend) => {
-  it.each(["a", "b"])("a rejected commit restarts the process from its row, which then handles the queued calls of %s", async (caller) => {
-    const { afterLossOfAllNodes, beginWrite, cluster, commitElsewhere, starts } = await open(backend)
-    await commitElsewhere()
-    const epoch = cluster.epoch("a", NAME)!
-    const calls = ["rejected", "queued", "last"].map((line) => beginWrite(caller, line))
-    for (const call of calls) await cluster.ended(call)
-    const lines = ["first", "foreign", "queued", "last"]
-    same(calls.map(({ exit }) => exit), ["OutcomeUnknown" as const, lines.slice(0, 3), lines].map(Exit.succeed))
-    same([starts, cluster.losses], [["a", "a"], []])
-    assert.isAbove(cluster.epoch("a", NAME)!, epoch)
-    same(await afterLossOfAllNodes(), lines)
-  })
+  it.each(["a", "b"])(
+    "a rejected commit restarts the process from its row, which then handles the queued calls of %s",
+    async (caller) => {
+      const { afterLossOfAllNodes, beginWrite, cluster, commitElsewhere, starts } = await open(backend)
+      await commitElsewhere()
+      const epoch = cluster.epoch("a", NAME)!
+      const calls = ["rejected", "queued", "last"].map((line) => beginWrite(caller, line))
+      for (const call of calls) await cluster.ended(call)
+      const lines = ["first", "foreign", "queued", "last"]
+      same(calls.map(({ exit }) => exit), ["OutcomeUnknown" as const, lines.slice(0, 3), lines].map(Exit.succeed))
+      same([starts, cluster.losses], [["a", "a"], []])
+      assert.isAbove(cluster.epoch("a", NAME)!, epoch)
+      same(await afterLossOfAllNodes(), lines)
+    }
+  )
 
   it("a rejected commit acknowledges none of the turns that wait with groupCommit", async () => {
-    const { beginWrite, cluster, commitElsewhere } = await open(backend, { groupCommit: true })
+    const { beginWrite, cluster, commitElsewhere } = await open(backend, {
+      snapshot: { every: "call", groupCommit: true }
+    })
     await commitElsewhere()
     const calls = ["one", "two", "three"].map((line) => beginWrite("a", line))
     for (const call of calls) same(await cluster.ended(call), Exit.succeed("OutcomeUnknown"))
@@ -108,16 +125,19 @@ describe.each(["gossip", "strict"])("on the %s backend", (backend) => {
     same(await afterLossOfAllNodes(), ["first", "second"])
   })
 
-  it.each(["its last commit", "its row"])("an instance stores its state again if the store has lost %s", async (what) => {
-    const { afterLossOfAllNodes, cluster, memory, replaceRow, rowOf, starts, tryWrite } = await open(backend)
-    const earlier = rowOf()
-    await cluster.write("a", "lost")
-    if (what === "its row") Effect.runSync(memory.remove(SWORM, NAME))
-    else replaceRow(earlier)
-    same([await tryWrite("a", "last"), starts], [["first", "lost", "last"], ["a"]])
-    if (what !== "its row") assert.include(cluster.warningsOn("a"), "has lost writes")
-    same(await afterLossOfAllNodes(), ["first", "lost", "last"])
-  })
+  it.each(["its last commit", "its row"])(
+    "an instance stores its state again if the store has lost %s",
+    async (what) => {
+      const { afterLossOfAllNodes, cluster, memory, replaceRow, rowOf, starts, tryWrite } = await open(backend)
+      const earlier = rowOf()
+      await cluster.write("a", "lost")
+      if (what === "its row") Effect.runSync(memory.remove(SWORM, NAME))
+      else replaceRow(earlier)
+      same([await tryWrite("a", "last"), starts], [["first", "lost", "last"], ["a"]])
+      if (what !== "its row") assert.include(cluster.warningsOn("a"), "has lost writes")
+      same(await afterLossOfAllNodes(), ["first", "lost", "last"])
+    }
+  )
 
   it("a rejected record restarts the process from its row, above the record's epoch", async () => {
     const { cluster, memory: { names }, starts } = await open(backend)
@@ -135,21 +155,29 @@ describe.each(["gossip", "strict"])("on the %s backend", (backend) => {
     same(Effect.runSync(names.read(SWORM, [NAME]))[0]!.groups, ["group"])
   })
 
-  it.each(["reaches the store", "is pending"])("a change of metadata, groups and aliases that %s survives a rejected commit", async (when) => {
-    const { afterLossOfAllNodes, cluster, commitElsewhere, faults, starts, tryWrite } = await open(backend)
-    await commitElsewhere()
-    if (when === "is pending") faults.refusesCommitsOf = "a"
-    await cluster.get("b", (all) =>
-      Effect.all([all.setMetadata(NAME, "new"), all.join("group", NAME), all.alias("alias", NAME)], { concurrency: 3 }))
-    faults.refusesCommitsOf = ""
-    await tryWrite("a", "maybe")
-    await cluster.until("it has restarted", () => starts.length === 2 && cluster.running("a").length === 2)
-    const details = { metadata: "new", groups: ["group"], names: [NAME, "alias"] }
-    assert.deepInclude(await cluster.entry("a"), details)
-    await cluster.pass(1000)
-    assert.includeOrderedMembers([...await afterLossOfAllNodes()], ["first", "foreign"])
-    assert.deepInclude(await cluster.entry("a"), details)
-  })
+  it.each(["reaches the store", "is pending"])(
+    "a change of metadata, groups and aliases that %s survives a rejected commit",
+    async (when) => {
+      const { afterLossOfAllNodes, cluster, commitElsewhere, faults, starts, tryWrite } = await open(backend)
+      await commitElsewhere()
+      if (when === "is pending") faults.refusesCommitsOf = "a"
+      await cluster.get(
+        "b",
+        (all) =>
+          Effect.all([all.setMetadata(NAME, "new"), all.join("group", NAME), all.alias("alias", NAME)], {
+            concurrency: 3
+          })
+      )
+      faults.refusesCommitsOf = ""
+      await tryWrite("a", "maybe")
+      await cluster.until("it has restarted", () => starts.length === 2 && cluster.running("a").length === 2)
+      const details = { metadata: "new", groups: ["group"], names: [NAME, "alias"] }
+      assert.deepInclude(await cluster.entry("a"), details)
+      await cluster.pass(1000)
+      assert.includeOrderedMembers([...await afterLossOfAllNodes()], ["first", "foreign"])
+      assert.deepInclude(await cluster.entry("a"), details)
+    }
+  )
 })
 
 describe("in a network partition", () => {
@@ -202,6 +230,29 @@ describe("in a network partition", () => {
     await cluster.reunite()
     same([await cluster.write("b", "last"), cluster.losses], [["first", "taken", "of a", "last"], []])
   })
+
+  it.each(["a", "c"])(
+    "renewals on the waiting side (by %s) keep the lease of a process that the other side keeps busy",
+    async (renewer) => {
+      const { cluster } = await open("gossip")
+      const [name, leaseMs] = ["leased@a", 3000]
+      await cluster.form("c")
+      await cluster.get("a", (all) => all.register(name, Journal, { lines: [] }, { lease: leaseMs }))
+      await cluster.write("a", "first", name)
+      const renewals = cluster.begin(
+        renewer,
+        (all) => Effect.repeat(Effect.delay(all.renew(name), 1000), { times: 19 })
+      )
+      cluster.world.network.partition(["a", "c"], ["b"])
+      await cluster.until("b has taken it over", () => cluster.whereis("b", name) === "b")
+      const isRenewed = () => renewals.exit === undefined
+      cluster.beginCall("b", (journal) => Effect.repeat(journal.Write({ line: "busy" }), { while: isRenewed }), name)
+      same(await cluster.ended(renewals), Exit.void)
+      same([cluster.whereis("b", name), cluster.whereis("a", name)], ["b", undefined])
+      assert.isAbove((await cluster.read("b", name)).length, 100)
+      await cluster.until("it has expired", () => !cluster.isRegistered("b", name), 3 * leaseMs)
+    }
+  )
 
   it("the waiting side reaches the process as soon as the partition heals", async () => {
     const { cluster, starts } = await contest()

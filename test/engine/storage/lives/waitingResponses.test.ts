@@ -9,9 +9,11 @@ it("a failover doesn't rerun a call whose response was waiting for a group membe
   await carts.add("a", 1)
   const [holder, other] = carts.sides()
   stores.change({ away: "silent" }, { node: holder, store: "names" })
-  cluster.begin(holder, (all) => all.join("early", NAME))
-  await cluster.pass(100)
+  stores.change({ delay: { minMs: 20, maxMs: 20 } }, { node: holder, store: "snapshots" })
   const call = cluster.begin(other, (all) => all.client(Cart, NAME).Mark())
+  await carts.arrival(({ method }) => method === "commit")
+  // The record is written separately, because the commit of the turn is still under way.
+  cluster.begin(holder, (all) => all.join("early", NAME))
   await cluster.pass(100)
   cluster.begin(holder, (all) => all.join("late", NAME))
   await cluster.pass(100)
