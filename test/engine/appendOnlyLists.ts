@@ -18,6 +18,8 @@ interface Self {
 }
 
 export interface ListOptions {
+  /** Default `false`. */
+  readonly durable?: boolean
   /** Default `"eachCall"`. */
   readonly snapshot?: Process.SnapshotOptions | "eachCall" | "none"
   /** Default `steer`: `one@c` runs on "c". Replicas and the processes of a lost node go to the lowest other id. */
@@ -38,10 +40,11 @@ export type ListCluster = TestCluster.Cluster<Lists>
 
 /** Returns the program of the nodes, the operations of a caller, and what the nodes have observed. */
 export const makeLists = (
-  { acquire, placement = steer, redistribution = "passive", restartsInMoves, snapshot = "eachCall" }: ListOptions = {}
+  { acquire, durable = false, placement = steer, redistribution = "passive", restartsInMoves, snapshot = "eachCall" }:
+    ListOptions = {}
 ) => {
   const List = Process.make("List", { state: Values, protocol, snapshot: snapshot === "none" ? undefined : snapshot })
-  const options = { processes: [List], durable: false, placement, redistribution } as const
+  const options = { processes: [List], durable, placement, redistribution } as const
   class Service extends Sworm.Service<Lists>()("Lists", options) {}
   /** The nodes on which `init` has begun, in order. */
   const inits: Array<string> = []

@@ -9,10 +9,9 @@ import { steer, TIMEOUT_MS } from "../support.ts"
 const MAX_KEPT_BYTES = 10_000
 const NAME = "spring@a"
 
-const catalogsOf = (durable: boolean, snapshot?: { readonly every: number }) => {
+const catalogsOf = (durable: boolean) => {
   const Catalog = Process.make("Catalog", {
     state: Schema.String,
-    snapshot,
     protocol: [
       Rpc.make("Append", {
         payload: { key: Schema.String, length: Schema.Int },
@@ -42,27 +41,13 @@ describe.each(["etcd", "postgres"] as const)(
   (backend) => {
     const options = { backend, settings: { maxKeptBytes: MAX_KEPT_BYTES } }
 
-    it("moves with its remembered responses if the snapshot store has it", () => {
+    it("moves with its remembered responses if it is durable", () => {
       const { Catalogs, Live, append } = catalogsOf(true)
       return TestCluster.run(Live, options, function* (cluster) {
         yield* append(cluster, "first", 20_000)
         yield* cluster.on("c", moveToB)
         expect(yield* cluster.nodeOf(Catalogs, NAME)).toBe("b")
         expect([yield* append(cluster, "second", 1), yield* append(cluster, "first", 20_000)]).toEqual([20_001, 20_000])
-      })
-    })
-
-    it("moves only once the next periodic snapshot has it", () => {
-      const { Live, append } = catalogsOf(false, { every: 5000 })
-      return TestCluster.run(Live, options, function* (cluster) {
-        yield* append(cluster, "first", 20_000)
-        yield* cluster.advance("6 seconds")
-        yield* append(cluster, "second", 1)
-        yield* append(cluster, "third", 1)
-        expect(yield* Effect.flip(cluster.on("c", moveToB))).toMatchObject({ reason: "StateTooLarge" })
-        yield* cluster.advance("6 seconds")
-        yield* cluster.on("c", moveToB)
-        expect(yield* append(cluster, "fourth", 1)).toBe(20_003)
       })
     })
 

@@ -189,10 +189,9 @@ describe("a move", () => {
 
   it("lets a stream emit only the changes that move, although `beginHandoff` is slow", async () => {
     const { cluster, move, states } = await startOne({
-      durable: true,
       snapshot: { every: "1 hour" },
       beginHandoff: ({ state }) => Effect.tap(Effect.map(Ref.get(state), Handoff.resume), Effect.sleep(200))
-    }, { database: true })
+    })
     let lastShown = 0
     const show = (count: number) => Effect.sync(() => lastShown = count)
     cluster.begin("a", (jobs) => Stream.runForEach(jobs.client(Job, NAME).Count(), show))

@@ -17,23 +17,20 @@ const CONDITIONS: Record<string, Simulation.StoreCondition> = {
   "gets the write late": { delay: { minMs: 3000, maxMs: 3000 } }
 }
 
-const setups = ["gossip", "strict"].flatMap((backend) => [false, true].map((merges) => ({ backend, merges })))
 const cases = ["move", "leave"].flatMap((event) => Object.keys(CONDITIONS).map((condition) => [event, condition]))
 
-describe.each(setups)("the last state change that the `run` hook makes (backend: $backend, merges: $merges)", {
+describe.each(["gossip", "strict"])("the last state change that the `run` hook makes (backend: %s)", {
   timeout: TIMEOUT_MS
-}, (setup) => {
+}, (backend) => {
   it.each(cases)(
     "is applied exactly once when the process changes nodes (by a %s, while the old node's store %s)",
     async (event, condition) => {
-      let [runs, conflicts] = [0, 0]
-      const strict = () => setup.backend === "strict" ? {} : undefined
+      let runs = 0
+      const strict = () => backend === "strict" ? {} : undefined
       const settings = { shutdownTimeout: undefined }
       const cluster = await clusterOf(["a", "b", "c"], { database: true, strict, settings }, {
         placement: steer,
         durable: true,
-        merges: setup.merges,
-        resolved: () => conflicts++,
         run: ({ state }) =>
           runs++ > 0 ? Effect.void : Effect.ensuring(Effect.never, Ref.update(state, (ops) => [...ops, "last"]))
       })
@@ -45,7 +42,7 @@ describe.each(setups)("the last state change that the `run` hook makes (backend:
       cluster.world.stores.heal()
       await cluster.get("a", add(Once, NAME, "after"))
       await cluster.pass(SETTLE_MS)
-      assert.deepStrictEqual([await cluster.get("a", get(Once, NAME)), conflicts], [["before", "last", "after"], 0])
+      assert.deepStrictEqual(await cluster.get("a", get(Once, NAME)), ["before", "last", "after"])
     }
   )
 })

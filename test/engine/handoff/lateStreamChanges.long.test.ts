@@ -1,4 +1,4 @@
-/** Tests the streams of a process with periodic snapshots, which continue after a move or a shutdown has taken the state. */
+/** Tests the streams of a process with periodic snapshots, which continue after a move has taken the state. */
 import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
@@ -19,7 +19,6 @@ const Counter = Process.make("Counter", {
 
 class Counters extends Sworm.Service<Counters>()("Counters", {
   processes: [Counter],
-  durable: true,
   placement: steer,
   redistribution: "passive"
 }) {}
@@ -41,7 +40,6 @@ const counterLayer = (beginHandoff: BeginHandoff | undefined) =>
 const beginCounting = async (isStrict: boolean, step: number, beginHandoff?: BeginHandoff) => {
   const layer = Layer.provide(Counters.layer, counterLayer(beginHandoff))
   const cluster = new EngineCluster({ service: Counters, layer }, {
-    database: true,
     strict: () => isStrict ? {} : undefined
   })
   await cluster.form("a", "b")
@@ -90,14 +88,6 @@ describe.each([true, false])("a streamed response that changes the state (strict
     await cluster.ended(move)
     await cluster.pass(1)
     expect(shown.length).toBe(atFreeze + 1)
-  })
-
-  it("emits only changes that survive the shutdown of the last node", async () => {
-    const { cluster, get, shown } = await beginCounting(isStrict, 1)
-    await cluster.leave("b")
-    await cluster.leave("a")
-    await cluster.form("c")
-    expect(await get("c")).toBe(shown.at(-1))
   })
 
   it.each([["pauses", 1], ["that changes nothing continues", 0]])(

@@ -9,9 +9,13 @@ import { stub } from "../../support/stubs.ts"
 it.effect("a shutdown counts only states without a backup as lost, and names the last three in one line", () =>
   Effect.gen(function* () {
     const [lines, loggedSeparately]: [Array<string>, Array<boolean>] = [[], []]
+    const dependOnReplicas: Array<string> = []
     const core = stub<Core>({
-      parts: { hasSnapshotStore: true },
-      reports: { emit: (_event: unknown, _cause: unknown, mayLog: boolean) => loggedSeparately.push(mayLog) },
+      parts: {},
+      reports: {
+        emit: (_event: unknown, _cause: unknown, mayLog: boolean) => loggedSeparately.push(mayLog),
+        warnAbout: ({ name }: { readonly name: string }) => dependOnReplicas.push(name)
+      },
       shutdownLosses: { processes: 10, states: 10 }
     })
     const states = (["complete", "earlier", "none", "none", "none", "none"] as const).map((backup, index) => ({
@@ -25,6 +29,7 @@ it.effect("a shutdown counts only states without a backup as lost, and names the
     Array.prototype.pop.call(lastWarnings())
     expect(core.shutdownLosses).toEqual({ processes: 17, states: 14 })
     expect(loggedSeparately).toEqual([true, false, false, false, false])
+    expect(dependOnReplicas).toEqual(["p0"])
     expect(lines).toEqual([
       expect.stringContaining(`4 states are lost: "p5" of "s", "p4" of "s", "p3" of "s" and 1 more`)
     ])

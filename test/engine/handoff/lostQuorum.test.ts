@@ -29,11 +29,8 @@ const endsAfter = (millis: number): JobsOptions["run"] => ({ state }) =>
   Effect.onInterrupt(Effect.never, () => Effect.delay(Ref.set(state, 7), millis))
 
 describe("if the quorum is lost because a node has left,", () => {
-  it.each<[string, JobsOptions]>([
-    ["after each call", {}],
-    ["periodically", { snapshot: { every: "1 hour" } }]
-  ])("processes that are saved %s store their last changes, and close", async (_, options) => {
-    const { cluster, leave, open, states } = await startWithQuorum({ run: endsAfter(200), ...options })
+  it("processes store their last changes, and close", async () => {
+    const { cluster, leave, open, states } = await startWithQuorum({ run: endsAfter(200) })
     await leave("b")
     await cluster.until("the processes have closed", () => open.length === 0, 500)
     await cluster.pass(100)

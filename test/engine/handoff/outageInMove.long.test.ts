@@ -31,7 +31,7 @@ const beginMove = async (setup: Setup) => {
     Jobs.toLayer(Job, {
       init: () => Effect.as(onInit(id), 0),
       // The sum shows if a state is merged with its own past.
-      resolveConflict: (mine, theirs) => mine + theirs,
+      resolveConflict: durable ? undefined : (mine, theirs) => mine + theirs,
       handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
     })
   const cluster = new EngineCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLiveOn(id)) }), {
@@ -58,7 +58,7 @@ const SETUPS: ReadonlyArray<readonly [string, Setup]> = [
   ["without snapshots, and with another seed", { seed: 3 }],
   ["with replicas", { snapshot }],
   ["with replicas and a quorum", { snapshot, placement: Placement.quorum(2) }],
-  ["with stored snapshots", { snapshot, durable: true }]
+  ["durable", { durable: true }]
 ]
 
 describe.each(["for all nodes", "for the source", "for the target"])(

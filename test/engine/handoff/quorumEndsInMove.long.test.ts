@@ -15,7 +15,6 @@ const Job = Process.make("Job", {
 
 interface Setup {
   readonly durable: boolean
-  readonly snapshot?: { readonly every: "1 hour" }
 }
 
 /** Forms a cluster with one process, whose `run` makes a last change when it is interrupted. */
@@ -54,16 +53,13 @@ const open = async (isStrict: boolean, options: Setup, quorum = 2) => {
 describe.each([[false, 0], [false, 1], [true, 0], [true, 1]] as const)(
   "if the quorum is lost during a move (strict: %s, second node: %i)",
   (isStrict, second) => {
-    it.each<Setup>([
-      { durable: true },
-      { durable: true, snapshot: { every: "1 hour" } }
-    ])("the process keeps its last state change (options: %j)", async (options) => {
-      const { cluster, increment, stopTwo } = await open(isStrict, options)
+    it("a durable process keeps its last state change", async () => {
+      const { cluster, increment, stopTwo } = await open(isStrict, { durable: true })
       await cluster.form(...await stopTwo(second))
       expect(await increment()).toBe(101)
     })
 
-    it("a state without a store is kept, or reported as lost", async () => {
+    it("a state in memory is kept, or reported as lost", async () => {
       const { cluster, increment, stopTwo } = await open(isStrict, { durable: false })
       const events: Array<string> = []
       for (const id of NODES) {

@@ -14,7 +14,7 @@ const lossesOf = (events: ReadonlyArray<Supervisor.SupervisorEvent>): Array<stri
 
 describe("a leaving node", () => {
   it("first moves the states that exist only in its memory, and then those with periodic snapshots", async () => {
-    const cluster = clusterOf({ database: true })
+    const cluster = clusterOf()
     await cluster.form("old1", "old2")
     for (const kind of ["Member", "Guest", "User"] as const) await register(cluster, "old1", kind, kind)
     const moves = cluster.begin(
@@ -50,7 +50,6 @@ describe("a leaving node", () => {
     let isBroken = true
     const { leave, register, starts, states, warnings } = await startJobs("ab", {
       durable: true,
-      snapshot: { every: "1 hour" },
       init
     }, { database: true, settings: { shutdownTimeout: 500 } })
     await register(["x@a"])
@@ -118,18 +117,19 @@ describe("the last node", () => {
   })
 
   it.each([
-    [undefined, [expect.stringMatching(/"x".*the last node of its cluster has left.*from its last snapshot/)]],
+    [undefined, [expect.stringMatching(/1 states are lost: "x" of "Jobs"/)]],
     [false, []]
-  ])("warns of changes since the last snapshot unless that loss is declared (durable: %s)", async (durable, lines) => {
-    const { add, cluster, leave, register, warnings } = await startJobs("a", { durable, snapshot: { every: 500 } }, {
-      database: true
-    })
-    await register(["x"])
-    await cluster.pass(700)
-    await add("x", 1)
-    await leave("a")
-    expect(warnings("a")).toEqual(lines)
-  })
+  ])(
+    "warns that it loses a state with snapshots unless that loss is declared (durable: %s)",
+    async (durable, lines) => {
+      const { add, cluster, leave, register, warnings } = await startJobs("a", { durable, snapshot: { every: 500 } })
+      await register(["x"])
+      await cluster.pass(700)
+      await add("x", 1)
+      await leave("a")
+      expect(warnings("a")).toEqual(lines)
+    }
+  )
 
   it("doesn't warn about a process that is still starting", async () => {
     const { cluster, leave, warnings } = await startJobs("a", { durable: false, init: () => Effect.sleep(300) })

@@ -19,7 +19,7 @@ const openSlowWorker = async (program: Program) => {
 
 describe.each<[string, Program]>([
   ["on gossip without snapshots", { backend: "gossip", durable: false }],
-  ["on a strict backend with periodic snapshots", { backend: "strict", snapshot: { every: MINUTE_MS } }]
+  ["on a strict backend with periodic snapshots", { backend: "strict", durable: false, snapshot: { every: MINUTE_MS } }]
 ])("a slow call from another node (%s)", (_, program) => {
   const openCrashing = async () => {
     const worker = await openSlowWorker({ ...program, inner: inOrder(sleep(1000), die) })

@@ -33,7 +33,8 @@ const Page = Process.make("Page", {
 })
 const Guest = Process.make("Guest", { protocol: [Note] })
 const lines = Collection.of(Page, "lines", Schema.String)
-class Pages extends Sworm.Service<Pages>()("Pages", { processes: [Page, Guest], durable: true, placement: steer }) {}
+class Pages extends Sworm.Service<Pages>()("Pages", { processes: [Page], durable: true, placement: steer }) {}
+class Guests extends Sworm.Service<Guests>()("Guests", { processes: [Guest], durable: false }) {}
 
 /** Two nodes whose code notes each context that it should not see. */
 const openPages = async (backend: string) => {
@@ -80,9 +81,14 @@ const openPages = async (backend: string) => {
       })
     }
   })
-  const guestLayer = Pages.toLayer(Guest, { init: () => Effect.void, handlers: { Note: note } })
-  const layer = Layer.effectContext(as(LAYER, Layer.build(Layer.provide(Pages.layer, [pageLayer, guestLayer]))))
-  const cluster = new EngineCluster({ service: Pages, layer }, {
+  const guestLayer = Layer.provide(
+    Guests.layer,
+    Guests.toLayer(Guest, { init: () => Effect.void, handlers: { Note: note } })
+  )
+  const layer = Layer.effectContext(
+    as(LAYER, Layer.build(Layer.merge(Layer.provide(Pages.layer, pageLayer), guestLayer)))
+  )
+  const cluster = new EngineCluster<Pages | Guests, Pages["Service"]>({ service: Pages as never, layer }, {
     database: true,
     strict: () => backend === "strict" ? {} : undefined
   })
@@ -122,10 +128,11 @@ describe.each(["strict", "gossip"])("on %s, the async context of another request
 
   it("the handlers of an adopted name", async () => {
     const { cluster, foreign, note } = await openPages(backend)
-    await cluster.get("a", (pages) =>
+    const guests = cluster.look("a", Guests, undefined)!
+    await cluster.get("a", () =>
       Effect.scoped(Effect.andThen(
-        as("dan", pages.adopt("guest", Guest, { Note: note })),
-        asUsers((who) => pages.client(Guest, "guest").Note({ place: "call", who }))
+        as("dan", guests.adopt("guest", Guest, { Note: note })),
+        asUsers((who) => guests.client(Guest, "guest").Note({ place: "call", who }))
       )))
     assert.deepStrictEqual([...foreign], [])
   })

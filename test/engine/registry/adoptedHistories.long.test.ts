@@ -2,14 +2,13 @@
 // Seeded histories of devices that connect, give up and reconnect, one socket at a time, while stores and links fail:
 // - No `adopt` is refused because of a closed socket of its own node, and no closed socket answers.
 // - Once all is quiet, each open socket answers on every node, with its metadata and group, and all other names are free.
-// - A durable process that has got a device's name keeps what it has acknowledged.
 import process from "node:process"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import type { Simulation } from "@sworm/sworm/testing"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { TIMEOUT_MS } from "../support.ts"
-import { Device, FORGETFUL, type GatewayOptions, type Gateways, socketOf, startGateways, who } from "./devices.ts"
+import { FORGETFUL, type GatewayOptions, type Gateways, socketOf, startGateways, who } from "./devices.ts"
 
 const DEVICES = 8
 const STORM_MS = 60_000
@@ -29,7 +28,7 @@ type Script<A = void> = Generator<() => boolean, A>
 
 interface Holder {
   readonly label: string
-  readonly socket?: { readonly node: string; readonly hasJoined: boolean; readonly close: () => Effect.Effect<void> }
+  readonly socket: { readonly node: string; readonly hasJoined: boolean; readonly close: () => Effect.Effect<void> }
 }
 
 class History {
@@ -45,8 +44,8 @@ class History {
     this.#untilMs = cluster.nowMs + STORM_MS
   }
 
-  async run(isDurable: boolean): Promise<void> {
-    const devices = Array.from({ length: DEVICES }, (_, n) => this.#device(`device-${n}`, n, isDurable))
+  async run(): Promise<void> {
+    const devices = Array.from({ length: DEVICES }, (_, n) => this.#device(`device-${n}`, n))
     const waiting = new Map([this.#faults(), ...devices].map((script) => [script, (): boolean => true]))
     const limitMs = this.#untilMs + 3 * STORM_MS
     while (waiting.size > 0) {
@@ -95,12 +94,12 @@ class History {
     }
   }
 
-  /** Even devices stay with one node. Each stops at a time of its own: with an open socket, without one, or as a process. */
-  *#device(name: string, number: number, isDurable: boolean): Script {
+  /** Even devices stay with one node. Each stops at a time of its own: with an open socket, or without one. */
+  *#device(name: string, number: number): Script {
     const cluster = this.#cluster
     const nodes = number % 2 === 0 ? [this.#pick(cluster.ids)] : cluster.ids
     const lastMs = this.#untilMs - STORM_MS * this.#random()
-    const fate = this.#pick(["open", "open", "closed", isDurable ? "process" : "closed"])
+    const fate = this.#pick(["open", "open", "closed", "closed"])
     for (let count = 0, isLast = false; !isLast; count++) {
       const [node, label] = [this.#pick(nodes), `socket ${count} of ${name}`]
       const { close, open } = socketOf(name, label)
@@ -124,32 +123,15 @@ class History {
         return void this.expected.set(name, { label, socket: { node, hasJoined, close } })
       }
       yield* this.#sleep(this.#anyMs())
-      if (isLast && fate === "process") yield* this.#becomeProcess(name)
       const closing = cluster.begin(node, close)
       yield* this.#random() < 0.5 ? this.#await(closing) : this.#sleep(1)
     }
-    if (fate !== "process") this.expected.set(name, "nobody")
-    else if (!this.expected.has(name)) yield* this.#becomeProcess(name)
-  }
-
-  *#becomeProcess(name: string): Script {
-    const label = `the state of ${name}`
-    const labelled = this.#cluster.begin(
-      this.#pick(this.#cluster.ids),
-      (devices) =>
-        devices.register(name, Device, {}).pipe(
-          Effect.andThen(devices.client(Device, name).Label({ label })),
-          Effect.andThen(who(name)(devices))
-        )
-    )
-    const exit = yield* this.#await(labelled)
-    if (Exit.isSuccess(exit) && exit.value === label) this.expected.set(name, { label })
+    this.expected.set(name, "nobody")
   }
 }
 
 const checkHolder = async (cluster: Gateways, name: string, { label, socket }: Holder): Promise<void> => {
   for (const id of cluster.ids) assert.strictEqual(await cluster.get(id, who(name)), label)
-  if (socket === undefined) return
   const { groups, metadata } = Option.getOrThrow(await cluster.get("a", (devices) => devices.entry(name)))
   assert.strictEqual(metadata, label)
   if (socket.hasJoined) assert.deepStrictEqual(groups, ["online"], label)
@@ -157,10 +139,9 @@ const checkHolder = async (cluster: Gateways, name: string, { label, socket }: H
 }
 
 const checkHistory = async (options: GatewayOptions, seed: number): Promise<void> => {
-  const durable = seed % 2 === 1
-  const cluster = await startGateways({ ...options, durable, seed })
+  const cluster = await startGateways({ ...options, seed })
   const history = new History(cluster, seed)
-  await history.run(durable)
+  await history.run()
   await cluster.together()
   await cluster.pass(QUIET_MS)
   for (const [name, holder] of history.expected) {

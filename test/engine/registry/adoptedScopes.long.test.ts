@@ -96,7 +96,7 @@ describe.each<[string, GatewayOptions]>([
     }
   })
 
-  it("replaces a durable process that is deleted on its node at the same time", async () => {
+  it("replaces a process that is deleted on its node at the same time", async () => {
     const cluster = await startGateways(options)
     for (const name of ["ada", "bob", "eve", "joe"]) {
       const { node } = await startProcess(cluster, "a", name)
@@ -110,20 +110,6 @@ describe.each<[string, GatewayOptions]>([
 })
 
 describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: TIMEOUT_MS }, (backend) => {
-  it("ends without a write that could erase a durable process with the same name", async () => {
-    const cluster = await startGateways({ backend })
-    const socket = await connect(cluster, "a", "bob", "socket")
-    await connect(cluster, "a", "ada", "socket")
-    const written = new Set<string>()
-    cluster.world.stores.observe(({ method, store }) => {
-      if (["write", "commit", "fenced.put"].includes(method)) written.add(store)
-    })
-    await cluster.get("a", socket.close)
-    await cluster.always("nothing is written", () => written.size === 0, 1000)
-    await loseNode(cluster)
-    await cluster.always("no state is erased", () => !written.has("snapshots"), 1000)
-  })
-
   it("doesn't delete a process that took the name while its node was unreachable", async () => {
     const cluster = await startGateways({ backend })
     const socket = await connect(cluster, "a", "ada", "socket")
@@ -182,7 +168,6 @@ describe("an adopted name whose node can't reach its strict backend", { timeout:
     await cluster.get("a", (devices) => devices.join("online", "ada"))
     await loseNode(cluster)
     cluster.world.stores.heal()
-    cluster.world.stores.change({ away: "refusing" }, { store: "names" })
     await cluster.heal()
     await loseNode(cluster)
     await heal(cluster)
@@ -192,22 +177,19 @@ describe("an adopted name whose node can't reach its strict backend", { timeout:
 })
 
 describe("an adopted name after a partition", { timeout: TIMEOUT_MS }, () => {
-  it.each([true, false])(
-    "is given up in favour of a regular process with that name on the other side (durable: %s)",
-    async (durable) => {
-      const cluster = await startGateways({ backend: "gossip", durable })
-      await cluster.part(["a"], ["b", "c"])
-      const socket = await connect(cluster, "a", "ada", "socket")
-      await startProcess(cluster, "b", "ada")
-      await heal(cluster)
-      await answersEverywhere(cluster, "ada", "acknowledged")
-      await cluster.get("a", socket.close)
-      await answersEverywhere(cluster, "ada", "acknowledged")
-    }
-  )
+  it("is given up in favour of a regular process with that name on the other side", async () => {
+    const cluster = await startGateways({ backend: "gossip" })
+    await cluster.part(["a"], ["b", "c"])
+    const socket = await connect(cluster, "a", "ada", "socket")
+    await startProcess(cluster, "b", "ada")
+    await heal(cluster)
+    await answersEverywhere(cluster, "ada", "acknowledged")
+    await cluster.get("a", socket.close)
+    await answersEverywhere(cluster, "ada", "acknowledged")
+  })
 
   it("stays free if its scope closes while its evicted node rejoins", async () => {
-    const cluster = await startGateways({ backend: "gossip", durable: false, settings: FORGETFUL })
+    const cluster = await startGateways({ backend: "gossip", settings: FORGETFUL })
     const socket = await connect(cluster, "a", "ada", "socket")
     await loseNode(cluster)
     await cluster.until("a is forgotten", () => ["b", "c"].every((id) => cluster.status(id, "a") === undefined))
@@ -222,7 +204,6 @@ describe("an adopted name after a partition", { timeout: TIMEOUT_MS }, () => {
     const [few, most] = [["d", "e"], ["a", "b", "c"]]
     const cluster = await startGateways({
       backend: "gossip",
-      durable: false,
       ids: [...most, ...few],
       settings: FORGETFUL
     })

@@ -6,7 +6,7 @@ import { Device, type GatewayOptions, type Gateways, socketOf, startGateways, wh
 import { loseFrames } from "./lostFrames.ts"
 
 const open = async (backend: GatewayOptions["backend"], ids = ["a", "b"]) => {
-  const cluster = await startGateways({ backend, ids, durable: false })
+  const cluster = await startGateways({ backend, ids })
   const lost: Array<string> = []
   const socket = (label: string, name = "d") =>
     socketOf(name, label, { replace: true, onLost: Effect.sync(() => lost.push(label)) })

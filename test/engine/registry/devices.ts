@@ -13,6 +13,7 @@ export type DevicesClient = Sworm.SwormClient<typeof Device>
 
 export interface GatewayOptions {
   readonly backend: "strict" | "gossip"
+  /** Default `false`. A durable sworm can't adopt names. */
   readonly durable?: boolean
   readonly ids?: ReadonlyArray<string>
   readonly seed?: number
@@ -21,7 +22,7 @@ export interface GatewayOptions {
 
 export const FORGETFUL: NodeSettings = { forgetAfter: "5 seconds", tombAge: "2 seconds" }
 
-export const startGateways = async ({ backend, durable = true, ids = ["a", "b", "c"], ...rest }: GatewayOptions) => {
+export const startGateways = async ({ backend, durable = false, ids = ["a", "b", "c"], ...rest }: GatewayOptions) => {
   class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device], durable }) {}
   const DeviceLayer = Devices.toLayer(Device, {
     init: () => Effect.succeed("a process"),

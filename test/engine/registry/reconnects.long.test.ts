@@ -26,12 +26,12 @@ const observe = async (cluster: Gateways, id: string) => {
   return seen
 }
 
-describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip", false]] as const)(
-  "adopting a name again for a new connection (%s, durable: %s)",
-  (backend, durable) => {
+describe.each(["strict", "gossip"] as const)(
+  "adopting a name again for a new connection (%s)",
+  (backend) => {
     describe.each([["the same node", "a"], ["another node", "b"]])("on %s", (_, next) => {
       it("is reported to watches as an update, and to monitors as a Down that isn't final", async () => {
-        const cluster = await startGateways({ backend, durable })
+        const cluster = await startGateways({ backend })
         await cluster.get("a", socketOf("d", "old").open)
         await cluster.pass(1000)
         const all = [await observe(cluster, "a"), await observe(cluster, "b"), await observe(cluster, "c")]
@@ -47,7 +47,7 @@ describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip",
       })
 
       it("passes the calls that have not begun on to the new connection", async () => {
-        const cluster = await startGateways({ backend, durable })
+        const cluster = await startGateways({ backend })
         const handlers = { Who: () => Effect.succeed("old"), Label: () => Effect.never }
         await cluster.get("a", (devices) => Scope.provide(devices.adopt("d", Device, handlers), Scope.makeUnsafe()))
         const begun = cluster.begin("c", (devices) => devices.client(Device, "d").Label({ label: "" }))
@@ -68,7 +68,7 @@ describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip",
       })
 
       it("inherits no metadata, groups, aliases or lease", async () => {
-        const cluster = await startGateways({ backend, durable })
+        const cluster = await startGateways({ backend })
         const adopt = (id: string, options: object) =>
           cluster.get(id, (devices) => Scope.provide(devices.adopt("d", options), Scope.makeUnsafe()))
         await adopt("a", { metadata: "old", lease: "3 seconds" })
@@ -84,7 +84,7 @@ describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip",
     })
 
     it("gives monitors a final Down if the new connection's node dies before it has the name", async () => {
-      const cluster = await startGateways({ backend, durable })
+      const cluster = await startGateways({ backend })
       await cluster.get("a", socketOf("d", "old", { onLost: Effect.sync(() => cluster.world.crash("b")) }).open)
       await cluster.pass(1000)
       const seen = await observe(cluster, "c")

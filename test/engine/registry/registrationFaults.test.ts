@@ -207,15 +207,14 @@ describe("a durable name that is registered on both sides of a network partition
   })
 })
 
-it("a registration, an alias and an adoption fail while the name store can't tell whether the name is free", async () => {
+it("a registration and an alias fail while the store can't tell whether the name is free", async () => {
   const { cluster, inits } = await open("a", { durable: true }, { database: true })
   await cluster.get("a", register("known"))
   cluster.world.stores.change({ away: "refusing" })
   const attempts: ReadonlyArray<(things: Sworm.SwormClient<typeof Thing>) => Effect.Effect<unknown, { _tag: string }>> =
     [
       register("new"),
-      (things) => things.alias("new", "known"),
-      (things) => Effect.scoped(things.adopt("new"))
+      (things) => things.alias("new", "known")
     ]
   for (const attempt of attempts) expect(failureOf(await cluster.ask("a", attempt))).toBe("Unavailable")
   expect([inits("new"), cluster.names("a")]).toEqual([0, ["known"]])

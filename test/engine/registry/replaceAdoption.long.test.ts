@@ -97,7 +97,7 @@ it("with `replace`, the newest adoption keeps a name that both sides of a partit
 })
 
 it("if both sides of a partition adopt a name without `replace`, the adoption with the highest epoch keeps it", async () => {
-  const cluster = await startGateways({ backend: "gossip", durable: false })
+  const cluster = await startGateways({ backend: "gossip" })
   await cluster.part(["a", "b"], ["c"])
   const { close, open } = socketOf("d", "closed")
   await cluster.get("c", (devices) => Effect.andThen(open(devices), close))

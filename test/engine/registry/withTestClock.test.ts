@@ -2,16 +2,16 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber, Latch, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Memory, Process, Sworm } from "@sworm/sworm"
+import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 
 const Egg = Process.make("Egg", { protocol: [Rpc.make("Look", { success: Schema.String })] })
 const implementation = { init: () => Effect.void, handlers: { Look: () => Effect.succeed("raw") } }
-class Kitchen extends Sworm.Service<Kitchen>()("Kitchen", { processes: [Egg] }) {}
+class Kitchen extends Sworm.Service<Kitchen>()("Kitchen", { processes: [Egg], durable: false }) {}
 class Pantry extends Sworm.Service<Pantry>()("Pantry", { processes: [Egg], durable: true }) {}
 
 const kitchen = Kitchen.layer.pipe(Layer.provide(Kitchen.toLayer(Egg, implementation)))
 const pantry = Pantry.layer.pipe(Layer.provide(Pantry.toLayer(Egg, implementation)))
-const App = Layer.merge(kitchen, pantry).pipe(Layer.provide(Memory.layerTest))
+const App = Layer.merge(kitchen, pantry).pipe(Layer.provide(Memory.layerTest), Layer.provide(SnapshotStore.layerMemory))
 
 it.effect("names can be registered, called and unregistered while the test's clock stands still", () =>
   Effect.gen(function* () {

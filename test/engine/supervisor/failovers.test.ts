@@ -71,7 +71,7 @@ it("a failover with a quorum begins above the epochs that the previous node has 
 })
 
 it("more stored processes than may read concurrently all restart, except those that are deleted meanwhile", async () => {
-  const cluster = new JournalCluster({ snapshot: "eachCall" }, { database: true })
+  const cluster = new JournalCluster({ durable: true }, { database: true })
   const names = Array.from({ length: 70 }, (_, index) => `${index}@a`)
   await cluster.form("a", "b")
   await registerAll(cluster, names)
@@ -209,7 +209,7 @@ it("[H20] the target of an unfinished move serves only after a source with a quo
 })
 
 it("a home that is out of memory asks the next node if the selected one doesn't respond", async () => {
-  const cluster = await new JournalCluster({ snapshot: "eachCall", startTimeout: "1 second" }, {
+  const cluster = await new JournalCluster({ durable: true, startTimeout: "1 second" }, {
     database: true,
     memory: (node) => () => [{ of: "heap", usedBytes: node === "b" ? 99 * 2 ** 20 : 0, limitBytes: 100 * 2 ** 20 }]
   }).open("a", "b", "c", "d")

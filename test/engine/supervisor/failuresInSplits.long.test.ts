@@ -42,28 +42,14 @@ const afterFailureOnC = async (...options: Parameters<typeof startFeeds>): Promi
 describe("an instance whose counterpart across a partition has failed permanently", () => {
   it.for(
     [
-      ["after a restart limit", {}, {}],
-      ["after the crash of a temporary process", { restart: "temporary" }, {}],
-      ["with periodic snapshots in a store", { snapshot: { every: "1 second" } }, { database: true }]
+      ["after a restart limit", {}],
+      ["after the crash of a temporary process", { restart: "temporary" }],
+      ["with periodic snapshots", { snapshot: { every: "1 second" } }]
     ] as const
-  )("keeps running with its state after the partition heals (%s)", async ([, options, setup]) => {
-    const feeds = await afterFailureOnC(options, setup)
+  )("keeps running with its state after the partition heals (%s)", async ([, options]) => {
+    const feeds = await afterFailureOnC(options)
     await assertContinues(feeds, "a")
     same(await feeds.cluster.get("c", ({ givenUp }) => givenUp), [])
-  })
-
-  it("continues with all calls that the other instance has committed to a shared store", async () => {
-    const feeds = await startFeeds({ snapshot: "eachCall" }, { database: true })
-    await split(feeds)
-    // Only one of the two copies of each name can commit.
-    const counts = await feeds.each(
-      "c",
-      (client, name) => Effect.orElseSucceed(client.client(Feed, name).Add(), () => 1)
-    )
-    assert.include(counts, 2)
-    await failOn(feeds, "c")
-    await meet(feeds)
-    same(await feeds.add("a"), counts.map((count) => count + 1))
   })
 
   it("also survives such a failure in a second partition, even on the smaller side", async () => {

@@ -92,10 +92,11 @@ export class JournalCluster extends EngineCluster<Journals, Client> {
     const observer: Observer = { events: [], onInit: () => Effect.void, onWrite: () => Effect.void }
     const apps = new Map<string, ReturnType<typeof appOn>>()
     const appOf = (node: string) => {
-      if (!apps.has(node)) {
-        apps.set(node, appOn(node, observer, typeof options === "function" ? options(node) : options))
-      }
-      return apps.get(node)!
+      const own = typeof options === "function" ? options(node) : options
+      // A node may restart with another kind.
+      const key = `${node} ${own.durable}`
+      if (!apps.has(key)) apps.set(key, appOn(node, observer, own))
+      return apps.get(key)!
     }
     super(appOf, setup)
     this.observer = observer

@@ -25,7 +25,7 @@ it.each([undefined, { every: 100 }, "eachCall"] as const)(
       }
     })
     const app = { service: Counters, layer: Layer.provide(Counters.layer, CounterLive) }
-    const cluster = new EngineCluster(app, { database: true })
+    const cluster = new EngineCluster(app)
     await cluster.form("a")
     for (const name of ["x", "y"]) await cluster.get("a", (counters) => counters.register(name, Counter, {}))
     await cluster.get("a", (counters) => counters.link({ strategy: "one_for_all", names: ["x", "y"] }))

@@ -10,7 +10,6 @@ const Job = Process.make("Job", {
   state: Schema.Int,
   protocol: [Rpc.make("Increment", { success: Schema.Int }), Rpc.make("Crash")],
   restart: "temporary",
-  snapshot: { every: 500 },
   idleTimeout: 60_000
 })
 class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable: true }) {}

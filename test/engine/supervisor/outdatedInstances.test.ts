@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { JournalCluster, type JournalOptions, NAME } from "./journals.ts"
 
-const durable = { snapshot: "eachCall", durable: true } as const
+const durable = { durable: true } as const
 
 const tryToWrite = async (cluster: JournalCluster, node: string, line: string): Promise<boolean> =>
   (await cluster.ended(cluster.beginCall(node, (journal) => journal.Write({ line }))))._tag === "Success"
@@ -43,32 +43,6 @@ describe("an outdated instance whose counterpart is lost", () => {
       expect([groups, metadata, ref.epoch > epoch]).toEqual([["group"], "latest", true])
     }
   )
-
-  it("continues with the stored state if its name isn't durable", async () => {
-    const cluster = await outdate({ snapshot: "eachCall" })
-    cluster.world.crash("b")
-    expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
-    await awaitWritable(cluster, "a")
-    expect(await cluster.read("a")).toEqual(["before", "on b", "after"])
-  })
-
-  it("reports the timers of a counterpart with periodic snapshots, and inherits its groups", async () => {
-    const cluster = await outdate({ ...durable, snapshot: { every: "100 millis" } })
-    await cluster.call("b", (journal) => journal.WriteLater({ line: "timer of b", ms: 3_600_000 }))
-    await cluster.get("b", (journals) => journals.join("of b", NAME))
-    await cluster.pass(500)
-    const epoch = cluster.epoch("b", NAME)!
-    cluster.world.crash("b")
-    cluster.begin("a", (journals) => journals.join("of a", NAME))
-    await cluster.pass(3000)
-    // While a member is dead, only an "eachCall" instance can safely supersede another.
-    expect(cluster.epoch("a", NAME)).toBeLessThan(epoch)
-    cluster.world.network.heal()
-    await cluster.form("b")
-    await cluster.until("the instance has risen above the other", () => cluster.epoch("a", NAME)! > epoch)
-    expect((await cluster.entry("a")).groups.toSorted()).toEqual(["of a", "of b"])
-    expect(cluster.eventsOf("TimerDropped")).toMatchObject([{ timer: "timer of b" }])
-  })
 })
 
 it("an outdated instance doesn't supersede a counterpart that keeps storing changes", async () => {
@@ -105,7 +79,7 @@ describe("if two clusters share a store", () => {
     expect(await cluster.read("a")).toEqual([])
   })
 
-  it("an instance without snapshots closes once the name store shows that its process was deleted", async () => {
+  it("an instance closes once a change of its groups shows that its process was deleted", async () => {
     const cluster = await openBoth({ durable: true })
     await cluster.read("b")
     await cluster.get("b", (journals) => journals.unregister(NAME))
@@ -114,15 +88,12 @@ describe("if two clusters share a store", () => {
     expect(await cluster.get("a", (journals) => journals.exists(NAME))).toBe(false)
   })
 
-  it("an instance without a durable name never supersedes the other cluster's, and logs why", async () => {
-    const cluster = await openBoth({ snapshot: "eachCall" })
-    await cluster.register("b")
+  it("an instance logs that a node of another cluster has changed its state", async () => {
+    const cluster = await openBoth(durable)
     await cluster.write("b", "on b")
-    for (const _ of [1, 2]) {
-      expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
-      await cluster.pass(3000)
-    }
-    expect(await cluster.write("b", "after")).toEqual(["before", "on b", "after"])
+    expect(await tryToWrite(cluster, "a", "rejected")).toBe(false)
+    await awaitWritable(cluster, "a")
+    expect(await cluster.read("a")).toEqual(["before", "on b", "after"])
     expect(cluster.warningsOn("a")).toMatch(/newer state of "one@a", from "b", which is no node of this cluster/)
   })
 })

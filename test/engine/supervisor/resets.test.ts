@@ -5,8 +5,8 @@ import type { Supervisor } from "@sworm/sworm"
 import { failureOf } from "../engineCluster.ts"
 import { JournalCluster, type JournalOptions, NAME, unreadableOn } from "./journals.ts"
 
-const stored = { snapshot: "eachCall", restartLimit: { max: 0, within: "1 minute" } } as const
-const durable = { ...stored, durable: true } as const
+const inMemory = { durable: false, snapshot: "eachCall", restartLimit: { max: 0, within: "1 minute" } } as const
+const durable = { ...inMemory, durable: true } as const
 
 const openWithStore = async (options: JournalOptions, ...nodes: ReadonlyArray<string>) => {
   const cluster = await new JournalCluster(options, { database: true }).open(...nodes)
@@ -39,7 +39,7 @@ describe.each([
   const countDropped = (cluster: JournalCluster) => cluster.eventsOf("StateDropped").length
 
   it("a freed name is registered again with its metadata and groups", async () => {
-    const cluster = await openWithStore(stored, "a", "b")
+    const cluster = await openWithStore(inMemory, "a", "b")
     await cluster.get("a", (journals) => Effect.andThen(journals.join("group", NAME), journals.setMetadata(NAME, 7)))
     await failPermanently(cluster)
     expect([cluster.isRegistered("b", NAME), await failedNames(cluster, "b")]).toEqual([false, [NAME]])
@@ -69,7 +69,7 @@ describe.each([
 })
 
 it("a reset changes nothing if the process runs, or if the name is unknown", async () => {
-  for (const options of [stored, durable]) {
+  for (const options of [inMemory, durable]) {
     const cluster = await openWithStore(options, "a")
     const epoch = cluster.epoch("a", NAME)
     const exits = []
@@ -79,15 +79,12 @@ it("a reset changes nothing if the process runs, or if the name is unknown", asy
   }
 })
 
-it.each([
-  { options: stored, message: "Unavailable" },
-  { options: durable, message: "the old one may come back" }
-])("dropping a state fails while the store is unavailable ($message)", async ({ message, options }) => {
-  const cluster = await openWithStore(options, "a")
+it("dropping a durable state fails while the store is unavailable", async () => {
+  const cluster = await openWithStore(durable, "a")
   await failPermanently(cluster)
   cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
   const exit = await cluster.ask("a", (journals) => journals.reset(NAME, { dropState: true }))
-  expect([failureOf(exit), String(exit)]).toEqual(["Unavailable", expect.stringContaining(message)])
+  expect([failureOf(exit), String(exit)]).toEqual(["Unavailable", expect.stringContaining("the old one may come back")])
 })
 
 describe("a state that no node can decode", () => {
@@ -97,7 +94,7 @@ describe("a state that no node can decode", () => {
   it.each(["b", "c"])(
     "is given up by a reset on %s, and doesn't return with a node that can decode it",
     async (node) => {
-      const cluster = await new JournalCluster({ ...stored, merges: true }).open("a", "b", "c")
+      const cluster = await new JournalCluster({ ...inMemory, merges: true }).open("a", "b", "c")
       for (const other of "bc") await cluster.write("a", unreadableOn(other))
       cluster.world.crash("a")
       await awaitReason(cluster, node)
@@ -125,7 +122,7 @@ describe("a state that no node can decode", () => {
 })
 
 it("a reset doesn't give up a state whose store is only unavailable", async () => {
-  const cluster = await openWithStore(stored, "a", "b")
+  const cluster = await openWithStore(durable, "a", "b")
   cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
   cluster.world.crash("a")
   await cluster.until("the reason is known", () => cluster.why("b", NAME).includes("in the snapshot store"))
@@ -134,8 +131,8 @@ it("a reset doesn't give up a state whose store is only unavailable", async () =
   expect([await cluster.read("b"), cluster.losses]).toEqual([["before"], []])
 })
 
-it("without a store, dropState also registers a freed name again", async () => {
-  const cluster = await new JournalCluster(stored).open("a")
+it("without replicas, dropState also registers a freed name again", async () => {
+  const cluster = await new JournalCluster(inMemory).open("a")
   await cluster.write("a", "before")
   await failPermanently(cluster)
   await reset(cluster, "a", { dropState: true })

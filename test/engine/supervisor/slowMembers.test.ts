@@ -53,8 +53,8 @@ describe("a failover on gossip", { timeout: TIMEOUT_MS }, () => {
   it.each([
     { database: true, minMs: 0, maxMs: 600 },
     { database: false, minMs: 3000, maxMs: 3600 }
-  ])("takes $minMs to $maxMs ms while a member stalls (database: $database)", ({ database, maxMs, minMs }) => {
-    const lists = makeLists({ snapshot: database ? "eachCall" : "none" })
+  ])("takes $minMs to $maxMs ms while a member stalls (durable: $database)", ({ database, maxMs, minMs }) => {
+    const lists = makeLists(database ? { durable: true } : { snapshot: "none" })
     return TestCluster.run(lists.program, { database, nodes: FOUR }, function* (cluster) {
       yield* lists.append(cluster, "a", "one@d", 1)
       yield* stall(cluster, "c", 3000)

@@ -35,7 +35,6 @@ describe.each(["strict", "gossip"] as const)(
     /** The process has failed on node c. */
     const withFailure = async () => {
       const cluster = new EngineCluster({ service: Feeds, layer }, {
-        database: true,
         settings: { tombAge: TOMB_AGE_MS, syncInterval: 1000 },
         strict: () => backend === "strict" ? { leaseTtl: 5000, tombAge: TOMB_AGE_MS } : undefined
       })
@@ -59,7 +58,7 @@ describe.each(["strict", "gossip"] as const)(
       return { cluster, expectDeleted, failed, unregister }
     }
 
-    it("deletes the record of the failure and the stored state", async () => {
+    it("deletes the record of the failure and the last snapshot", async () => {
       const { cluster, expectDeleted, unregister } = await withFailure()
       await unregister()
       await expectDeleted()

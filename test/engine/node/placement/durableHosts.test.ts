@@ -1,0 +1,111 @@
+// A running cluster gets a database by a rolling deploy, during which processes move only towards the durable hosts.
+import { describe, expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Placement } from "@sworm/sworm"
+import { times } from "../../../support/stubs.ts"
+import { variants } from "../../../support/variants.ts"
+import { JournalCluster, type JournalOptions } from "../../supervisor/journals.ts"
+
+const NODES = ["a", "b", "c"]
+const NAMES = times(12, (index) => `journal ${index}`)
+
+type Ending = "stop" | "kill"
+
+/** Starts three nodes that keep the journals in memory, and writes a line to each journal. */
+const openInMemory = async (backend: string, inMemory: JournalOptions = { snapshot: "eachCall" }) => {
+  const upgraded = new Set<string>()
+  // This placement would like to move a part of the processes back to each old node.
+  const shared = { placement: Placement.rendezvous, redistribution: "active" } as const
+  const cluster = new JournalCluster((id) => ({ ...shared, ...upgraded.has(id) ? { durable: true } : inMemory }), {
+    database: true,
+    wrapDatabase: (store, id) => upgraded.has(id) ? store : undefined,
+    strict: () => backend === "strict" ? { leaseTtl: 3000 } : undefined
+  })
+  const durableNames = new Set<string>()
+  /** The processes that have started on an old node after they had started on a durable one. */
+  const movedBack: Array<string> = []
+  cluster.observer.onInit = (id, name) =>
+    Effect.sync(() => upgraded.has(id) ? durableNames.add(name) : durableNames.has(name) && movedBack.push(name))
+
+  const end = async (id: string, ending: Ending): Promise<void> => {
+    if (ending === "stop") await cluster.leave(id)
+    else cluster.world.crash(id)
+  }
+  const startDurable = (id: string): Promise<void> => (upgraded.add(id), cluster.form(id))
+  const untilAllRun = (count: number) =>
+    cluster.untilLasting("all processes run", () => cluster.running().length === count && cluster.isAgreed(), 1000)
+  const readAll = async (id: string, names: ReadonlyArray<string>) => {
+    const states: Record<string, ReadonlyArray<string>> = {}
+    for (const name of names) states[name] = await cluster.read(id, name)
+    return states
+  }
+
+  await cluster.form(...NODES)
+  const lines: Record<string, ReadonlyArray<string>> = {}
+  for (const name of NAMES) {
+    await cluster.register("a", name)
+    lines[name] = await cluster.write("a", "in memory", name)
+  }
+  return { cluster, end, lines, movedBack, readAll, startDurable, untilAllRun, upgraded }
+}
+
+describe.each(["gossip", "strict"])("while a cluster on %s gets a database,", (backend) => {
+  const DEPLOYS: ReadonlyArray<readonly [string, Ending, JournalOptions]> = [
+    ["kills of nodes with replicas", "kill", { snapshot: "eachCall" }],
+    ["stops of nodes with replicas", "stop", { snapshot: "eachCall" }],
+    ["stops of nodes with periodic snapshots", "stop", { snapshot: { every: "1 hour" } }],
+    ["stops of nodes without snapshots", "stop", {}]
+  ]
+
+  it.each(variants(DEPLOYS))("every state reaches the database (%s)", async (_, ending, inMemory) => {
+    const { cluster, end, lines, movedBack, readAll, startDurable, untilAllRun, upgraded } = await openInMemory(
+      backend,
+      inMemory
+    )
+    for (const id of NODES) {
+      await end(id, ending)
+      await untilAllRun(Object.keys(lines).length)
+      await startDurable(id)
+      await untilAllRun(Object.keys(lines).length)
+      // The other half gets no call during the whole deploy.
+      for (const name of NAMES.slice(0, 6)) {
+        lines[name] = [...lines[name]!, `after ${id}`]
+        expect(await cluster.write("c", `after ${id}`, name)).toEqual(lines[name])
+      }
+      for (const name of times(4, (index) => `new ${index} after ${id}`)) {
+        expect([...upgraded]).toContain((await cluster.register("c", name)).node)
+        lines[name] = await cluster.write("c", "new", name)
+      }
+    }
+    for (const id of NODES) cluster.world.crash(id)
+    await startDurable("d")
+    expect([await readAll("d", Object.keys(lines)), movedBack, cluster.losses]).toEqual([lines, [], []])
+  })
+
+  it.each<Ending>(["kill", "stop"])(
+    "the processes of the only durable host wait for the next one after a %s",
+    async (ending) => {
+      const { cluster, end, lines, movedBack, readAll, startDurable, untilAllRun } = await openInMemory(backend)
+      await startDurable("d")
+      await untilAllRun(NAMES.length)
+      const stored = NAMES.filter((name) => cluster.whereis("a", name) === "d")
+      expect(stored.length).toBeGreaterThan(1)
+      lines[stored[0]!] = await cluster.write("a", "stored", stored[0])
+
+      await end("d", ending)
+      const inMemory = NAMES.length - stored.length
+      await cluster.always("only the other processes run", () => cluster.running().length === inMemory, 20_000)
+      await startDurable("e")
+      expect([await readAll("a", NAMES), movedBack, cluster.losses]).toEqual([lines, [], []])
+    }
+  )
+
+  it("a move to an old node is rejected, and says why", async () => {
+    const { cluster, movedBack, startDurable } = await openInMemory(backend)
+    await startDurable("d")
+    await cluster.register("a", "new")
+    const exit = await cluster.ended(cluster.moving("new", "a", "b"))
+    expect(String(exit)).toContain('it is durable, and that node keeps "Journals" in memory')
+    expect([cluster.whereis("a", "new"), movedBack]).toEqual(["d", []])
+  })
+})
