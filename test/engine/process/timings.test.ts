@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import { Membership, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import type { Message } from "../../../src/model/hosted/hostedSworm.ts"
 import { Timings } from "../../../src/process/load/callLatency.ts"
 import { nodeTimesOf, receivedTimes } from "../../../src/services/inspection/callTimes.ts"

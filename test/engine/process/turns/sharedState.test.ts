@@ -33,7 +33,7 @@ const warningsOf = (
   { init = (): Array<string> => [], state = Items as CartState } = {}
 ): Promise<ReadonlyArray<string>> => {
   const Cart = cartOf(name, state)
-  class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart] }) {}
+  class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart], durable: true }) {}
   const carts = Carts.toLayer(Cart, {
     init: () => Effect.sync(init),
     handlers: {
