@@ -77,7 +77,7 @@ export class OwnClaims {
 
   /**
    * Changes the timers in this node's claim for a name, without replicating them. Other nodes must read the timers from
-   * the process's row in the snapshot store.
+   * the process's row in the store.
    */
   deferTimers(sworm: string, name: string, timers: Extras["timers"]): NameEntry | undefined {
     const written = this.#parts.directory.entryAt(this.#parts.sections.replica.own, sworm, name)

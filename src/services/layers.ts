@@ -108,7 +108,7 @@ export const layerFrom = <E, R>(backend: Layer.Layer<Services, E, R>): Layer.Lay
 
 /**
  * Creates an engine and its services. Closing the scope leaves the cluster. Dies with `InvalidInput` if an option has a
- * value that would cause the loss of states, or if nodes of another backend use the snapshot store.
+ * value that would cause the loss of states, or if nodes of another backend use the store.
  */
 export const layer = <E, R>(
   makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<ClusterBackend, E, R>,
@@ -144,7 +144,7 @@ export const layerOnStore = (
     if (maxStateBytes > resolved.maxKeptBytes) {
       yield* warn(
         `Option maxStateBytes (${maxStateBytes}) is not met: ${store.name} keeps a state while it moves, so a state ` +
-          `above maxKeptBytes (${resolved.maxKeptBytes}) moves only if a snapshot store has it, or if its node shuts ` +
+          `above maxKeptBytes (${resolved.maxKeptBytes}) moves only if its sworm is durable, or if its node shuts ` +
           "down. Raise maxKeptBytes, too"
       )
     }

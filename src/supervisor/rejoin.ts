@@ -183,7 +183,7 @@ const restoreOwnNames = (
       writeClaim(core, exits, withOldRegistrations(core, ownName))
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
-      // A durable process keeps its old registrations. The process may be asleep or deleted, and the name store shows
+      // A durable process keeps its old registrations. The process may be asleep or deleted, and the store shows
       // that only under those registrations.
       const keepsRegistrations = isTransactional(claim) || core.parts.isDurable(sworm)
       writeClaim(

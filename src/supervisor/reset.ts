@@ -52,7 +52,7 @@ export class Resetter {
     const { directory } = core.parts
     const isFreed = !directory.isClaimed(sworm, name) && permanentFailures.find(sworm, name) !== undefined
     // A durable name without a claim may be asleep: a permanent failure doesn't free such a name, so its process must
-    // be woken from the name store.
+    // be woken from the store.
     const maySleep = directory.isStored(sworm) && !directory.isClaimed(sworm, name)
     const shouldResume = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
     return shouldResume
@@ -173,7 +173,7 @@ export class Resetter {
 
   /**
    * Whether the reset may discard the process's memory of the sends that it has received. If the process doesn't run
-   * here, or another instance may be running, only the name store knows whether there is such data, so the result is
+   * here, or another instance may be running, only the store knows whether there is such data, so the result is
    * `true`.
    */
   #mayForgetSenders(sworm: string, name: string): boolean {

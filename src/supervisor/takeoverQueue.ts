@@ -1,5 +1,5 @@
 /**
- * Limits the concurrent failovers that read a state from the snapshot store. After a restart, thousands of names are
+ * Limits the concurrent failovers that read a state from the store. After a restart, thousands of names are
  * due at the same time, and their reads would time out in the store's own queue.
  *
  * A failover holds a permit from its beginning until its process is created, so a slow `init` holds no permit. A name
@@ -23,7 +23,7 @@ const POLL_MS = 500
 
 type Name = readonly [sworm: string, name: string]
 
-/** Queues the failovers that read from the snapshot store, and admits a limited number at a time. */
+/** Queues the failovers that read from the store, and admits a limited number at a time. */
 export class TakeoverQueue {
   readonly #parts: Pick<CoreParts, "fork" | "nowMs">
   readonly #onTurn: (sworm: string, name: string) => void

@@ -17,7 +17,7 @@ const REPAIR_ADVICE =
   "It waits, and its state is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "A reset of the name deletes the state, and starts the process from its args"
 
-/** Returns `why` if that string says that a process waits for the snapshot store, and otherwise `undefined`. */
+/** Returns `why` if that string says that a process waits for the store, and otherwise `undefined`. */
 export const storeOutageReason = (why: string | undefined): string | undefined =>
   why?.startsWith(STORE_UNAVAILABLE_PREFIX) ? why : undefined
 
@@ -35,7 +35,7 @@ export class UndecodableNames {
     this.#publish(slot, `no node can continue "${slot.name}": ${why}. ${REPAIR_ADVICE}`)
   }
 
-  /** Publishes that a process can't start because the snapshot store is unavailable. */
+  /** Publishes that a process can't start because the store is unavailable. */
   publishStoreOutage(slot: NameSlot, why: string): void {
     const { name, sworm } = slot
     if (storeOutageReason(this.#core.parts.directory.whyNot(sworm, name)) !== undefined) return

@@ -1,13 +1,13 @@
 /**
- * Holds back the responses that came with a replica's snapshot, which the snapshot store may lack. A caller that
- * retries such a call waits until the process has stored that state. Otherwise the loss of all nodes would lose an
- * acknowledged change.
+ * Holds back the responses that came with a replica's snapshot, from which a durable host continues a process while its
+ * cluster gets a database. A caller that retries such a call waits until the process has stored that state. Otherwise
+ * the loss of all nodes would lose an acknowledged change.
  */
 import type { MovedCall } from "../../protocol/rules/calls.ts"
 import { CALL_ERROR } from "../../protocol/wire/callFrames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 
-/** Calls `settle` once, with whether the process's current state has been written to the snapshot store. */
+/** Calls `settle` once, with whether the process's current state has been written to the store. */
 export type OnceStored = (settle: (isStored: boolean) => void) => void
 
 const OUTCOME_UNKNOWN_RESPONSE = [CALL_ERROR, [

@@ -80,7 +80,7 @@ export interface AbsorbOptions {
   readonly isComplete: boolean
   /** Whether the state includes the effects of the answered calls. The default is `true`. */
   readonly includesResponses?: boolean
-  /** Whether the snapshot store may lack the state. The responses are then withheld until the state is stored. */
+  /** Whether the store may lack the state. The responses are then withheld until the state is stored. */
   readonly isUnstored?: boolean
 }
 

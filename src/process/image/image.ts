@@ -76,7 +76,7 @@ export interface InheritedState extends Image {
 export const NO_TIMER_STATE: TimerState = { timers: [], ended: [], isStopping: false }
 
 /**
- * Builds the timer state from the timers in a claim or in the name store. The time of a repeated timer may be outdated
+ * Builds the timer state from the timers in a claim or in the store. The time of a repeated timer may be outdated
  * there, so its next tick is computed from `wallMs`.
  */
 export const timerStateOfClaim = (timers: TimerList, wallMs: number): TimerState => ({

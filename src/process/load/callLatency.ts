@@ -186,7 +186,7 @@ export class Timings {
   }
 
   /**
-   * Ends the timing of a call that has been answered or abandoned. `storeMs` is the time that the snapshot store took.
+   * Ends the timing of a call that has been answered or abandoned. `storeMs` is the time that the store took.
    */
   end(timing: Timing, target: TimedTarget, message: Message, storeMs: number): void {
     const { beganMs, blockedFrom, handledMs, isTimerMessage, sinceMs, weight } = timing

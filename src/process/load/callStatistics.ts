@@ -20,7 +20,7 @@ const MAX_MESSAGES = 100
 
 /**
  * The parts of a call's time, in ms: waiting for the process and its node, running the handler, copying the state to
- * other nodes, writing it to the snapshot store, and waiting for the blocked event loop during the latter two.
+ * other nodes, writing it to the store, and waiting for the blocked event loop during the latter two.
  */
 export interface PhaseTimes {
   readonly waiting: number

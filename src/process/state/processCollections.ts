@@ -312,8 +312,8 @@ export class ProcessCollections implements EntryAccess {
     const failAsUnconfirmed = () => this.#unavailable(NOT_CONFIRMED_DETAIL)
     return attempt.pipe(
       Effect.catchIf(isOvertaken, attemptUnderLock),
-      // `confirm` makes a commit. That commit makes a process that has moved here read its stored snapshot, and makes
-      // an outdated instance reload its state.
+      // `confirm` makes a commit. That commit makes a process that has moved here read its stored snapshot, and closes
+      // an outdated instance.
       Effect.catchIf(
         isOvertaken,
         () => Effect.flatMap(snapshots!.confirm, (isLatest) => isLatest ? attemptUnderLock() : failAsUnconfirmed())

@@ -90,7 +90,7 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
     return this.process.image.committedTimers
   }
 
-  /** Copies the committed timers to the process's claim and to its record in the name store, and sets the alarms. */
+  /** Copies the committed timers to the process's claim and to its record in the store, and sets the alarms. */
   publish(): void {
     const process = this.process
     if (process.status === "starting" || process.status === "closed") return

@@ -22,7 +22,7 @@ import type { InspectedParts } from "./inspectedParts.ts"
 import { inspectOnHost } from "./inspectOnHost.ts"
 import { findSleepingName } from "./sleepingNames.ts"
 
-const ASLEEP_REASON = "it sleeps: only the store of names knows it, and its next message wakes it"
+const ASLEEP_REASON = "it sleeps: only the store knows it, and its next message wakes it"
 
 const statusOf = ({ parts: { directory } }: Core, top: Held | undefined, isClaimed: boolean): Explanation["status"] => {
   if (top === undefined) return isClaimed ? "waiting" : "not registered"
@@ -40,13 +40,13 @@ export const explain = Effect.fnUntraced(
   function* (engine: InspectedParts, sworm: string, name: string): Effect.fn.Return<Explanation> {
     const { core: { hosts, parts: { directory } }, processReports } = engine
     const slot = directory.resolve(sworm, name)
-    // A name that is missing from the registry is looked up in the name store, since its process may be asleep. Such a
+    // A name that is missing from the registry is looked up in the store, since its process may be asleep. Such a
     // process has no node and no history.
     if (slot === undefined) {
       const storedEntry = (yield* storedEntryOf(engine, sworm, name)) ?? (yield* findSleepingName(engine, sworm, name))
       const explanation = { ...localExplanation(engine, sworm, storedEntry?.name ?? name), history: [] }
       if (storedEntry === undefined) return explanation
-      // A missing type means that the name's record in the name store is unreadable, since every readable record has a
+      // A missing type means that the name's record in the store is unreadable, since every readable record has a
       // type.
       const why = storedEntry.type === undefined ? UNREADABLE_RECORD : whyTypeIsMissing(hosts, sworm, storedEntry.type)
       return { ...explanation, status: why === undefined ? "passive" : "waiting", why: why ?? ASLEEP_REASON }
@@ -97,7 +97,7 @@ const remoteExplanation = (
 }
 
 /**
- * Reads the entry of a process from the name store. Returns `undefined` if there is no entry, if the store doesn't
+ * Reads the entry of a process from the store. Returns `undefined` if there is no entry, if the store doesn't
  * respond, or if the caller can't wait (`Effect.runSync`).
  */
 const storedEntryOf = (

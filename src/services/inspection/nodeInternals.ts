@@ -81,9 +81,9 @@ export interface NodeInternals extends ConditionRequests {
   /** Returns the sworms that any node hosts, or that still have registered names. */
   readonly sworms: () => ReadonlyArray<string>
   readonly names: (sworm: string) => number
-  /** Whether the sworm's names are in a name store, so that some of its processes may be asleep. */
+  /** Whether the sworm is durable, so that some of its processes may be asleep. */
   readonly isStored: (sworm: string) => boolean
-  /** Whether the sworm's names survive the loss of all nodes, in a name store or on a strict backend. */
+  /** Whether the sworm's names survive the loss of all nodes, in a store or on a strict backend. */
   readonly isDurable: (sworm: string) => boolean
   /** Counts stored names. Returns `undefined` unless this node has the sworm's names in a store that can count them. */
   readonly countStored: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, string> | undefined

@@ -1,6 +1,6 @@
 /**
  * Applies an operator's correction of a stored state. The correction is a conditional write that replaces the process's
- * row in the snapshot store, if that row is still the one that the operator has seen. The process's node pauses the
+ * row in the store, if that row is still the one that the operator has seen. The process's node pauses the
  * process, writes the row, and then starts the process from the new row. Stored responses, timers, sends and
  * collections are unchanged.
  */
@@ -67,7 +67,7 @@ export const makeCorrect = ({ core, kinds, rows, takeovers }: InspectedParts): C
     yield* closeInstance(process)
   }, (effect, process) => Effect.ensuring(effect, Effect.sync(() => process.lifecycle.resume())))
 
-  /** Closes the instance, so that a failover starts the process again from its row in the snapshot store. */
+  /** Closes the instance, so that a failover starts the process again from its row in the store. */
   const closeInstance = (process: LocalProcess): Effect.Effect<void> =>
     Effect.suspend(() => kinds.exits.exit(process, "outdated"))
 

@@ -60,7 +60,7 @@ export const revisionOf = ({ continuity }: ProcessRow, { shown }: MaskedValue): 
   payloadFingerprint([continuity, shown])
 
 /**
- * Unpacks the state from a process's row in the snapshot store, without decoding it by its schema. Also returns the
+ * Unpacks the state from a process's row in the store, without decoding it by its schema. Also returns the
  * process's type.
  */
 export const plainStateOf = (

@@ -13,8 +13,6 @@ export type DevicesClient = Sworm.SwormClient<typeof Device>
 
 export interface GatewayOptions {
   readonly backend: "strict" | "gossip"
-  /** Default `false`. A durable sworm can't adopt names. */
-  readonly durable?: boolean
   readonly ids?: ReadonlyArray<string>
   readonly seed?: number
   readonly settings?: NodeSettings
@@ -22,8 +20,8 @@ export interface GatewayOptions {
 
 export const FORGETFUL: NodeSettings = { forgetAfter: "5 seconds", tombAge: "2 seconds" }
 
-export const startGateways = async ({ backend, durable = false, ids = ["a", "b", "c"], ...rest }: GatewayOptions) => {
-  class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device], durable }) {}
+export const startGateways = async ({ backend, ids = ["a", "b", "c"], ...rest }: GatewayOptions) => {
+  class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device] }) {}
   const DeviceLayer = Devices.toLayer(Device, {
     init: () => Effect.succeed("a process"),
     handlers: { Who: (_, { state }) => Ref.get(state), Label: ({ label }, { state }) => Ref.set(state, label) }
@@ -33,7 +31,6 @@ export const startGateways = async ({ backend, durable = false, ids = ["a", "b",
     // the options of `Setup` on PostgreSQL
     {
       ...rest,
-      database: true,
       strict: () => backend === "strict" ? { leaseTtl: 10_000 } : undefined
     }
   )

@@ -1,15 +1,24 @@
 // A running cluster gets a database by a rolling deploy, during which processes move only towards the durable hosts.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { Placement } from "@sworm/sworm"
+import { Effect, Exit } from "effect"
+import { Placement, SwormError } from "@sworm/sworm"
 import { times } from "../../../support/stubs.ts"
 import { variants } from "../../../support/variants.ts"
-import { JournalCluster, type JournalOptions } from "../../supervisor/journals.ts"
+import { Journal, JournalCluster, type JournalOptions } from "../../supervisor/journals.ts"
 
 const NODES = ["a", "b", "c"]
 const NAMES = times(12, (index) => `journal ${index}`)
 
 type Ending = "stop" | "kill"
+
+/** Starts a durable node. `form` would wait in vain, because the old nodes are no candidates for a new name any more. */
+const join = async (cluster: JournalCluster, id: string): Promise<void> => {
+  cluster.start(id)
+  await cluster.until(
+    "all nodes know the durable host",
+    () => cluster.world.running.every((node) => cluster.candidates(node.id).includes(id))
+  )
+}
 
 /** Starts three nodes that keep the journals in memory, and writes a line to each journal. */
 const openInMemory = async (backend: string, inMemory: JournalOptions = { snapshot: "eachCall" }) => {
@@ -31,7 +40,7 @@ const openInMemory = async (backend: string, inMemory: JournalOptions = { snapsh
     if (ending === "stop") await cluster.leave(id)
     else cluster.world.crash(id)
   }
-  const startDurable = (id: string): Promise<void> => (upgraded.add(id), cluster.form(id))
+  const startDurable = (id: string): Promise<void> => (upgraded.add(id), join(cluster, id))
   const untilAllRun = (count: number) =>
     cluster.untilLasting("all processes run", () => cluster.running().length === count && cluster.isAgreed(), 1000)
   const readAll = async (id: string, names: ReadonlyArray<string>) => {
@@ -108,4 +117,30 @@ describe.each(["gossip", "strict"])("while a cluster on %s gets a database,", (b
     expect(String(exit)).toContain('it is durable, and that node keeps "Journals" in memory')
     expect([cluster.whereis("a", "new"), movedBack]).toEqual(["d", []])
   })
+})
+
+it("a durable host sends a response that it has restored from a replica only once the store has the call's change", async () => {
+  let [isWritable, writes] = [true, 0]
+  const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is away" }))
+  const cluster = new JournalCluster((id) => id === "a" ? { durable: true } : { snapshot: "eachCall" }, {
+    database: true,
+    wrapDatabase: (store, id) =>
+      id === "a" ? { ...store, commit: (commit) => isWritable ? store.commit(commit) : away } : undefined
+  })
+  await cluster.form("b", "c", "d")
+  await cluster.register("b", "one@d")
+  await join(cluster, "a")
+  isWritable = false
+  cluster.observer.onWrite = () => Effect.sync(() => (writes++, cluster.world.network.cut("d", "c")))
+  const call = cluster.begin(
+    "c",
+    (journals) => journals.client(Journal, "one@d", { timeout: 30_000 }).Write({ line: "once" })
+  )
+  await cluster.until("its handler has run", () => writes === 1)
+  await cluster.pass(50)
+  cluster.world.crash("d")
+  await cluster.until("the durable host runs it", () => cluster.running("a").length === 1)
+  await cluster.always("the call waits", () => call.exit === undefined, 1000)
+  isWritable = true
+  expect([await cluster.ended(call), writes]).toEqual([Exit.succeed(["once"]), 1])
 })
