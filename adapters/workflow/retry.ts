@@ -55,13 +55,6 @@ export const orElseIfNotRegistered = <A, E, B>(call: Effect.Effect<A, E>, absent
     () => Effect.succeed(absent)
   )
 
-/**
- * Returns the text that explains a failed call in a warning. For `StoreUnavailable`, this is the error's detail,
- * because its message blames the store even if the real cause is that no node runs the workflow.
- */
-const causeOf = (error: RetryableFailure): string =>
-  error instanceof SwormError.CallError && error.code === "StoreUnavailable" ? error.detail : error.message
-
 /** Retries the calls of one node with exponential backoff. */
 export class Retrier {
   readonly #calls = new Set<Fiber.Fiber<unknown>>()
@@ -98,7 +91,7 @@ export class Retrier {
           const nowMs = yield* Clock.currentTimeMillis
           if (nowMs - Math.max(sinceMs ?? nowMs, this.#lastWarningMs) >= WARN_MS) {
             this.#lastWarningMs = nowMs
-            yield* warn(`The ${describe()} waits, and is tried again: ${causeOf(error)}`)
+            yield* warn(`The ${describe()} waits, and is tried again: ${error.message}`)
           }
           yield* this.#pause(failureCount, 0.5 + (yield* Random.next))
           return sinceMs ?? nowMs

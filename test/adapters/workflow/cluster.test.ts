@@ -56,7 +56,7 @@ describe.each(variants(backends))("workflows on %s", (backend) => {
     ]
     await cluster.until(
       "the wait is logged",
-      () => cluster.warnings.some((line) => line.includes('tried again: no node that hosts "workflow/Flow"'))
+      () => cluster.warnings.some((line) => /tried again: .*no node that hosts "workflow\/Flow"/.test(line))
     )
     await cluster.form("a")
     await cluster.until("both have answers", () => started.exit !== undefined && polled.exit !== undefined)
