@@ -74,7 +74,7 @@ for (const [title, backend] of Object.entries(backends)) {
 
 describe("on a strict backend", () => {
   itVirtual(
-    "names that wait for a node are listed, and counting them fails on a node without a lease",
+    "a listing fails without a host and on a node without a lease, and is complete with the next host",
     () =>
       Effect.gen(function* () {
         const start = yield* onEtcd
@@ -82,11 +82,12 @@ describe("on a strict backend", () => {
         for (const name of ["vase", "lamp"]) yield* host.lots.register(name, Lot, {})
         yield* host.lots.join("open", "vase")
         yield* Effect.andThen(host.kill, Effect.sleep("10 seconds"))
-        const listed = yield* Stream.runCollect(caller.lots.list())
-        assert.deepStrictEqual(listed.map(({ isAsleep, name }) => [name, isAsleep]), [["lamp", true], ["vase", true]])
-        assert.deepStrictEqual(yield* namesOf(caller.lots.list({ group: "open" })), ["vase"])
+        assert.include((yield* Effect.flip(Stream.runCount(caller.lots.list()))).message, "no node that keeps")
         assert.include((yield* Effect.flip(Stream.runCount(host.lots.list()))).message, "has no lease")
         assert.include((yield* Effect.flip(caller.stored.page("Ltos"))).message, "no node that keeps")
+        const next = yield* start("c")
+        assert.deepStrictEqual(yield* namesOf(next.lots.list()), ["lamp", "vase"])
+        assert.deepStrictEqual(yield* namesOf(next.lots.list({ group: "open" })), ["vase"])
       })
   )
 })

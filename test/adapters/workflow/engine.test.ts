@@ -6,7 +6,6 @@ import { Memory, Registry } from "@sworm/sworm"
 import * as Workflows from "@sworm/sworm/workflow"
 import { statuses } from "../../../adapters/workflow/execution.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { layerPlainStore } from "../../support/plainStore.ts"
 import { type Engine, layerSworm } from "./engines.ts"
 import { KEY, layerInstantHash, Notes, until, untilResult, workflowOf } from "./support.ts"
 
@@ -239,11 +238,13 @@ describe("the workflow layers", () => {
     Effect.map(Effect.exit(Effect.scoped(Layer.build(layer))), defectOf)
 
   itVirtual(
-    "reject a backend without a store with conditional writes",
+    "reject a backend without a store",
     Effect.fnUntraced(function* () {
-      for (const backend of [Memory.layer, Layer.provide(Memory.layer, layerPlainStore)]) {
-        const app = FlowLive.pipe(Layer.provide(Workflows.layer()), Layer.provide([backend, layerInstantHash]))
-        assert.include(yield* refusalOf(app), "Use Setup.layer({ database })")
+      for (const app of [Layer.provide(FlowLive, Workflows.layer()), Workflows.layerQueues]) {
+        assert.match(
+          yield* refusalOf(Layer.provide(app, [Memory.layer, layerInstantHash])),
+          /has no store. Use Setup.layer/
+        )
       }
     })
   )

@@ -17,8 +17,6 @@ export type Fact =
   | { readonly is: "written"; readonly write: number; readonly isAccepted: boolean; readonly atMs: number }
   /** The store has accepted or returned these books of a name that may end. `atMs`: when their snapshot was taken. */
   | { readonly is: "stored"; readonly name: string; readonly books: Books; readonly atMs: number }
-  /** A node begins to remove the state of a name. */
-  | { readonly is: "ended"; readonly name: string; readonly atMs: number }
   /** A turn has found that the collection of an account doesn't add up to its balance. */
   | { readonly is: "misstated"; readonly name: string; readonly detail: string }
   /** A node has reported `SendsDropped`. */

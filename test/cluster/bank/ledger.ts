@@ -1,12 +1,11 @@
 /** Converts a run on real processes into the simulation's ledger, so that the same checkers judge its transfers. */
 import { runOf } from "../../simulation/bank/entries.ts"
-import { LastBooks } from "../../simulation/bank/lastBooks.ts"
 import { Ledger } from "../../simulation/bank/ledger.ts"
 import type { Fact } from "./facts.ts"
 import type { Run } from "./log.ts"
 
-const only = <Is extends Fact["is"]>(facts: ReadonlyArray<Fact>, ...kinds: ReadonlyArray<Is>) =>
-  facts.filter((fact): fact is Extract<Fact, { readonly is: Is }> => kinds.includes(fact.is as Is))
+const only = <Is extends Fact["is"]>(facts: ReadonlyArray<Fact>, kind: Is) =>
+  facts.filter((fact): fact is Extract<Fact, { readonly is: Is }> => fact.is === kind)
 
 const addAccounts = (ledger: Ledger, { audits, log }: Run): void => {
   for (const { endedMs, order, outcome } of log) {
@@ -44,16 +43,12 @@ const addWrites = ({ storedMs }: Ledger, facts: ReadonlyArray<Fact>): void => {
 }
 
 const addBooks = (ledger: Ledger, facts: ReadonlyArray<Fact>): void => {
-  const lastBooks = new LastBooks(ledger)
-  // not in the journal's order: a frozen node records its write after those of later copies
-  for (const fact of only(facts, "stored", "ended").sort((a, b) => a.atMs - b.atMs)) {
-    if (fact.is === "ended") lastBooks.onEnd(fact.name)
-    else lastBooks.onStored(fact.name, fact.books)
-  }
+  // not in the journal's order: a frozen node records its write after those of later instances
+  for (const { books, name } of only(facts, "stored").sort((a, b) => a.atMs - b.atMs)) ledger.keepBooks(name, books)
 }
 
 export const ledgerOf = (run: Run): Ledger => {
-  const ledger = new Ledger(false)
+  const ledger = new Ledger()
   ledger.auditMs = run.audits[0]?.sinceMs ?? Infinity
   ledger.remains = run.remains
   addAccounts(ledger, run)

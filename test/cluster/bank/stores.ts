@@ -10,7 +10,6 @@ import type { Witness } from "./facts.ts"
 
 const watched = (store: SnapshotStore, { nextNumber, record }: Witness): SnapshotStore => {
   const storedDebits = new Set<string>()
-  const noteEnd = (name: string): void => record({ is: "ended", name, atMs: Date.now() })
   const noteBooks = (name: string, bytes: Uint8Array | undefined): void => {
     const content = bytes !== undefined && mayEnd(name) ? contentOf(bytes) : undefined
     if (content !== undefined) record({ is: "stored", name, books: entriesIn(bytes!), atMs: content.takenMs })
@@ -22,7 +21,6 @@ const watched = (store: SnapshotStore, { nextNumber, record }: Witness): Snapsho
       const write = nextNumber()
       const debits = entriesIn(bytes).filter((entry) => entry.startsWith("<sent") && !storedDebits.has(entry))
       if (debits.length > 0) record({ is: "writing", write, debits, atMs: Date.now() })
-      if (mayEnd(name) && contentOf(bytes) === undefined) noteEnd(name)
       const isAccepted = yield* apply
       if (debits.length > 0) record({ is: "written", write, isAccepted, atMs: Date.now() })
       if (!isAccepted) return false
@@ -34,7 +32,6 @@ const watched = (store: SnapshotStore, { nextNumber, record }: Witness): Snapsho
   return {
     ...store,
     get: (sworm, name) => Effect.tap(store.get(sworm, name), noteRead(name)),
-    remove: (sworm, name) => Effect.andThen(Effect.sync(() => noteEnd(name)), store.remove(sworm, name)),
     fence: (sworm, name, version) => Effect.tap(store.fence(sworm, name, version), noteRead(name)),
     commit: (change) => noteWrite(change.name, change.data, store.commit(change))
   }

@@ -1,6 +1,6 @@
 /** What really happened in a bank, recorded outside its nodes. The checkers read nothing else. */
 import type { Books } from "./entries.ts"
-import type { Payment } from "./payments.ts"
+import { type Payment, TILLS } from "./payments.ts"
 import type { Timer } from "./plan.ts"
 
 export interface Deposit {
@@ -85,6 +85,15 @@ export class Ledger {
   remains: ReadonlyArray<Remains> = []
   /** When the first audit began. It wakes all accounts, so timers have to fire before. */
   auditMs = Infinity
+
+  /** Keeps the last stored books of each life, which are all that is left of a deleted process. */
+  keepBooks(name: string, books: Books): void {
+    const lives = this.storedBooks.get(name) ?? new Map<string, Books>()
+    const life = TILLS.includes(name) ? books[0]! : ""
+    // the life that was written last comes last
+    lives.delete(life)
+    this.storedBooks.set(name, lives.set(life, books))
+  }
 
   account(name: string): AccountRecord {
     const account = this.accounts.get(name) ?? new AccountRecord(name)

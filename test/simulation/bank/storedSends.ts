@@ -66,22 +66,12 @@ export class StoredSends {
       if (!this.#names.includes(name)) continue
       const content = data && contentOf(data)
       this.#ledgers.set(name, content?.sends)
-      if (content !== undefined) this.#keepBooks(name, content.state as Books)
+      if (content !== undefined) this.#ledger.keepBooks(name, content.state as Books)
     }
   }
 
   get #names(): ReadonlyArray<string> {
     return [...this.#ledger.accounts.keys(), ...TILLS]
-  }
-
-  /** Keeps the last stored books of each life, which are all that is left of a deleted process. */
-  #keepBooks(name: string, books: Books): void {
-    const { storedBooks } = this.#ledger
-    const lives = storedBooks.get(name) ?? new Map<string, Books>()
-    const life = TILLS.includes(name) ? books[0]! : ""
-    // the life that was written last comes last
-    lives.delete(life)
-    storedBooks.set(name, lives.set(life, books))
   }
 
   async remains(world: World, backend: Setup["backend"]): Promise<ReadonlyArray<Remains>> {
