@@ -1,6 +1,5 @@
 /**
- * A durable engine for the workflows of effect/workflow. Each execution is a process with a durable name, so the backend needs a
- * store.
+ * A durable engine for the workflows of effect/workflow. Each execution is a durable process, so the backend needs a store.
  *
  * @example
  * ```ts
