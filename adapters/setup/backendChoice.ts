@@ -74,6 +74,12 @@ export const choose = (userOptions: SetupOptions): BackendChoice<DatabaseLocatio
   const options = { ...userOptions }
   const database = findOptionError(userOptions) ?? databaseOf(options.database)
   if (database instanceof InvalidInput) return database
+  if (database._tag === "Memory" && (options.importFrom ?? options.importNamesFrom) !== undefined) {
+    return invalidOptionError(
+      "database",
+      `states that are imported into ":memory:" would be lost. Give a file, or PostgreSQL`
+    )
+  }
   const { etcd, listen, peers = database._tag === "Sqlite" ? peersOfEnvironment() : undefined } = options
   if ((etcd ?? peers) === undefined) return { database, backend: database._tag === "Postgres" ? "postgres" : "alone" }
 

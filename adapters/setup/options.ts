@@ -6,16 +6,19 @@ import type { EtcdOptions } from "../etcd/mod.ts"
 import type { GossipOptions } from "../gossip/mod.ts"
 import type { ServeOptions } from "../observe/mod.ts"
 import type { PostgresBackendOptions } from "../postgres/mod.ts"
+import type { ImportOptions } from "../sql/mod.ts"
 import type { WebSocketOptions } from "../websocket/mod.ts"
 
 /** The setup's own options, and those that it passes on to the transport and the backend. */
-export interface SetupOptions extends
-  GossipOptions,
-  Omit<WebSocketOptions, "discovery" | "visitor">,
-  Pick<
-    PostgresBackendOptions,
-    "evictOnSuspicion" | "maxKeptBytes" | "notify" | "pollInterval" | "requestTimeout" | "ssl"
-  > {
+export interface SetupOptions
+  extends
+    GossipOptions,
+    ImportOptions,
+    Omit<WebSocketOptions, "discovery" | "visitor">,
+    Pick<
+      PostgresBackendOptions,
+      "evictOnSuspicion" | "maxKeptBytes" | "notify" | "pollInterval" | "requestTimeout" | "ssl"
+    > {
   /**
    * Where state is stored: a SQLite file (`app.db`, `file:./app.db`, `sqlite:app.db`), a URL such as
    * `postgres://user:password@host/database`, or `":memory:"` for tests.
@@ -84,7 +87,10 @@ export interface SetupOptions extends
 }
 
 /** The options of `Setup.layerWithoutDatabase`: all those of `Setup.layer` that do not concern a database. */
-export type ClusterOptions = Omit<SetupOptions, "database" | "notify" | "pollInterval" | "schema" | "ssl">
+export type ClusterOptions = Omit<
+  SetupOptions,
+  keyof ImportOptions | "database" | "notify" | "pollInterval" | "schema" | "ssl"
+>
 
 /** The options of `Setup.start`. */
 export interface SetupStartOptions extends SetupOptions {

@@ -5,13 +5,13 @@
  */
 import { Effect, Layer, type Scope } from "effect"
 import { realpathSync, statSync } from "node:fs"
-import type { NameRecords } from "../../src/model/rows/nameRecords.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { InvalidInput, type SnapshotStoreError } from "../../src/SwormError.ts"
 import { info, warn } from "../../src/util/log.ts"
+import type { ImportOptions } from "../sql/import/options.ts"
 import { shownFile } from "../sql/location.ts"
 import { openSqlite } from "../sql/sqlite.ts"
-import { makeStores } from "../sql/stores.ts"
+import { DEFAULT_PREFIX, makeStores } from "../sql/stores.ts"
 
 const FILES_IN_USE = Symbol.for("sworm/setup/filesInUse")
 
@@ -55,11 +55,12 @@ const secondProgramWarning = (file: string): string =>
 /** Provides the stores of a node in a SQLite file, and checks which other nodes use that file. */
 export const layerSqliteOfNode = (
   file: string,
-  isStandalone: boolean
+  isStandalone: boolean,
+  imports: ImportOptions
 ): Layer.Layer<SnapshotStore, InvalidInput | SnapshotStoreError> =>
   Layer.effectContext(Effect.gen(function* () {
     const database = yield* openSqlite(file)
-    const stores = yield* makeStores(database)
+    const stores = yield* makeStores(database, DEFAULT_PREFIX, undefined, imports)
     if (isStandalone) yield* reserveInProgram(file)
     yield* Effect.matchEffect(database.announceNode(isStandalone), {
       onSuccess: (hasConflict) => hasConflict ? warn(secondProgramWarning(file)) : Effect.void,

@@ -4,6 +4,7 @@
  * to which process a file belongs.
  */
 import { createHash } from "node:crypto"
+import { orUndefined } from "../../src/util/orUndefined.ts"
 
 const NEWLINE = 10
 
@@ -14,14 +15,12 @@ const sha256 = (data: string | Uint8Array): string => createHash("sha256").updat
  */
 export const keyOf = (sworm: string, name: string): string => sha256(JSON.stringify([sworm, name]))
 
-export const encodeFile = (sworm: string, name: string, snapshot: Uint8Array): Uint8Array => {
-  const header = { sworm, name, bytes: snapshot.byteLength, sha256: sha256(snapshot) }
-  const head = new TextEncoder().encode(`${JSON.stringify(header)}\n`)
-  const file = new Uint8Array(head.byteLength + snapshot.byteLength)
-  file.set(head)
-  file.set(snapshot, head.byteLength)
-  return file
-}
+/** Returns the sworm and the name in the header of a file, or `undefined` if the header is damaged. */
+export const ownerOf = (file: Uint8Array): readonly [sworm: string, name: string] | undefined =>
+  orUndefined(() => {
+    const { name, sworm } = JSON.parse(new TextDecoder().decode(file.subarray(0, file.indexOf(NEWLINE))))
+    return typeof sworm === "string" && typeof name === "string" ? [sworm, name] as const : undefined
+  })
 
 /** Returns the snapshot, or `undefined` if the file is damaged. */
 export const decodeFile = (sworm: string, name: string, file: Uint8Array): Uint8Array | undefined => {

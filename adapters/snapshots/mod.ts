@@ -1,46 +1,49 @@
 /**
- * A `SnapshotStore` in files. Nodes on several machines need a shared directory.
+ * Reads the states in a snapshot folder or in a `KeyValueStore`, so that the option `importFrom` can move them into a
+ * database.
  *
  * @example
  * ```ts no-run layers
- * import { Layer } from "effect"
- * import { Memory } from "@sworm/sworm"
+ * import * as Setup from "@sworm/sworm/setup"
  * import * as Snapshots from "@sworm/sworm/snapshots"
  *
- * export const Backend = Memory.layer.pipe(
- *   Layer.provide(
- *     Snapshots.layerFileSystem({ directory: "/var/lib/shop/snapshots" })
- *   )
- * )
+ * export const Backend = Setup.layer({
+ *   database: "/var/lib/shop/sworm.db",
+ *   importFrom: Snapshots.fromDirectory("/var/lib/shop/snapshots")
+ * })
  * ```
  *
  * @module snapshots
  */
-import { Layer } from "effect"
-import * as files from "node:fs/promises"
-import { SnapshotStore } from "../../src/SnapshotStore.ts"
-import type { SnapshotStoreError } from "../../src/SwormError.ts"
-import * as Known from "../../src/util/options/knownOptions.ts"
+import type { Layer } from "effect"
+import type { KeyValueStore } from "effect/persistence"
+import { importAdvice, layerOfRemovedStore } from "../../src/model/rows/removedStores.ts"
+import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
-import { makeFileSystem } from "./store.ts"
+import * as Known from "../../src/util/options/knownOptions.ts"
+import type { OldSnapshotStore } from "../sql/import/options.ts"
+import { readDirectory } from "./directory.ts"
+import { readKeyValues } from "./keyValues.ts"
 
-/** The options of `Snapshots.layerFileSystem`. */
-export interface FileSystemOptions {
-  /**
-   * The directory for snapshots. A missing directory is created with access for the current user only.
-   *
-   * Several nodes can share the directory. A process finds its snapshot on a new node only if that node can read the
-   * previous node's files.
-   */
-  readonly directory: string
+/** Reads a snapshot folder. All of its states move before the node starts, and a missing folder fails the start. */
+export const fromDirectory = (directory: string): OldSnapshotStore => readDirectory(directory)
+
+/** The options of `Snapshots.fromKeyValueStore`. */
+export interface KeyValueOptions {
+  /** The prefix with which the states were stored. Default `"sworm/"`. */
+  readonly prefix?: string | undefined
 }
 
 /**
- * Stores each snapshot in a file, spread over 256 subdirectories. Each write creates a new file, flushes it and renames
- * it, so either the old or the new snapshot is intact after a crash. A write takes three flushes, which is a few ms on
- * most disks. The layer fails if the directory is not writable.
+ * Reads the states in a `KeyValueStore`. If the prefix ends with `/`, as the default does, all states move before the
+ * node starts. Otherwise, each state moves when it is first read.
  */
-export const layerFileSystem = (options: FileSystemOptions): Layer.Layer<SnapshotStore, SnapshotStoreError> =>
-  Layer.effect(SnapshotStore)(
-    makeFileSystem(checkedOptions("layerFileSystem", Known.fileSystem, options).directory, files)
-  )
+export const fromKeyValueStore = (
+  store: KeyValueStore.KeyValueStore,
+  options: KeyValueOptions = {}
+): OldSnapshotStore =>
+  readKeyValues(store, checkedOptions("Snapshots.fromKeyValueStore", Known.keyValues, options).prefix ?? "sworm/")
+
+/** Fails at the start with the upgrade step. @internal */
+export const layerFileSystem = (_options: unknown): Layer.Layer<SnapshotStore> =>
+  layerOfRemovedStore("Snapshots.layerFileSystem", importAdvice("Snapshots.fromDirectory(directory)"))

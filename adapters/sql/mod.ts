@@ -16,19 +16,20 @@
  */
 import { Effect, Layer } from "effect"
 import { SqlClient } from "effect/sql"
-import type { NameRecords } from "../../src/model/rows/nameRecords.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
 import { fromClient } from "./client.ts"
+import type { ImportOptions } from "./import/options.ts"
 import { openSqlite } from "./sqlite.ts"
 import { DEFAULT_PREFIX, makeStores } from "./stores.ts"
 
 export { backup, type BackupContent, type BackupOptions } from "./backup.ts"
+export type { ImportOptions, OldNameStore, OldSnapshotStore } from "./import/options.ts"
 
 /** The options of `Sql.layerSqlite`. */
-export interface SqliteOptions {
+export interface SqliteOptions extends ImportOptions {
   /**
    * The path of the database file, which must be on a local disk. A missing file and its directory are created with
    * access for the current user only.
@@ -51,11 +52,11 @@ export interface SqliteOptions {
 export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore, SnapshotStoreError> =>
   Layer.effectContext(Effect.gen(function* () {
     const { file } = checkedOptions("Sql.layerSqlite", Known.sqlite, options)
-    return yield* makeStores(yield* openSqlite(file))
+    return yield* makeStores(yield* openSqlite(file), DEFAULT_PREFIX, undefined, options)
   }))
 
 /** The options of `Sql.layer`. */
-export interface SqlOptions {
+export interface SqlOptions extends ImportOptions {
   /** Prefix of the table names: lower-case letters, digits and `_`. Default `"sworm_"`. */
   readonly prefix?: string | undefined
   /**
@@ -100,5 +101,5 @@ export const layer = (
       const detail = `the schema "${schema}" can't be used: it needs PostgreSQL, and up to 63 of a-z, 0-9 and _`
       return yield* new SnapshotStoreError({ detail })
     }
-    return yield* makeStores(database, prefix, schema)
+    return yield* makeStores(database, prefix, schema, options)
   }))

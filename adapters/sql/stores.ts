@@ -1,10 +1,12 @@
-/** Builds the snapshot store and the name store on an open database. */
+/** Builds the store on an open database. */
 import { Context, Effect, type Scope } from "effect"
-import type { NameRecords } from "../../src/model/rows/nameRecords.ts"
 import { SnapshotStore } from "../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database } from "./database.ts"
 import { GroupCommit } from "./GroupCommit.ts"
+import { makeInsert } from "./import/insertions.ts"
+import type { ImportOptions } from "./import/options.ts"
+import { withImports } from "./import/withImports.ts"
 import { makeNames } from "./nameStore.ts"
 import { raiseVersion } from "./raiseVersion.ts"
 import { makeSnapshots } from "./snapshotStore.ts"
@@ -15,7 +17,8 @@ export const DEFAULT_PREFIX = "sworm_"
 export const makeStores = (
   database: Database,
   prefix: string = DEFAULT_PREFIX,
-  schema?: string
+  schema?: string,
+  imports: ImportOptions = {}
 ): Effect.Effect<Context.Context<SnapshotStore>, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
     const tables = tablesOf(prefix, schema)
@@ -25,5 +28,6 @@ export const makeStores = (
     const names = makeNames(database, queue, tables, id)
     const snapshots = makeSnapshots(database, queue, tables, names)
     if (neededVersion < VERSION && !(yield* MustExist)) yield* raiseVersion(database, tables, neededVersion, snapshots)
-    return Context.make(SnapshotStore, snapshots)
+    const insert = makeInsert(queue, tables, database.dialect)
+    return Context.make(SnapshotStore, yield* withImports(snapshots, insert, imports))
   })

@@ -58,7 +58,7 @@ const sources: Readonly<Record<string, string>> = {
   sql: "adapters/sql/mod.ts#SqlOptions",
   sqlite: "adapters/sql/mod.ts#SqliteOptions",
   backup: "adapters/sql/backup.ts#BackupOptions",
-  fileSystem: "adapters/snapshots/mod.ts#FileSystemOptions",
+  keyValues: "adapters/snapshots/mod.ts#KeyValueOptions",
   web: `adapters/web/layer.ts#PathOptions ${SERVED}`,
   webPath: "adapters/web/layer.ts#PathOptions",
   served: SERVED,

@@ -14,10 +14,7 @@ vi.resetModules()
 const route = await import("./route.ts")
 const { Latest, RoomApi, Rooms } = route.rooms
 
-const durableNode = Layer.provideMerge(page.Memory.layerTest, [
-  page.SnapshotStore.layerMemory,
-  page.NameStore.layerMemory
-])
+const durableNode = Layer.provideMerge(page.Memory.layerTest, page.SnapshotStore.layerMemory)
 
 const startRoutes = Effect.map(page.rooms.node, (rooms) =>
   Layer.provide(

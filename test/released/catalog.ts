@@ -15,16 +15,22 @@ export interface Dump {
   readonly samples: ReadonlyArray<string>
 }
 
-/** The first release that has each kind of store. */
-const FIRST_WITH_STORE: Readonly<Record<StoreKind, Release>> = {
-  folder: "3f20f73",
-  keyValue: "3f20f73",
-  etcdWithFolder: "3f20f73",
-  sqlite: "7371b6d",
-  postgres: "7371b6d",
-  postgresWithSchema: "7753f74",
-  etcdWithSqlite: "9e2a6c6"
+/** The last release that runs on stores without transactions, and stores periodic snapshots. */
+const LAST_WITH_OLD_STORES: Release = "bc96fe1ce"
+
+/** The first and the last release that write each kind of store. */
+const STORES: Readonly<Record<StoreKind, readonly [first: Release, last?: Release]>> = {
+  folder: ["3f20f73", LAST_WITH_OLD_STORES],
+  keyValue: ["3f20f73", LAST_WITH_OLD_STORES],
+  etcdWithFolder: ["3f20f73", LAST_WITH_OLD_STORES],
+  sqlite: ["7371b6d"],
+  postgres: ["7371b6d"],
+  postgresWithSchema: ["7753f74"],
+  etcdWithSqlite: ["9e2a6c6"]
 }
+
+const isBetween = (release: Release, first: Release, last: Release = release): boolean =>
+  isSince(release, first) && isSince(last, release)
 
 const SQL: ReadonlyArray<StoreKind> = ["sqlite", "postgres", "etcdWithSqlite"]
 
@@ -34,7 +40,7 @@ const SAMPLES: Readonly<Record<string, readonly [stores: ReadonlyArray<StoreKind
   claims: [["etcdWithFolder", "postgres", "postgresWithSchema"], "3f20f73"],
   moves: [["etcdWithFolder"], "7753f74"],
   accounts: [SQL, "7371b6d"],
-  periodicSnapshots: [SQL, "7371b6d"],
+  periodicSnapshots: [SQL, "7371b6d", LAST_WITH_OLD_STORES],
   // Later releases have this sample in a dump of its own.
   erasures: [["sqlite", "etcdWithSqlite"], "7371b6d", "9e2a6c6"],
   fencedValues: [["keyValue", "postgres"], "3f20f73"],
@@ -59,8 +65,8 @@ const dumpOf = (release: Release, store: StoreKind): Dump => ({
   store,
   preparedBy: release,
   release,
-  samples: Object.entries(SAMPLES).flatMap(([name, [stores, first, last = release]]) =>
-    stores.includes(store) && isSince(release, first) && isSince(last, release) ? [name] : []
+  samples: Object.entries(SAMPLES).flatMap(([name, [stores, first, last]]) =>
+    stores.includes(store) && isBetween(release, first, last) ? [name] : []
   )
 })
 
@@ -82,11 +88,11 @@ const rollback = (preparedBy: Release, release: Release, sample: string): Dump =
 
 export const dumps: ReadonlyArray<Dump> = [
   ...releases.flatMap((release) =>
-    (Object.keys(FIRST_WITH_STORE) as Array<StoreKind>)
-      .filter((store) => isSince(release, FIRST_WITH_STORE[store]))
+    (Object.keys(STORES) as Array<StoreKind>)
+      .filter((store) => isBetween(release, ...STORES[store]))
       .map((store) => dumpOf(release, store))
   ),
-  ...releases.filter((release) => isSince(release, "7753f74")).map(withoutTransactions),
+  ...releases.filter((release) => isBetween(release, "7753f74", LAST_WITH_OLD_STORES)).map(withoutTransactions),
   rollback("22978dd", "7753f74", "rolledBackIndex"),
   rollback("57b42866", "3fa003e5", "rolledBackProjection")
 ]

@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 // A named import of `Index` would fail with the releases that lack indexes.
 import * as Library from "@sworm/sworm"
 import { becomes } from "../cluster/wait.ts"
+import { WITH_DURABLE_NAMES } from "./kinds.ts"
 
 const { Process, Sworm } = Library
 
@@ -26,7 +27,7 @@ export const declareDevices = (key: string, { hasIndex, invalidSite }: DevicesOp
       return [site, moves]
     })
     : undefined
-  class Fleet extends Sworm.Service<Fleet>()(key, { processes: [Device], names: "durable" }) {}
+  class Fleet extends Sworm.Service<Fleet>()(key, { processes: [Device], ...WITH_DURABLE_NAMES }) {}
 
   const DeviceLayer = Fleet.toLayer(Device, {
     init: ({ args: { site } }) => Effect.succeed({ site, moves: 0 }),

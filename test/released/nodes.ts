@@ -8,7 +8,9 @@ import { Fenced, Memory, SnapshotStore } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as Snapshots from "@sworm/sworm/snapshots"
+import type { OldSnapshotStore } from "@sworm/sworm/sql"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
+import { HAS_KINDS } from "./kinds.ts"
 import type { NodeServices } from "./sample.ts"
 
 export type StoreKind =
@@ -35,7 +37,8 @@ const listen = "127.0.0.1:0"
 export const sqliteFileOf = ({ folder }: Place): string => join(folder, "sworm.db")
 /** The database with the table of a projection, unless the store is in PostgreSQL. */
 export const reportFileOf = ({ folder }: Place): string => join(folder, "report.db")
-const layerFolder = ({ folder }: Place) => Snapshots.layerFileSystem({ directory: join(folder, "snapshots") })
+const directoryOf = ({ folder }: Place): string => join(folder, "snapshots")
+const layerFolder = (place: Place) => Snapshots.layerFileSystem({ directory: directoryOf(place) })
 
 export const layerPgClient = ({ url }: Place) => PgClient.layer({ url: Redacted.make(url) })
 
@@ -59,13 +62,22 @@ const layerValuesFile = ({ folder }: Place, name: string) =>
     })
   })
 
-const layerWithSetup = async (id: string, place: Place): Promise<NodeLayer> => {
+/** Opens the old store of a place for the option `importFrom`. The result is `undefined` for a SQL store. */
+export const oldStoreOf = (place: Place): Effect.Effect<OldSnapshotStore | undefined> =>
+  place.store === "keyValue"
+    ? Effect.provide(
+      KeyValueStore.KeyValueStore.useSync(Snapshots.fromKeyValueStore),
+      layerValuesFile(place, "values.json")
+    )
+    : Effect.sync(() => /folder/i.test(place.store) ? Snapshots.fromDirectory(directoryOf(place)) : undefined)
+
+const layerWithSetup = async (id: string, place: Place, importFrom?: OldSnapshotStore): Promise<NodeLayer> => {
   const Setup = await import("@sworm/sworm/setup")
   if (place.store === "postgres" || place.store === "postgresWithSchema") {
     return Setup.layer({ id, listen, database: place.url })
   }
-  const database = sqliteFileOf(place)
-  return Setup.layer(place.store === "sqlite" ? { id, database } : { id, listen, database, etcd: [place.url] })
+  const options = { id, database: sqliteFileOf(place), ...importFrom && { importFrom } }
+  return Setup.layer(place.url === "" ? options : { ...options, listen, etcd: [place.url] })
 }
 
 /** Composes a node on a SQL store as the users of the releases without `Setup` did. */
@@ -80,11 +92,22 @@ const layerWithoutSetup = async (id: string, place: Place): Promise<NodeLayer> =
   }
   const backend = place.store === "sqlite"
     ? Gossip.layer()
-    : Etcd.layer({ endpoints: [place.url], sleepingNames: true })
+    : Etcd.layer({ endpoints: [place.url], ...{ sleepingNames: true } })
   return Layer.provideMerge(backend, [Sql.layerSqlite({ file: sqliteFileOf(place) }), transport])
 }
 
-export const layerNode = (id: string, place: Place, { hasSetup = true } = {}): NodeLayer => {
+export interface NodeOptions {
+  readonly hasSetup?: boolean
+  /** Replaces the result of `oldStoreOf`. */
+  readonly importFrom?: OldSnapshotStore | undefined
+}
+
+export const layerNode = (id: string, place: Place, { hasSetup = true, importFrom }: NodeOptions = {}): NodeLayer => {
+  if (HAS_KINDS) {
+    return Layer.unwrap(
+      Effect.flatMap(oldStoreOf(place), (old) => Effect.promise(() => layerWithSetup(id, place, importFrom ?? old)))
+    )
+  }
   switch (place.store) {
     case "folder":
       return Layer.provideMerge(Memory.layer, layerFolder(place))

@@ -136,7 +136,7 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
 ]
 
 const unsimulatedSets: Exemptions = {
-  "postgres postgresOnClient postgresClient etcd etcdClient etcdMemory sql sqlite backup fileSystem":
+  "postgres postgresOnClient postgresClient etcd etcdClient etcdMemory sql sqlite backup keyValues":
     "They need real databases or files.",
   "webSockets dns kubernetes consul multicast etcdSource setup start": "They need a real network.",
   "web webPath served servedQuery webHandlers webServer expose connect promiseCall pace observe":

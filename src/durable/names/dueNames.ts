@@ -19,6 +19,8 @@ import {
 } from "../../protocol/rules/durableNames.ts"
 import type { WakeOutcome } from "../../Registry.ts"
 import { repeatWhile } from "../../util/time/pollingLoops.ts"
+import { finishErasure } from "../migrations/finishErasure.ts"
+import type { RowStore } from "../store/rowStore.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { HostClocks } from "./hostClocks.ts"
 import type { WakeLimiter } from "./wakeLimiter.ts"
@@ -132,10 +134,12 @@ export class DueNames {
   readonly #durable: DurableNames
   readonly #waker: Waker
   readonly #wakeLimiter: WakeLimiter
+  readonly #rows: RowStore | undefined
   readonly #searches = new Map<string, DueSearch>()
   #lastPurgeMs = -Infinity
 
-  constructor(core: Core, durable: DurableNames, waker: Waker, wakeLimiter: WakeLimiter) {
+  constructor(core: Core, durable: DurableNames, waker: Waker, wakeLimiter: WakeLimiter, rows: RowStore | undefined) {
+    this.#rows = rows
     this.#core = core
     this.#durable = durable
     this.#waker = waker
@@ -243,7 +247,10 @@ export class DueNames {
           const record = this.#durable.access.decode(stored)
           const isHome = typeof record === "object" && this.#isHome(sworm, name, record)
           if (!isScanner && !isHome && this.#waker.wakingHostOfName(sworm, name)?.id !== node.id) continue
-          if (this.#reserveMemory(sworm, search, name)) yield* this.#addPending(sworm, search, after, isHome)
+          if (typeof record === "object" && record.claim === undefined) {
+            const parts = { core: this.#core, rows: this.#rows!, records: this.#durable }
+            yield* Effect.ignore(finishErasure(parts, stored, record))
+          } else if (this.#reserveMemory(sworm, search, name)) yield* this.#addPending(sworm, search, after, isHome)
           else {
             search.overflowMs = Math.min(search.overflowMs, dueMs)
             hasMore = false

@@ -1,20 +1,27 @@
 /** Implements the operations that the services offer for sworms with durable names. */
 import { Effect, Stream } from "effect"
 import type { Core } from "../../node/core.ts"
-import { bootOf, compareText } from "../../protocol/rules/ids.ts"
+import type { Host } from "../../node/placement/hosts.ts"
+import { bootOf, compareText, type SectionId } from "../../protocol/rules/ids.ts"
 import { swormKey } from "../../protocol/wire/wire.ts"
+import type { RowStore } from "../store/rowStore.ts"
 import { CronJobs } from "./cronJobs.ts"
 import { DueNames } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { NameLister } from "./nameLister.ts"
 import { auditSworm } from "./ownershipAudit.ts"
 import { StoreHosts } from "./storeHosts.ts"
+import { StoreProbes } from "./storeProbes.ts"
 import { WakeLimiter } from "./wakeLimiter.ts"
 import type { Waker } from "./waker.ts"
 import type * as Registry from "../../Registry.ts"
 
 /** Moves the processes of a sworm to other nodes. */
 type MoveProcessesToOtherNodes = (sworm: string) => Effect.Effect<unknown>
+
+type Started = Pick<Host, "id" | "section">
+
+const byStart = (a: Started, b: Started): number => bootOf(a.section) - bootOf(b.section) || compareText(a.id, b.id)
 
 /** Hosts the sworms with durable names on this node, and lists and wakes their processes for the services. */
 export class DurableSworms implements Registry.StoredNames {
@@ -25,16 +32,24 @@ export class DurableSworms implements Registry.StoredNames {
   readonly #wakeLimiter: WakeLimiter
   readonly due: DueNames
   readonly #cronJobs: CronJobs
+  readonly #probes: StoreProbes | undefined
   readonly listing: NameLister
   readonly storeHosts: StoreHosts
 
-  constructor(core: Core, durable: DurableNames, waker: Waker, moveAway: MoveProcessesToOtherNodes) {
+  constructor(
+    core: Core,
+    durable: DurableNames,
+    waker: Waker,
+    rows: RowStore | undefined,
+    moveAway: MoveProcessesToOtherNodes
+  ) {
     this.#core = core
     this.#moveAway = moveAway
     this.#durable = durable
     this.#waker = waker
     this.#wakeLimiter = new WakeLimiter(core, waker)
-    this.due = new DueNames(core, durable, waker, this.#wakeLimiter)
+    this.due = new DueNames(core, durable, waker, this.#wakeLimiter, rows)
+    this.#probes = rows && new StoreProbes(core, rows, () => this.#compareStores())
     this.#cronJobs = new CronJobs(core, durable, this.#wakeLimiter)
     this.storeHosts = new StoreHosts(core)
     this.listing = new NameLister(core, durable, waker, this.storeHosts)
@@ -46,28 +61,41 @@ export class DurableSworms implements Registry.StoredNames {
   }
 
   /**
-   * Stops hosting a sworm if another host has its names in a different store, since each store would know only some of
-   * the names. The node that started first continues.
+   * Stops hosting a sworm if another host has a different store, or a copy of this node's store, since each store would
+   * know only some of the names. The node that started first continues. Every host probes the oldest host, so all the
+   * remaining hosts share that host's store.
    */
   #compareStores(): void {
-    const { directory, fork, node, sections } = this.#core.parts
+    const { directory, node } = this.#core.parts
+    const oldestHosts = new Set<SectionId>()
     for (const sworm of this.#durable.sworms) {
-      const ownStoreId = this.#durable.access.id
-      const olderHost = this.#core.hosts.of(sworm).find(({ id, section }) => {
-        const store = directory.storeOf(sworm, section)
-        const startOrder = bootOf(section) - bootOf(node.section) || compareText(id, node.id)
-        return store !== undefined && store !== ownStoreId && startOrder < 0
-      })
-      if (olderHost === undefined) continue
-      const text =
-        `This node runs no process of "${sworm}": it keeps the names in another store than "${olderHost.id}". ` +
-        "Give all nodes that host a sworm the same store, and start this one again"
-      this.#core.reports.warn(text, `store of ${sworm}`)
-      // `unhost` comes first, because on a strict backend `sections.write` calls this method again synchronously.
-      this.unhost(sworm)
-      sections.write(swormKey(sworm), undefined)
-      fork(this.#moveAway(sworm))
+      const storeOf = ({ section }: Host): string | undefined => directory.storeOf(sworm, section)
+      const olderHosts = this.#core.hosts.of(sworm)
+        .filter((host) => storeOf(host) !== undefined && byStart(host, node) < 0)
+        .sort(byStart)
+      const [oldest] = olderHosts
+      if (oldest === undefined) continue
+      const foreign = olderHosts.find((host) => storeOf(host) !== this.#durable.access.id)
+      if (foreign !== undefined) this.#stopHosting(sworm, `it keeps the names in another store than "${foreign.id}"`)
+      else if (this.#probes!.hasCopy(oldest.section)) {
+        this.#stopHosting(
+          sworm,
+          `"${oldest.id}" doesn't see what it stores, so one of them uses a copy of the database`
+        )
+      } else oldestHosts.add(oldest.section)
     }
+    this.#probes?.compareWith(oldestHosts)
+  }
+
+  #stopHosting(sworm: string, reason: string): void {
+    const { fork, sections } = this.#core.parts
+    const text = `This node runs no process of "${sworm}": ${reason}. ` +
+      "Give all nodes that host a sworm the same store, and start this one again"
+    this.#core.reports.warn(text, `store of ${sworm}`)
+    // `unhost` comes first, because on a strict backend `sections.write` calls `#compareStores` again synchronously.
+    this.unhost(sworm)
+    sections.write(swormKey(sworm), undefined)
+    fork(this.#moveAway(sworm))
   }
 
   /** Starts storing the names of a durable sworm, before this node hosts the sworm. */

@@ -48,6 +48,15 @@ export const sweepResponses = ({ name, sworm }: NamedProcess, takenMs: number, r
   ]
 }
 
+/** How long a probe stays in the store if its node is lost before it has removed the probe. */
+const PROBE_LIFETIME_MS = 60 * 60_000
+
+/** Returns a probe (`names/storeProbes.ts`). A probe is a cleanup task without work, so that the sweeper removes it. */
+export const probeItem = (id: string, wallMs: number): ItemWrite => [
+  sweepKey(wallMs + PROBE_LIFETIME_MS, id),
+  encodeFields(["probe"])
+]
+
 const entryCleanupTask = (
   generation: string
 ): RangeEntry => [sweepKey(0, generation), encodeFields(["entries", generation])]

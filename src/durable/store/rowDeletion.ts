@@ -6,11 +6,8 @@ import { Effect, Schedule } from "effect"
 import type { WrittenName } from "../../model/rows/nameRecords.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { Core } from "../../node/core.ts"
-import { union } from "../../protocol/rules/claims.ts"
-import { partKeysOf } from "../../protocol/rules/logs.ts"
-import { decodeRow } from "../../protocol/wire/rows.ts"
-import type { Generations } from "../collections/rules.ts"
 import { sweepRow } from "./housekeeping.ts"
+import { itemsOf } from "./ownedItems.ts"
 import type { RowChange, RowStore } from "./rowStore.ts"
 import type { NamedProcess } from "./storedResponses.ts"
 import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
@@ -28,27 +25,6 @@ export const MAX_READS = 24
  */
 const DELETION_RETRY_POLICY = { times: 2, schedule: Schedule.spaced(50) }
 
-type OwnedItems = { readonly keys: ReadonlyArray<string>; readonly collections: Generations }
-
-/**
- * Returns the items that are stored separately from a process's row: responses, logs and collections. If `reset` has
- * set undecodable states aside, their items are included.
- */
-export const itemsOf = Effect.fnUntraced(
-  function* (rows: RowStore, process: NamedProcess, base: RowBase): Effect.fn.Return<OwnedItems, StoreRequestFailure> {
-    const bases = [base]
-    for (const key of base.head.setAside) {
-      const bytes = yield* orMissing(rows.item(key))
-      const setAsideRow = yield* Effect.option(Effect.try(() => bytes && decodeRow(bytes)))
-      if (setAsideRow._tag === "Some") bases.push(rows.baseOf(process, setAsideRow.value))
-    }
-    return {
-      keys: union(base.head.setAside, ...bases.map(({ blocks, logs }) => [...blocks, ...logs.flatMap(partKeysOf)])),
-      collections: new Map(bases.flatMap(({ head }) => [...head.collections.values()].map((id) => [id, id])))
-    }
-  }
-)
-
 /**
  * Replaces the stored row that `base` describes by an empty row, and removes the old row's items. Returns the base for
  * the next commit, or `undefined` if the store has rejected this commit.
@@ -60,7 +36,7 @@ export const commitEmptyRow = Effect.fnUntraced(function* (
   row: Rows.ProcessRow,
   { items, record }: Pick<RowChange, "items" | "record">
 ): Effect.fn.Return<RowBase | undefined, StoreRequestFailure> {
-  const { collections, keys: unused } = yield* itemsOf(rows, process, base)
+  const { collections, keys: unused } = yield* itemsOf((key) => orMissing(rows.item(key)), process, base)
   const baseWithAllCollections = { ...base, head: { ...base.head, collections } }
   const change = { snapshot: row, head: row.head, items, parts: [], unused, record }
   const committed = yield* rows.commit(process, baseWithAllCollections, change)

@@ -6,11 +6,10 @@ import type { WrittenName } from "../../model/rows/nameRecords.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { ITEMS, type ItemWrite, type RangeEntry, type StoredParts } from "../../model/rows/transactions.ts"
 import type { Core } from "../../node/core.ts"
-import { unpackState, withBlocksInlined } from "../../process/image/packedState.ts"
+import { withBlocksInlined } from "../../process/image/packedState.ts"
 import { union } from "../../protocol/rules/claims.ts"
 import type { DurableName } from "../../protocol/rules/durableNames.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
-import { logsInState, storedPartsOf } from "../../protocol/rules/logs.ts"
 import {
   isEmptyRow,
   NO_HEAD,
@@ -25,12 +24,12 @@ import { decodeRow, encodeRow } from "../../protocol/wire/rows.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { Signal } from "../../util/concurrency/signal.ts"
 import { LateBound } from "../../util/lateBound.ts"
-import { orUndefined } from "../../util/orUndefined.ts"
 import { PageCache } from "../collections/pageCache.ts"
 import { isOldRow, upgradeRow } from "../migrations/upgradeRow.ts"
 import { encodeMarker } from "../projections/rules.ts"
 import { collectionItems, directoryKey } from "./housekeeping.ts"
 import { indexWrites } from "./indexEntries.ts"
+import { referencesOf } from "./ownedItems.ts"
 import { blockKey, blockRefsInState, decodeBlock, type NamedProcess } from "./storedResponses.ts"
 import { type DescribedOperation, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
 import * as Fiberless from "../../util/effect/fiberless.ts"
@@ -69,9 +68,6 @@ export interface LoadedRow extends ProcessRow {
 
 type RowRead<Row> = Effect.Effect<Row | undefined, StoreRequestFailure>
 type RowCommitted = Effect.Effect<Committed | undefined, StoreRequestFailure>
-
-/** Returns an empty list if `read` throws, since a damaged state refers to no items. */
-const orEmpty = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
 
 const removalOf = (key: string): ItemWrite => [key, undefined]
 
@@ -327,10 +323,7 @@ export class RowStore {
     if (row === undefined || isEmptyRow(row)) {
       return { over, head, continuity: 0, blocks: NONE, logs: NONE, parts: NONE }
     }
-    const blocks = "blocks" in row
-      ? row.blocks
-      : orEmpty(() => blockRefsInState(row.state).map((ref) => blockKey(process, ref)))
-    const logs = orEmpty(() => storedPartsOf(logsInState(unpackState(row.state))))
+    const { blocks, logs } = referencesOf(process, row)
     return { over, head, continuity: row.continuity, blocks, logs, parts: NONE }
   }
 

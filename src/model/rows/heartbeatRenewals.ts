@@ -20,7 +20,7 @@ const MAX_RENEWAL_GAP_MS = 2 * Mark.RENEW_MS + Mark.HEARTBEAT_TIMEOUT_MS
  * Fails if a node whose release can't be in one cluster with this one keeps using the store. It also fails if the store
  * does, because a failed read doesn't show that such a node has stopped.
  */
-export const requireNoOtherRelease = (store: SnapshotStore): Effect.Effect<unknown, SnapshotStoreError> =>
+export const requireNoOtherRelease = (store: Pick<SnapshotStore, "get">): Effect.Effect<unknown, SnapshotStoreError> =>
   awaitNoRenewal(
     Mark.readHeartbeat(store),
     ({ backend }) => backend === undefined,

@@ -47,7 +47,9 @@ export const encodeHeartbeat = (heartbeat: StoreHeartbeat): Uint8Array =>
  * Reads the entry that says which cluster uses the store. A damaged entry counts as missing, so that it is written
  * again.
  */
-export const readHeartbeat = (store: SnapshotStore): Effect.Effect<StoreHeartbeat | undefined, SnapshotStoreError> =>
+export const readHeartbeat = (
+  store: Pick<SnapshotStore, "get">
+): Effect.Effect<StoreHeartbeat | undefined, SnapshotStoreError> =>
   store.get(...HEARTBEAT_KEY).pipe(
     Effect.map((bytes) => bytes && orUndefined(() => decode(bytes))),
     Effect.catch((error) => error.isDamaged === true ? Effect.undefined : Effect.fail(error))

@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
 import { Process, Sworm } from "@sworm/sworm"
 import { becomes, waitUntil } from "../../cluster/wait.ts"
+import { WITH_DURABLE_NAMES } from "../kinds.ts"
 import { defineSample, DELAY_MS, failureOf, NAMES } from "../sample.ts"
 
 class Overdrawn extends Schema.TaggedError<Overdrawn>()("Overdrawn", { balance: Schema.Int }) {}
@@ -26,7 +27,7 @@ const protocol = [
 ] as const
 const Awake = Process.make("Awake", { args, state, protocol, snapshot: "eachCall" })
 const Sleepy = Process.make("Sleepy", { args, state, protocol, snapshot: "eachCall", idleTimeout: "200 millis" })
-class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Awake, Sleepy], names: "durable" }) {}
+class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Awake, Sleepy], ...WITH_DURABLE_NAMES }) {}
 
 const accounts = NAMES.map((name, at) => ({
   name,

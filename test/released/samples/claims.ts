@@ -1,9 +1,10 @@
-/** The data that a strict backend keeps of a sworm that isn't durable: names, args, metadata, groups, aliases, timers and values. */
+/** The data that a strict backend keeps of a sworm that wasn't durable: names, args, metadata, groups, aliases, timers and values. */
 import { Effect, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
 import { Process, Sworm } from "@sworm/sworm"
 import { waitUntil } from "../../cluster/wait.ts"
+import { WITH_STORED_SNAPSHOTS } from "../kinds.ts"
 import { defineSample, DELAY_MS, failureOf, NAMES } from "../sample.ts"
 
 const args = { title: Schema.String, since: Schema.Date }
@@ -18,7 +19,7 @@ const Page = Process.make("Page", {
     Rpc.make("Break")
   ]
 })
-class Pages extends Sworm.Service<Pages>()("Pages", { processes: [Page] }) {}
+class Pages extends Sworm.Service<Pages>()("Pages", { processes: [Page], ...WITH_STORED_SNAPSHOTS }) {}
 
 const argsOf = (name: string) => ({ title: `title of ${name}`, since: new Date(Date.UTC(2026, 0, 1)) })
 const metadataOf = (at: number) => ({ shelf: at, tags: ["a", "b"] })

@@ -5,6 +5,7 @@ import { Buffer } from "node:buffer"
 import assert from "node:assert/strict"
 import { Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { becomes } from "../../cluster/wait.ts"
+import { WITH_DURABLE_NAMES } from "../kinds.ts"
 import { defineSample, failureOf } from "../sample.ts"
 
 const Diary = Process.make("Diary", {
@@ -12,7 +13,7 @@ const Diary = Process.make("Diary", {
   snapshot: "eachCall",
   protocol: [Rpc.make("Note", { payload: { line: Schema.String }, success: Schema.Array(Schema.String) })]
 })
-class Diaries extends Sworm.Service<Diaries>()("Diaries", { processes: [Diary], names: "durable" }) {}
+class Diaries extends Sworm.Service<Diaries>()("Diaries", { processes: [Diary], ...WITH_DURABLE_NAMES }) {}
 
 /** Today's code registers the first name again, and leaves the second one alone. */
 const DELETED = ["reused", "abandoned"] as const
@@ -28,7 +29,7 @@ let areWritesBlocked = false
 
 /** Wraps the store's methods, so that the writer can make the writes to the rows of diaries hang. */
 const wrapStore = SnapshotStore.SnapshotStore.useSync((store) => {
-  for (const [owner, method] of [[store, "put"], [store, "remove"], [store.fenced, "put"]] as const) {
+  for (const [owner, method] of [[store, "put"], [store, "remove"], [Reflect.get(store, "fenced"), "put"]] as const) {
     const methods = owner as unknown as Record<string, (...args: Array<unknown>) => Effect.Effect<unknown>>
     const write = methods[method]!
     methods[method] = (...args) => areWritesBlocked && args[0] === "Diaries" ? Effect.never : write(...args)

@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
 import { Process, Sworm } from "@sworm/sworm"
 import { waitUntil } from "../../cluster/wait.ts"
+import { WITH_DURABLE_NAMES } from "../kinds.ts"
 import { defineSample, failureOf } from "../sample.ts"
 
 const keyed = { key: Schema.String }
@@ -18,7 +19,7 @@ const Errand = Process.make("Errand", {
     Rpc.make("Read", { success: Schema.Array(Schema.String) })
   ]
 })
-class Errands extends Sworm.Service<Errands>()("Errands", { processes: [Errand], names: "durable" }) {}
+class Errands extends Sworm.Service<Errands>()("Errands", { processes: [Errand], ...WITH_DURABLE_NAMES }) {}
 
 export const sample = defineSample({
   layer: (scene) =>

@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { waitUntil } from "../../cluster/wait.ts"
+import { IN_MEMORY } from "../kinds.ts"
 import { layerNode } from "../nodes.ts"
 import { defineSample, type Scene } from "../sample.ts"
 
@@ -11,7 +12,7 @@ const Slip = Process.make("Slip", {
   state: Schema.Int,
   protocol: [Rpc.make("Add", { payload: { by: Schema.Int }, success: Schema.Int })]
 })
-class Slips extends Sworm.Service<Slips>()("Slips", { processes: [Slip], redistribution: "passive" }) {}
+class Slips extends Sworm.Service<Slips>()("Slips", { processes: [Slip], redistribution: "passive", ...IN_MEMORY }) {}
 
 const layer = (scene: Scene) =>
   Layer.provide(

@@ -1,18 +1,19 @@
-/** A sworm with durable names whose states are stored periodically, and not with each call. */
+/** A sworm with durable names whose states were stored periodically, and not with each call. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Buffer } from "node:buffer"
 import assert from "node:assert/strict"
 import { Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { waitUntil } from "../../cluster/wait.ts"
+import { HAS_KINDS, WITH_DURABLE_NAMES } from "../kinds.ts"
 import { defineSample } from "../sample.ts"
 
 const Gauge = Process.make("Gauge", {
   state: Schema.Array(Schema.String),
-  snapshot: { every: "200 millis" },
+  snapshot: HAS_KINDS ? "eachCall" : { every: "200 millis" },
   protocol: [Rpc.make("Record", { payload: { reading: Schema.String }, success: Schema.Array(Schema.String) })]
 })
-class Gauges extends Sworm.Service<Gauges>()("Gauges", { processes: [Gauge], names: "durable" }) {}
+class Gauges extends Sworm.Service<Gauges>()("Gauges", { processes: [Gauge], ...WITH_DURABLE_NAMES }) {}
 
 const record = (reading: string) => Gauges.use((gauges) => gauges.client(Gauge, "gauge").Record({ reading }))
 

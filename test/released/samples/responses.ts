@@ -3,6 +3,7 @@ import { Array as Arr, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
 import { Process, Sworm } from "@sworm/sworm"
+import { WITH_DURABLE_NAMES } from "../kinds.ts"
 import { defineSample, type Scene } from "../sample.ts"
 
 const Counter = Process.make("Counter", {
@@ -12,7 +13,7 @@ const Counter = Process.make("Counter", {
     Rpc.make("Count", { payload: { key: Schema.Int }, success: Schema.String, primaryKey: ({ key }) => `${key}` })
   ]
 })
-class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], names: "durable" }) {}
+class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], ...WITH_DURABLE_NAMES }) {}
 
 /** A process keeps 4 MiB of responses in memory. The first releases reject further keys, and later ones store them. */
 const keysOf = (scene: Scene): ReadonlyArray<number> => Arr.range(1, scene.isSince("7753f74") ? 110 : 60)

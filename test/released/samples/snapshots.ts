@@ -1,8 +1,9 @@
-/** Snapshots of a sworm that isn't durable. In a SQL store, these are rows without a record. */
+/** Snapshots of a sworm that wasn't durable. These are rows without a record. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
 import { Process, Sworm } from "@sworm/sworm"
+import { WITH_STORED_SNAPSHOTS } from "../kinds.ts"
 import { defineSample, NAMES } from "../sample.ts"
 
 const State = Schema.Struct({
@@ -18,7 +19,7 @@ const Book = Process.make("Book", {
     Rpc.make("Read", { success: State })
   ]
 })
-class Books extends Sworm.Service<Books>()("Books", { processes: [Book] }) {}
+class Books extends Sworm.Service<Books>()("Books", { processes: [Book], ...WITH_STORED_SNAPSHOTS }) {}
 
 const textsOf = (at: number): ReadonlyArray<string> => Array.from({ length: at + 1 }, (_, note) => `${at}.${note}`)
 const dateOf = (note: number): Date => new Date(Date.UTC(2026, 0, note + 1))

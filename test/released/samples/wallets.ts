@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
 import { Log, Process, Sends, Sworm } from "@sworm/sworm"
 import { becomes, waitUntil } from "../../cluster/wait.ts"
+import { WITH_DURABLE_NAMES } from "../kinds.ts"
 import { defineSample, type Scene } from "../sample.ts"
 
 const text = Schema.String
@@ -21,7 +22,7 @@ const Wallet = Process.make("Wallet", {
   ]
 })
 const Lines = Log.of(Wallet, "lines")
-class Wallets extends Sworm.Service<Wallets>()("Wallets", { processes: [Wallet], names: "durable" }) {}
+class Wallets extends Sworm.Service<Wallets>()("Wallets", { processes: [Wallet], ...WITH_DURABLE_NAMES }) {}
 
 const layer = (scene: Scene) => {
   const book = (self: Parameters<typeof Lines.append>[0], line: string) =>
