@@ -109,7 +109,6 @@ export const UNSHARED_CLASSES: NamesByReason = {
     "BadFrame",
     "CommandError",
     "ComputedResult",
-    "DamagedFile",
     "DialFailure",
     "ErrorResponse",
     "FailedHttpAttempt",

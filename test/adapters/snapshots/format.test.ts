@@ -1,5 +1,6 @@
 import { expect, it } from "@effect/vitest"
-import { decodeFile, encodeFile, keyOf } from "../../../adapters/snapshots/format.ts"
+import { decodeFile, keyOf } from "../../../adapters/snapshots/format.ts"
+import { encodeFile } from "./folders.ts"
 
 it("a file is valid only if it is whole, unchanged, and belongs to the process", () => {
   const snapshot = Uint8Array.of(10, 1, 10)
