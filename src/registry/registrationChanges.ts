@@ -274,7 +274,7 @@ export class RegistrationChanges {
       if (this.#defersChanges(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return tryAgain
       // The change is retried later if the process's deletion for an expired lease may be on its way to the store,
       // since that deletion would succeed despite a renewal.
-      if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row?.status === "deleting") return tryAgain
+      if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row?.hasSentDeletion === true) return tryAgain
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
       // The change is retried if the process has left this node since it was located.
       if (version === undefined) return tryAgain

@@ -220,7 +220,7 @@ export class RowWriter {
         const base = this.#expectedStoredRow(process, claim)
         const after = base && (yield* lives.commitDeletionIfRowUnchanged(process, claim, base))
         if (after === "outdated") return (yield* records.confirm(process)) === SUPERSEDED ? SUPERSEDED : FAILED
-        if (after !== undefined) cursor.advance(after)
+        if (after !== undefined) cursor.becomeDeleted(after)
         const outcome = after === undefined ? yield* this.#resolveRejection(process, undefined) : STORED
         if (outcome !== undefined) return outcome
       }

@@ -9,7 +9,7 @@ import { CurrentWriter } from "../state/processImage.ts"
 
 /**
  * Returns the effect that a fiber must run before it reaches other processes, or `undefined` if it needn't wait. The
- * effect interrupts the fiber if the earlier turns are rolled back.
+ * effect interrupts the fiber if the commit of the earlier turns is abandoned.
  */
 export const outputGate = <E>(
   fiber: Fiber.Fiber<unknown, unknown>,

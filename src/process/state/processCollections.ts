@@ -336,6 +336,7 @@ export class ProcessCollections implements EntryAccess {
       }
       const current = fiber.getRef(CurrentWriter)
       if (current?.isVoid === true) return Effect.interrupt
+      if (snapshots!.row!.status === "deleted") return this.#unavailable("its collections have been deleted with the process")
       const [turn, reader] = [this.#process.image.ifOpen(current), fiber.getRef(CurrentReader)]
       const seesPendingWrites = turn instanceof StreamWriter ? turn.hasWrittenEntries : turn !== undefined
       const generations = seesPendingWrites ? this.generations : snapshots!.row!.collections

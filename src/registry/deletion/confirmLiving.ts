@@ -46,7 +46,7 @@ export const wouldDeletionWaitForCaller = (caller: CallingProcess | undefined, r
  */
 const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
   const { existing, image: { isStopping }, snapshots, spec: { restart }, status } = process
-  if (status === "closed" || existing.selfDeletion?.isCommitting === true || snapshots?.row?.status === "deleting") {
+  if (status === "closed" || existing.selfDeletion?.isCommitting === true || snapshots?.row?.hasSentDeletion === true) {
     return true
   }
   return (restart !== "permanent" && isStopping) || process.hasFatalCrash

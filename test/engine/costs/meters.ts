@@ -1,4 +1,4 @@
-/** Counters on nodes whose stores have transactions, and whose requests to the stores are counted. */
+/** Counters of a durable sworm, whose requests to the stores are counted. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm } from "@sworm/sworm"
@@ -53,9 +53,10 @@ export const openMeters = async (
   const Meter = Process.make("Meter", { state: Schema.Int, snapshot: { every: "call", groupCommit }, protocol })
   class Meters extends Sworm.Service<{ readonly "~meters": never }>()("Meters", {
     processes: [Meter, Sleeper],
-    durable: true
+    durable: true,
+    idleTimeout: Infinity
   }) {}
-  /** `writes` are requests, which a SQL store would batch; `records` are those read from the store of names. */
+  /** `writes` are requests, which a SQL store would batch; `records` are the records of names that were read. */
   const counts = { taken: 0, writes: 0, bytes: 0, records: 0 }
   const layer = Layer.provide(Meters.layer, [
     Meters.toLayer(Sleeper, { init: () => Effect.succeed(0), handlers: { Add: add } }),

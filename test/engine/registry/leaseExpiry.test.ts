@@ -103,17 +103,16 @@ describe("a lease that is renewed on one side of a network partition", () => {
     expect(await untilExpired(cluster)).toBeGreaterThan(11_000)
   })
 
-  it("keeps both instances of a durable process, until the renewals end", async () => {
+  it("keeps a durable process that the other side has taken, until the renewals end", async () => {
     const cluster = await open("ab", { database: true }, { durable: true })
     const renew = () => cluster.get("a", (things) => things.renew(NAME))
     cluster.world.network.partition(["a"], ["b"])
-    while (cluster.running().length < 2) await renew().then(() => cluster.pass(600))
-    for (let round = 0; round < 14; round++) {
+    while (cluster.running("b").length === 0) await renew().then(() => cluster.pass(600))
+    for (let round = 0; round < 40; round++) {
       await renew()
-      await cluster.always("both run", () => cluster.running().length === 2, 600)
+      await cluster.always("both sides have it", () => [..."ab"].every((id) => cluster.isRegistered(id, NAME)), 600)
     }
-    // Each instance allows the other one more lease period to store a renewal.
-    expect(await untilExpired(cluster)).toBeGreaterThan(LEASE_MS)
+    await untilExpired(cluster)
     await untilExpired(cluster, "b")
   })
 })

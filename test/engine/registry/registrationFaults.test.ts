@@ -203,6 +203,8 @@ describe("a durable name that is registered on both sides of a network partition
     const failures = []
     for (const registering of registrations) failures.push(failureOf(await cluster.ended(registering)))
     expect(failures.toSorted()).toEqual(["NameTaken", undefined])
+    await cluster.heal()
+    await cluster.untilLasting("one instance is left", () => cluster.running().length === 1)
     for (const id of "ab") expect(await cluster.get(id, stateOf("one"))).toBe(failures.indexOf(undefined))
   })
 })

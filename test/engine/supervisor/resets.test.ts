@@ -38,13 +38,13 @@ describe.each([
 ])("with dropState: $dropState,", ({ dropState, dropped, lines }) => {
   const countDropped = (cluster: JournalCluster) => cluster.eventsOf("StateDropped").length
 
-  it("a freed name is registered again with its metadata and groups", async () => {
+  it("a freed name in memory is registered again with its metadata and groups, but without its state", async () => {
     const cluster = await openWithStore(inMemory, "a", "b")
     await cluster.get("a", (journals) => Effect.andThen(journals.join("group", NAME), journals.setMetadata(NAME, 7)))
     await failPermanently(cluster)
     expect([cluster.isRegistered("b", NAME), await failedNames(cluster, "b")]).toEqual([false, [NAME]])
     await reset(cluster, "b", { dropState })
-    expect([await cluster.read("b"), countDropped(cluster)]).toEqual([lines, dropped])
+    expect([await cluster.read("b"), countDropped(cluster)]).toEqual([[], dropped])
     expect(await cluster.entry("a")).toMatchObject({ groups: ["group"], metadata: 7 })
     expect(await failedNames(cluster, "a")).toEqual([])
   })

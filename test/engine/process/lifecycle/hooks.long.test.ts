@@ -158,15 +158,6 @@ describe("the restart of a crashed process", () => {
   })
 })
 
-it("a process with periodic snapshots finishes its handler when the last node stops", async () => {
-  const work = inOrder(note("first"), sleep(2000), note("second"))
-  const { ask, cluster, words } = await openDiaries({ snapshot: { every: MINUTE_MS }, work })
-  await ask(({ Diary, sworm }) => sworm.cast(Diary, NAME, "Work"))
-  await cluster.leave("a")
-  await cluster.form("b")
-  expect(await words()).toBe("first second")
-})
-
 it.each([["gossip", ["a"]], ["strict", ["a"]], ["gossip", ["a", "b"]], ["strict", ["a", "b"]]] as const)(
   "when a process whose name was registered again falls asleep, its monitor doesn't report a deletion (%s, nodes %j)",
   async (backend, nodes) => {

@@ -76,6 +76,7 @@ export const openWorkers = async (hooksOn: (note: Note, node: string) => Hooks, 
   )
   await cluster.form(...nodes)
   await cluster.get("a", (workers) => workers.register(NAME, Worker, {}))
+  await cluster.until("all nodes know the worker", () => cluster.isAgreed(), 100)
 
   /** Calls the worker from the last node that runs. */
   const call = (tag: "Where" | "Add" | "Crash") =>

@@ -170,9 +170,10 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     await cluster.part(["a"], ["b", "c"])
     await cluster.until("both sides run it", () => cluster.running().length === 2)
     await pay("b", "on b")
-    for (const call of ["first", "repeated"]) {
+    // The repeated call waits in vain for a new instance, while the other side has the process.
+    for (const error of [/OutcomeUnknown/, /Timeout/]) {
       const exit = await cluster.ask("a", (books) => books.client(Kept, ONE).Pay({ id: "on a" }))
-      assert.match(String(exit), /OutcomeUnknown/, call)
+      assert.match(String(exit), error)
     }
     await cluster.heal()
     await cluster.until("one copy is left", () => cluster.running().length === 1 && cluster.isAgreed())

@@ -95,19 +95,19 @@ describe("a message that fails before its handler", () => {
 })
 
 describe("an outdated instance", () => {
-  it("rolls back a change that the store rejects: no read shows it, and no retry confirms it", async () => {
+  it("closes if the store rejects a change: no read shows it, and no retry confirms it", async () => {
     const books = await new AccountCluster().open()
     await books.done("a", "+before")
     await books.cluster.part(["a"], ["b"])
     await books.done("b", "+kept")
-    for (let times = 0; times < 2; times++) {
-      const exit = await books.cluster.ask("a", (bank) => books.client(bank).Pay({ steps: ["+refused"] }))
-      assert.match(textOf(exit), /OutcomeUnknown/)
-      assert.deepStrictEqual(await books.lines("a"), ["before"])
-    }
+    const pay = () => books.cluster.ask("a", (bank) => books.client(bank).Pay({ steps: ["+refused"] }))
+    assert.match(textOf(await pay()), /OutcomeUnknown/)
+    assert.match(textOf(await books.cluster.ask("a", (bank) => books.client(bank).Read())), /Timeout/)
+    await books.done("b", "+later")
+    assert.match(textOf(await pay()), /Timeout/)
     await books.cluster.heal()
     await books.cluster.until("one copy is left", () => books.cluster.running().length === 1)
-    assert.deepStrictEqual(await books.lines("a"), ["before", "kept"])
+    assert.deepStrictEqual(await books.lines("a"), ["before", "kept", "later"])
   })
 
   it("acknowledges no change after the other side has deleted the process", async () => {

@@ -81,11 +81,10 @@ it("an outdated instance continues from the store if the other side is lost", as
   await books.done("a", "+before")
   await books.cluster.part(["a"], ["b"])
   await books.cluster.until("both run it", () => books.cluster.running().length === 2)
-  // the other copy keeps its role while it is in use
-  for (let n = 0; n < 4; n++) {
+  // The other instance keeps the process while it is in use.
+  for (let n = 0; n < 8; n++) {
     await books.done("b", "+on b")
-    assert.match(textOf(await books.do("a", "+refused")), /OutcomeUnknown/)
-    await books.cluster.pass(10_000)
+    assert.match(textOf(await books.do("a", "+refused")), n === 0 ? /OutcomeUnknown/ : /Timeout/)
   }
   books.cluster.world.crash("b")
   await books.cluster.pass(35_000)

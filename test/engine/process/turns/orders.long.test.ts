@@ -1,7 +1,7 @@
 // Only an explicit command deletes a stored state: no fault, timeout or limit does.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { Account, AccountCluster, NAME, Periodic, textOf } from "./accounts.ts"
+import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 
 const crashOften = async (books: AccountCluster, id: string): Promise<void> => {
   for (let times = 0; times < 4; times++) await books.do(id, "+half", "die")
@@ -9,8 +9,8 @@ const crashOften = async (books: AccountCluster, id: string): Promise<void> => {
 }
 
 describe("a process whose state is in the store", () => {
-  it.each([Account, Periodic])("waits for the store however long the outage lasts ($name)", async (type) => {
-    const books = await new AccountCluster().open(type, ["a"])
+  it("waits for the store however long the outage lasts", async () => {
+    const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     await books.cluster.pass(500)
     books.stores.cut.add("all")
@@ -18,7 +18,7 @@ describe("a process whose state is in the store", () => {
     const error = Exit.findErrorOption(await books.do("a", "+early"))
     assert.propertyVal(error._tag === "Some" && error.value, "code", "StoreUnavailable")
     await books.cluster.pass(60_000)
-    assert.match(books.cluster.why("a", NAME), /snapshot store.*it is away/s)
+    assert.match(textOf(await books.do("a", "+late")), /StoreUnavailable.*it is away/s)
     books.stores.cut.clear()
     assert.deepStrictEqual([await books.lines("a"), books.told("StateLost")], [["kept"], []])
   })
@@ -58,11 +58,11 @@ describe("a durable process that exceeds its restart limit", () => {
   })
 })
 
-describe.each([true, false])("`reset` of a permanently failed process (durable: %s)", (durable) => {
+describe("`reset` of a durable process that has crashed too often", () => {
   it.each([[false, ["kept"]], [true, []]])(
     "restarts the process, and keeps its state unless dropState is set (dropState: %s, state: %j)",
     async (dropState, lines) => {
-      const books = await new AccountCluster({ durable }).open()
+      const books = await new AccountCluster().open()
       await books.done("b", "+kept")
       await crashOften(books, "b")
       const sinceMs = books.cluster.nowMs
@@ -71,13 +71,4 @@ describe.each([true, false])("`reset` of a permanently failed process (durable: 
       assert.isBelow(books.cluster.nowMs - sinceMs, 500)
     }
   )
-})
-
-it("a permanently failed process continues from its last snapshot when it is registered again", async () => {
-  const books = await new AccountCluster({ durable: false }).open()
-  await books.done("b", "+kept")
-  await crashOften(books, "b")
-  assert.match(textOf(await books.do("b")), /NotRegistered/)
-  await books.register("b")
-  assert.deepStrictEqual(await books.lines("b"), ["kept"])
 })

@@ -1,6 +1,6 @@
 // A timer fires at least once, and its turn commits once.
 import { assert, describe, it } from "@effect/vitest"
-import { Account, AccountCluster, NAME, Periodic, Plain, Sleeper } from "./accounts.ts"
+import { Account, AccountCluster, NAME, Plain, Sleeper } from "./accounts.ts"
 
 describe("a one-shot timer", () => {
   it.each([Account, Plain])("fires again if its node is lost during its handler, for $name", async (type) => {
@@ -91,9 +91,9 @@ it.each([Account, Plain])("a timer whose handler fails with an error is reported
   assert.match(books.told("TimerFailed").join("|"), /^was answered with an error[^|]*declined[^|]*$/)
 })
 
-describe.each([Sleeper, Periodic])("a sleeping process (of type $name)", (type) => {
+describe("a sleeping process", () => {
   it("gets one message for each period of a repeated timer, and none when a call wakes it", async () => {
-    const books = await new AccountCluster().open(type, ["a"])
+    const books = await new AccountCluster().open(Sleeper, ["a"])
     await books.done("a", "every 40000 +tick")
     await books.cluster.until("it is asleep", () => books.cluster.running().length === 0)
     await books.cluster.pass(90_000)
@@ -105,7 +105,7 @@ describe.each([Sleeper, Periodic])("a sleeping process (of type $name)", (type) 
   it.each(["after", "every"])(
     "gets the message of an overdue timer once, although init sets the timer again (by %s)",
     async (verb) => {
-      const books = await new AccountCluster().open(type, ["a"], [`${verb} 40000 +rang`])
+      const books = await new AccountCluster().open(Sleeper, ["a"], [`${verb} 40000 +rang`])
       await books.cluster.pass(5000)
       await books.restart(100_000)
       await books.cluster.pass(3000)
@@ -114,7 +114,7 @@ describe.each([Sleeper, Periodic])("a sleeping process (of type $name)", (type) 
   )
 
   it("keeps the phase of a repeated timer that init sets at each wake-up", async () => {
-    const books = await new AccountCluster().open(type, ["a"], ["every 40000 +tick"])
+    const books = await new AccountCluster().open(Sleeper, ["a"], ["every 40000 +tick"])
     for (let calls = 0; calls < 9; calls++) {
       await books.cluster.pass(10_000)
       await books.done("a")

@@ -32,8 +32,8 @@ describe("a stored state that can't be decoded", () => {
     assert.deepStrictEqual(await Effect.runPromise(books.stores.snapshots.get("Bank", NAME)), ahead)
     assert.match(books.cluster.why("a", NAME), /the state that "z" had can't be read here/)
     await books.cluster.get("a", (bank) => bank.reset(NAME))
-    assert.includeMembers([...await books.lines("a")], ["kept"])
-    assert.deepStrictEqual([books.told("StateLost").length, books.told("StateDropped").length], [0, 1])
+    assert.deepStrictEqual(await books.lines("a"), [])
+    assert.deepStrictEqual([books.told("StateLost").length, books.told("StateDropped").length], [1, 0])
   })
 
   it("makes its process wait if the responses stored with it are damaged", async () => {

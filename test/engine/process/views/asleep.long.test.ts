@@ -11,7 +11,7 @@ const isAsleep = (cluster: GameCluster): boolean =>
 
 describe("an idle process", { timeout: TIMEOUT_MS }, () => {
   it("becomes passive while it is followed, and its followers see the next change", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf({ database: true })
     await cluster.form("a", "b")
     await cluster.get("a", (games) => games.register("lazy@a", Lazy, {}))
     const before = starts.get("Lazy")!
@@ -31,7 +31,7 @@ describe("an idle process", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("that sleeps wakes once for its followers, and then stays passive", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf({ database: true })
     await cluster.form("a", "b")
     await cluster.get("a", (games) => games.register("lazy@a", Lazy, {}))
     await turn(cluster, "b", "lazy@a", 3, "Lazy")
