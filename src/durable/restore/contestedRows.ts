@@ -6,12 +6,21 @@
  * fences the row, since a busy instance could otherwise win every race to write it.
  */
 import { isClusterWhole, isUnknownBoot, mayReturn } from "../../kinds/formerHolders.ts"
+import type { Members } from "../../membership/backend.ts"
 import { Core } from "../../node/core.ts"
 import { NameSlot } from "../../node/directory/nameSlot.ts"
+import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 
 /** How long the other side must have stored nothing before this side takes the process. */
 export const OTHER_INSTANCE_IDLE_MS = 15_000
+
+/** A suspected node counts, too, since the other side may have declared this side dead first. */
+const isOutOfReach = (members: Members, holder: SectionId): boolean => {
+  const member = members.member(nodeOf(holder))
+  return (member?.status === "suspect" && member.boot === bootOf(holder)) || mayReturn(members, holder) ||
+    (isUnknownBoot(members, holder) && !isClusterWhole(members))
+}
 
 /** Returns what a failover does about a row, or `undefined` if no other side has written the row recently. */
 export const contestOver = (
@@ -20,7 +29,6 @@ export const contestOver = (
   { epoch, holder, takenMs }: ProcessRow
 ): "wait" | "fence" | undefined => {
   if (authority !== undefined || top?.claim.mode !== "released") return undefined
-  const mayRunElsewhere = mayReturn(members, holder) || (isUnknownBoot(members, holder) && !isClusterWhole(members))
-  if (!mayRunElsewhere || Math.abs(wallMs() - takenMs) >= OTHER_INSTANCE_IDLE_MS) return undefined
+  if (!isOutOfReach(members, holder) || Math.abs(wallMs() - takenMs) >= OTHER_INSTANCE_IDLE_MS) return undefined
   return epoch >= top.claim.epoch ? "wait" : "fence"
 }
