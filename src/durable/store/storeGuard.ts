@@ -36,6 +36,8 @@ export class StoreGuard {
   readonly #store: SnapshotStore
   readonly #checkLock = Semaphore.makeUnsafe(1)
   #lastCheckMs = -Infinity
+  /** The time of the last check to which the store has responded. */
+  #lastAnswerMs = -Infinity
   /** True if this node's check has found that no other cluster uses the store. */
   #isUsedByOwnCluster = false
   /**
@@ -69,31 +71,28 @@ export class StoreGuard {
     const ms = this.#lockoutReason === undefined ? 2 * RENEW_MS : RECHECK_MS
     return this.#lockoutReason === undefined && this.#wasCheckedWithin(ms)
       ? Effect.undefined
-      : this.#lockoutReasonWithin(ms)
+      : this.#lockoutReasonUnless(() => this.#wasCheckedWithin(ms))
   }
 
   /**
    * Returns why this node must not use the snapshot store, or `undefined` if it may. The result comes from a fresh
-   * check, since another cluster may have taken the store while this node stalled.
+   * check, since another cluster may have taken the store while this node stalled. A failed check doesn't count.
    */
   get freshLockoutReason(): Effect.Effect<string | undefined> {
-    return this.#lockoutReasonWithin(RECHECK_MS)
+    return this.#lockoutReasonUnless(() => this.#core.parts.nowMs() - this.#lastAnswerMs < RECHECK_MS)
   }
 
   #wasCheckedWithin(maxAgeMs: number): boolean {
     return this.#core.parts.nowMs() - this.#lastCheckMs < maxAgeMs
   }
 
-  /**
-   * Returns why this cluster must not use the store, if another cluster does, based on a check that is at most `ms`
-   * old.
-   */
-  #lockoutReasonWithin(ms: number): Effect.Effect<string | undefined> {
+  /** Checks whether another cluster uses the store, unless the last check is recent enough. */
+  #lockoutReasonUnless(isRecent: () => boolean): Effect.Effect<string | undefined> {
     return Effect.suspend(() => {
-      if (this.#wasCheckedWithin(ms)) return Effect.succeed(this.#lockoutReason)
+      if (isRecent()) return Effect.succeed(this.#lockoutReason)
       return this.#checkLock.withPermits(1)(Effect.suspend(() => {
         // The age is tested again, because the previous holder of the lock may have just checked the store.
-        if (this.#wasCheckedWithin(ms)) return Effect.succeed(this.#lockoutReason)
+        if (isRecent()) return Effect.succeed(this.#lockoutReason)
         // Errors are ignored here, because the request that uses the store next will report them.
         return Effect.map(undefinedOnFailure(() => this.#checkAndRenewHeartbeat), () => {
           this.#lastCheckMs = this.#core.parts.nowMs()
@@ -106,6 +105,7 @@ export class StoreGuard {
   get #checkAndRenewHeartbeat(): Effect.Effect<void, unknown> {
     return Effect.flatMap(readHeartbeat(this.#store), (heartbeat) => {
       const { node, wallMs } = this.#core.parts
+      this.#lastAnswerMs = this.#core.parts.nowMs()
       const nowMs = wallMs()
       const ageMs = heartbeatAge(heartbeat, nowMs)
       if (heartbeat !== undefined && heartbeat.cluster !== node.cluster && ageMs < EXPIRY_MS) {

@@ -91,9 +91,10 @@ describe("a store that two clusters are configured to use", () => {
       yield* blue.resume
       const before = yield* TestClock.testClockWith((clock) => clock.currentTimeMillis)
       assert.match(yield* blue.add, /OutcomeUnknown.*"green".*Give "blue" a store of its own/)
-      assert.match(yield* blue.get, /"green"/)
       const tookMs = (yield* TestClock.testClockWith((clock) => clock.currentTimeMillis)) - before
       assert.isBelow(tookMs, Duration.toMillis("3 seconds"))
+      // The process waits for the store as in an outage, and its callers get the reason.
+      assert.match(yield* blue.get, /"green"/)
       assert.strictEqual(yield* green.add, "3")
     }).pipe(Effect.scoped))
 })

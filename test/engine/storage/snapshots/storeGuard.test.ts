@@ -6,9 +6,10 @@ import { stub, timeParts } from "../../../support/stubs.ts"
 
 const setUp = Effect.map(timeParts, ({ fork, nowMs }) => {
   let heartbeat: unknown
+  const outage = { isOn: false }
   const [warnings, writes]: [Array<string>, Array<number>] = [[], []]
   const store = {
-    get: () => Effect.sync(() => heartbeat),
+    get: () => outage.isOn ? Effect.fail("down") : Effect.sync(() => heartbeat),
     remove: () => Effect.sync(() => void (heartbeat = undefined)),
     put: (_sworm: string, _name: string, bytes: unknown) =>
       Effect.sync(() => {
@@ -24,7 +25,7 @@ const setUp = Effect.map(timeParts, ({ fork, nowMs }) => {
       }),
       stub(store)
     )
-  return { guardOf, warnings, writes }
+  return { guardOf, outage, warnings, writes }
 })
 
 it.effect("a second cluster is locked out, with one warning, until the heartbeat is 20 seconds old", () =>
@@ -37,6 +38,17 @@ it.effect("a second cluster is locked out, with one warning, until the heartbeat
       yield* TestClock.adjust(pauseMs)
     }
     expect([yield* second.lockoutReason, warnings]).toEqual([undefined, ["store in use"]])
+  }))
+
+it.effect("a check that has just failed doesn't replace a fresh one", () =>
+  Effect.gen(function* () {
+    const { guardOf, outage } = yield* setUp
+    yield* guardOf("first").freshLockoutReason
+    const second = guardOf("second")
+    outage.isOn = true
+    expect(yield* second.freshLockoutReason).toBeUndefined()
+    outage.isOn = false
+    expect(yield* second.freshLockoutReason).toContain(`another cluster, "first"`)
   }))
 
 it.effect("the nodes of a cluster share one heartbeat every five seconds", () =>
