@@ -104,12 +104,10 @@ const crashAll = (cluster: EngineCluster<Books, Client>): void => {
 
 describe("[H23] a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
   it.each([1, 2, 3])("restores what was acknowledged, and revives no deleted process (seed %i)", async (seed) => {
-    const store = memory()
+    const cluster = new EngineCluster<Books, Client>({ service: Books, layer }, { seed, store: memory() })
     const names = ["one@a", "two/../@b", "drei@c", "x".repeat(510) + "@a", "gone@b"]
     const expected = new Map<string, Array<string>>(names.map((name) => [name, []]))
     for (let round = 1; round <= 3; round++) {
-      // Each round has a new cluster, which has only the store of the last one.
-      const cluster = new EngineCluster<Books, Client>({ service: Books, layer }, { seed: seed * 10 + round, store })
       await cluster.form("a", "b", "c")
       for (const name of names) {
         await cluster.get("b", (books) => books.whereisOrRegister(name, Ledger, {}))

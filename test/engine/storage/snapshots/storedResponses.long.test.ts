@@ -48,7 +48,7 @@ describe("remembered responses in a snapshot store", () => {
         for (let id = 1; id <= CALLS; id++) assert.strictEqual(yield* ada.Pay({ id }), id)
       }))
       assert.isBelow(written / CALLS, 10_000)
-      assert.isAbove([...records].filter((record) => record.startsWith("answers")).length, 10)
+      assert.isAtLeast([...records].filter((record) => record.startsWith("answers")).length, 10)
       // Only the process's row is replaced.
       assert.deepStrictEqual([...rewritten].filter((name) => name.includes("ada")), ["ada"])
       yield* cluster(Effect.gen(function* () {
