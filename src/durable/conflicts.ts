@@ -15,6 +15,8 @@ import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras
 import { type Claim, includesAll } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { withMergedStates } from "../protocol/rules/snapshots.ts"
+
+/** Resolves the conflicts between durable instances. */
 export class RowConflicts implements Conflicts {
   readonly sendsState = false
   readonly #core: Core

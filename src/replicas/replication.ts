@@ -164,7 +164,7 @@ export class SnapshotReplication {
 
   /**
    * Avoids a node until it responds to a probe, or is gone. A strict backend keeps an unreachable member for as long as
-   * that member has its lease, and each snapshot that tried the node again would cost a write to the store.
+   * that member has its lease, and each snapshot that tried the node again would wait for its timeout.
    */
   #avoidWhileSilent(section: SectionId): void {
     const { fork, members, requests } = this.#core.parts

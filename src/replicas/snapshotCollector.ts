@@ -106,7 +106,7 @@ export class SnapshotCollector {
   /**
    * Returns the claims of the nodes that may have parked or retained the state of a closed instance, latest first. If
    * the latest claim is released, there can be several candidates, because that claim doesn't show which instance ran
-   * last: the target of a move may already have served, and a claim that was restored from the name store has never had
+   * last: the target of a move may already have served, and a claim that was restored from a record has never had
    * an instance.
    */
   holdersOf(slot: NameSlot): ReadonlyArray<Held> {

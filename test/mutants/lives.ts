@@ -3,7 +3,6 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const lateEnds = "test/engine/storage/lives/lateDeletions.long.test.ts"
 const lateErasures = "test/engine/storage/lives/lateErasures.test.ts"
-const ended = "test/engine/process/turns/ended.long.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
   {
@@ -70,13 +69,6 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "loses its lease"]
   },
   {
-    id: "erasure-hits-next-registration",
-    what: "the tombstone of a lost node erases the row of the next registration",
-    rule: "H26",
-    edits: edit("src/storage/commit/rowEraser.ts", "= isLocalRegistration ?", "= true ?"),
-    test: [lateErasures, "affect the next registration"]
-  },
-  {
     id: "state-outlives-entries",
     what: "a copy writes its state over an end that has erased its entries",
     rule: "H26",
@@ -89,8 +81,8 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives: 3",
     edits: edit(
       "src/durable/commit/committer.ts",
-      "return this.#parts.sharing.isStoreBacked(process) ?",
-      "return this.storesClaimChangesInRow(process) ?"
+      "return this.#parts.rowWriter.end(process)",
+      "return this.hasDetailsInRows ? this.#parts.rowWriter.end(process) : storedStep"
     ),
     lives: true,
     seeds: [70],
@@ -111,7 +103,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "cached-copy-reregisters",
     what: "a cached copy registers itself again after another has stored its expiry",
     rule: "R3",
-    edits: edit("src/supervisor/reconciler.ts", "|| !this.#parts.sharing.isStoreBacked(process)", "|| true"),
+    edits: edit("src/supervisor/reconciler.ts", "process?.isDurable !== true &&", ""),
     test: [lateEnds, "instance whose lease has restarted"]
   },
   {
@@ -131,53 +123,6 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "H28",
     edits: edit("src/node/ownClaims.ts", "return this.versionWith(sworm, name)", "return this.#version"),
     test: ["test/adapters/etcd/deletedNames.test.ts", "hold up renewals"]
-  },
-  {
-    id: "late-write-after-end",
-    what: "a write that is under way brings the state of an ended name back",
-    rule: "R2",
-    edits: edit(
-      "src/storage/commit/rowEraser.ts",
-      "if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true)",
-      "if (false)"
-    ),
-    test: [ended, "does not bring the state back"]
-  },
-  {
-    id: "end-without-marker",
-    what: "the removal of a state lets a copy behind a partition write",
-    rule: "R2",
-    edits: edit("src/storage/commit/rowEraser.ts", "if (mayRunElsewhere && ", "if (false && "),
-    test: [ended, "acknowledges nothing after the deletion"]
-  },
-  {
-    id: "removal-not-awaited",
-    what: "a name is registered again while its state is being removed",
-    rule: "R2",
-    edits: edit(
-      "src/storage/commit/rowEraser.ts",
-      "this.#core.closingProcesses.hold(pending.sworm, pending.name, ",
-      "this.#core.parts.fork("
-    ),
-    test: [ended, "a slow removal of its state deletes no"]
-  },
-  {
-    id: "removal-not-retried",
-    what: "a state stays if the store is away when its name ends",
-    rule: "R2",
-    edits: edit("src/storage/commit/rowEraser.ts", "if (!isErased) this.#scheduleRetry(nextAttempt, pauseMs)", ""),
-    test: [ended, "during a store outage"]
-  },
-  {
-    id: "ended-state-inherited",
-    what: "a registration leaves the state of the one before in the store",
-    rule: "R2",
-    edits: edit(
-      "src/replicas/stateRestorer.ts",
-      "erase(this.#core, rows, process, end, freshStart.base)",
-      "Effect.undefined"
-    ),
-    test: [ended, "the next registration of a durable name"]
   },
   {
     id: "sleeping-alias-taken",

@@ -30,7 +30,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit(
       "src/replicas/replicaRequests.ts",
-      "Math.max(MIN_SILENCE_MS, this.#backstopMs)",
+      "Math.max(MIN_SILENCE_MS, this.#core.parts.members.backstopMs)",
       "1000"
     ),
     test: ["test/engine/storage/snapshots/unlistedReplica.test.ts", "waits for a stalled replica"]
@@ -57,14 +57,18 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "snapshot-not-kept-anew",
     what: "a lost replica isn't replaced",
     rule: "H23",
-    edits: edit(where, "    if (listedNodes !== undefined) this.#resendIfReplicasChanged(process, listedNodes)\n", ""),
+    edits: edit(where, "    if (listedNodes !== undefined) this.resendIfReplicasChanged(process, listedNodes)\n", ""),
     test: [tests, "gets a new replica when one is lost, without any call"]
   },
   {
     id: "kept-by-whom-it-was",
     what: "the choice of replicas ignores members that have changed while a state was being sent",
     rule: "H23",
-    edits: edit("src/replicas/replication.ts", "    this.#resendIfReplicasChanged(process, nodes)\n", ""),
+    edits: edit(
+      "src/replicas/replicaCommitter.ts",
+      "    this.#replication.resendIfReplicasChanged(process, replicas)\n",
+      ""
+    ),
     test: [
       "test/engine/storage/snapshots/promises.long.test.ts",
       "has one instance, with its state, after the partition heals"
@@ -77,8 +81,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     edits: [
       {
         file: recall,
-        find: "candidate.epoch > view.deletedEpoch",
-        replace: "true"
+        find: "epoch > deletedEpoch && type",
+        replace: "type"
       },
       {
         file: "src/replicas/heldReplicas.ts",
@@ -112,7 +116,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "acknowledged changes of a copy that was lost after a split aren't requested from its replicas",
     rule: "H23, R7",
     edits: [
-      { file: "src/supervisor/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
+      { file: "src/supervisor/reconciler.ts", find: "      else this.#catchUp(slot)\n", replace: "" },
       { file: "src/replicas/heldReplicas.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
     ],
     test: ["test/engine/storage/snapshots/faults.long.test.ts", "supplies"]
@@ -162,8 +166,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit(
       "src/protocol/rules/rows.ts",
-      'row.type === instance.type ? instance.resolution : "replace"',
-      '"replace"'
+      '? "overwrite" : "restart"',
+      '? "overwrite" : "overwrite"'
     ),
     test: [catchUp, "a restarted, outdated instance loads"]
   },
@@ -171,7 +175,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-copy-not-checked",
     what: "the target of a move trusts that its source was not outdated",
     rule: "H23",
-    edits: edit("src/storage/commit/conflictResolution.ts", "|| isReset", "|| isReset || cursor.hasMovedHere"),
+    edits: edit(
+      "src/durable/commit/rowWriter.ts",
+      "version, isReset }",
+      'version, isReset: isReset || snapshots!.row!.status === "unread" }'
+    ),
     test: [catchUp, "moves have raised its epoch"]
   },
   {
@@ -192,28 +200,18 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "conflict-drops-ancestry",
     what: "the survivor of a conflict learns only of the ancestors that the loser's claim lists",
     rule: "H23",
-    edits: edit("src/supervisor/conflictMerger.ts", "request.unlistedAncestry", "undefined"),
+    edits: edit("src/replicas/stateMerges.ts", '"mine", unlistedAncestry)', '"mine", undefined)'),
     test: [ancestry, "loses a conflict"]
-  },
-  {
-    id: "failover-ignores-store",
-    what: "a failover prefers an outdated copy's snapshot to the stored one",
-    rule: "H23",
-    edits: edit(recall, "? withStoredSnapshotFirst(usableSnapshots, stored)", "? usableSnapshots"),
-    test: [catchUp, "snapshot that ranks higher than the stored one"]
   },
   {
     id: "answers-without-state",
     what: "a failover repeats answers of a snapshot whose state it has dropped",
     rule: "H23",
-    edits: edit(recall, "includesResponses: includedSnapshots.includes(candidate)", "includesResponses: true"),
-    test: [catchUp, "the response to a retried call"]
-  },
-  {
-    id: "replaced-row-counts-as-merged",
-    what: "the changes of a row that was replaced without a merge count as merged",
-    rule: "H23",
-    edits: edit("src/protocol/rules/snapshots.ts", " || !includesState(after, row)", ""),
-    test: ["test/protocol/snapshots.test.ts", "replaces a row"]
+    edits: edit(
+      "src/kinds/restoredState.ts",
+      "includesResponses: included.includes(snapshot)",
+      "includesResponses: true"
+    ),
+    test: ["test/engine/storage/snapshots/restoredState.test.ts", "only the responses"]
   }
 ]

@@ -49,7 +49,7 @@ const recordDueTime = (
   return dueMs
 }
 
-/** Writes a durable name's record to the name store as part of a commit, so that the process wakes in time. */
+/** Writes a durable name's record as part of a commit, so that the process wakes in time. */
 export class RecordWriter {
   readonly #parts: RecordWriterParts
 
@@ -116,7 +116,7 @@ export class RecordWriter {
     return isNeeded ? this.settled(process) : storedExit
   }
 
-  /** Waits until the name's record in the name store matches the process's claim. */
+  /** Waits until the name's stored record matches the process's claim. */
   settled(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { durable } = this.#parts
     if (durable.isSettled && !isRejected(process)) return storedExit
@@ -127,7 +127,7 @@ export class RecordWriter {
   }
 
   /**
-   * Writes the name's record to the name store again, and waits for the outcome. The write is repeated because the name
+   * Writes the name's record again, and waits for the outcome. The write is repeated because the
    * store detects an outdated instance of a process only during a write. If this instance is already known to be
    * outdated, the result is `SUPERSEDED`, and nothing is written.
    */

@@ -98,8 +98,8 @@ export class Sweeper {
   }
 
   /**
-   * Removes the empty row of a deleted process from the store. If a node was killed before it wrote the deletion to the
-   * name store, the row stays, because the process learns of its deletion from that row when it next wakes.
+   * Removes the empty row of a deleted process from the store. If the name's record still has the deleted
+   * registration, the row stays, because the process learns of its deletion from that row when it next wakes.
    */
   #removeRow(
     process: NamedProcess,
