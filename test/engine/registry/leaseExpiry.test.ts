@@ -107,7 +107,11 @@ describe("a lease that is renewed on one side of a network partition", () => {
     const cluster = await open("ab", { database: true }, { durable: true })
     const renew = () => cluster.get("a", (things) => things.renew(NAME))
     cluster.world.network.partition(["a"], ["b"])
-    while (cluster.running("b").length === 0) await renew().then(() => cluster.pass(600))
+    // A renewal doesn't return while the silent node counts as alive, which may outlast the lease.
+    while (cluster.running("b").length === 0) {
+      cluster.begin("a", (things) => things.renew(NAME))
+      await cluster.pass(600)
+    }
     for (let round = 0; round < 40; round++) {
       await renew()
       await cluster.always("both sides have it", () => [..."ab"].every((id) => cluster.isRegistered(id, NAME)), 600)
