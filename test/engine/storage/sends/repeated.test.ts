@@ -11,6 +11,9 @@ const deliveryOf = (send: StoredSend, proof?: Proof): SendBatch => {
   return { from: { sworm: "Bank", name: ADA }, series, to: name, name, type, sends: [send], proof, isLastTry: false }
 }
 
+const storeFailure = (detail: string) =>
+  Effect.fail(new SwormError.SnapshotStoreError({ detail })) as Effect.Effect<never>
+
 /** Sends, and waits until the receiver has stored that. The sender stores its receipt only seconds later. */
 const delivered = async (bank: Tellers, step: string): Promise<StoredSend> => {
   await bank.done("a", ADA, step)
@@ -100,16 +103,15 @@ describe("a process that makes sends", () => {
     await delivered(bank, `>${BO} +credit`)
     await bank.restart("z")
     let losses = 2
-    const lost = Effect.fail(new SwormError.SnapshotStoreError({ detail: "no answer" })) as Effect.Effect<never>
-    bank.onWrite = (_, apply) => losses-- > 0 ? Effect.andThen(apply, lost) : apply
+    bank.onWrite = (_, apply) => losses-- > 0 ? Effect.andThen(apply, storeFailure("no answer")) : apply
     await bank.cluster.get("z", (names) => names.unregister(ADA))
     assert.strictEqual(bank.told("SendsDropped"), 1)
   })
 
-  it("stores a send only after the name store has marked the process as having pending sends", async () => {
+  it("stores a send only once its record marks the process as having pending sends", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
-    bank.stores.cut.add("a")
+    bank.onWrite = ({ hasRecord }, apply) => hasRecord ? storeFailure("a constraint") : apply
     await bank.do("a", ADA, `>${BO} +credit`)
     assert.deepStrictEqual([bank.ledger(ADA).pending, bank.count("+credit")], [[], 0])
   })

@@ -70,6 +70,7 @@ export interface Write {
   readonly name: string
   readonly node: string
   readonly bytes: number
+  readonly hasRecord: boolean
 }
 
 export interface TellersOptions {
@@ -109,16 +110,19 @@ export class Tellers {
       return {
         ...store,
         commit: (commit) => {
-          const { data, name, sworm } = commit
+          const { data, name, record, sworm } = commit
           if (sworm === "") return store.commit(commit)
-          return write({ store: "snapshots", name, node, bytes: data.byteLength }, () => store.commit(commit))
+          return write(
+            { store: "snapshots", name, node, bytes: data.byteLength, hasRecord: record !== undefined },
+            () => store.commit(commit)
+          )
         },
         names: {
           ...store.names,
           write: (records) => {
             const bytes = records.reduce((sum, { data }) => sum + data.byteLength, 0)
             const name = records.map(({ name }) => name).join()
-            return write({ store: "names", name, node, bytes }, () => store.names.write(records))
+            return write({ store: "names", name, node, bytes, hasRecord: true }, () => store.names.write(records))
           }
         }
       }
