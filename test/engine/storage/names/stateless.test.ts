@@ -76,7 +76,7 @@ describe.each(["gossip", "strict"])("on %s, a durable process without a state", 
     else if (what === "loses its node") cluster.world.crash("a")
     else await restartAll()
     await cluster.until("it rings", () => rungMs.length > 0)
-    assert.closeTo(rungMs[0]! - armedMs, ARMED_MS + 1000, 1000)
+    assert.closeTo(rungMs[0]! - armedMs, ARMED_MS, 1000)
     await cluster.pass(1000)
     await restartAll()
     await cluster.always("it rings only once", () => rungMs.length === 1, 15_000)
