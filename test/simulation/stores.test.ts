@@ -95,6 +95,11 @@ describe("the simulated stores of rows and names", () => {
     }
   )
 
+  it("can't be asked to lack transactions", () => {
+    const options = { seed: 1, node: () => Layer.empty, transactions: false }
+    assert.throws(() => new Simulation.World(options), /every store has transactions/)
+  })
+
   it("execute a write whose node was killed after it had sent it", async () => {
     const { ask, begin, pass, world } = await twoNodes()
     world.stores.change({ delay: { minMs: 1000, maxMs: 1000 } }, { node: "a" })

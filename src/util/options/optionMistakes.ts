@@ -35,7 +35,8 @@ const distanceOf = (a: string, b: string): number => sortedLetters(a) === sorted
 /** The options that Sworm no longer has, each with its upgrade step. */
 const REMOVED_OPTIONS: Readonly<Record<string, string>> = {
   names: 'Replace names: "durable" by durable: true, and names: "memory" by durable: false',
-  sleepingNames: "Leave it out: idle durable processes always sleep"
+  sleepingNames: "Leave it out: idle durable processes always sleep",
+  transactions: "Leave it out: every store has transactions"
 }
 
 const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
