@@ -57,9 +57,27 @@ describe("a process with pending sends (hasSends)", () => {
     assert.strictEqual(hasEndedByForce(after(...writes), deletedIds, -1), isForced)
   })
 
-  it.each([true, false])("keeps the flag until the next write without preservesMark: %s", (preservesMark) => {
-    const { claim } = after(marked, { ...running(B, 6, "1"), preservesMark })
-    assert.strictEqual(claim?.extras?.hasSends === true, preservesMark)
+  it.each([true, false])("keeps the flag until the next write without mayBeOutdated: %s", (mayBeOutdated) => {
+    const { claim } = after(marked, { ...running(B, 6, "1"), mayBeOutdated })
+    assert.strictEqual(claim?.extras?.hasSends === true, mayBeOutdated)
+  })
+})
+
+describe("a record with a timer of another instance", () => {
+  const timed = (write: NameWrite, atMs: number): NameWrite => {
+    const timers = [{ id: "ring", atMs, everyMs: undefined, tag: "Ring", payload: null }]
+    return { ...write, claim: { ...write.claim!, extras: { ...NO_EXTRAS, timers } } }
+  }
+  const current = running(B, 6, "1")
+  const outdated = { ...current, mayBeOutdated: true }
+
+  it.each([
+    ["stays due while the writer may be outdated", [outdated, outdated], 500],
+    ["stays due before a later timer of that writer", [timed(outdated, 900)], 500],
+    ["is due for an earlier timer of that writer", [timed(outdated, 100)], 100],
+    ["is no longer due once the writer has stored a row without timers", [outdated, current], undefined]
+  ])("%s", (_, writes, dueMs) => {
+    assert.strictEqual(dueAt(after(timed(running(A, 5, "1"), 500), ...writes).claim!, 0), dueMs)
   })
 })
 

@@ -244,7 +244,7 @@ export class DurableNames {
       holder: node.section,
       atMs: wallMs(),
       claim: isFallingAsleep ? storedClaim : this.#withResumption(sworm, name, storedClaim),
-      preservesMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
+      mayBeOutdated: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
       livedMs: Math.max(stampMillis(claim.start), processes.get(sworm, name)?.image.stored?.takenMs ?? 0),
       ended: NONE,
       deletedEpoch: 0

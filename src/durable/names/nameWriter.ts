@@ -141,7 +141,7 @@ export class NameWriter {
    */
   lend(sworm: string, name: string, ownWrite: Rules.NameWrite, finalClaim: Claim): LentRecord | undefined {
     if (!this.canLendRecord(sworm, name, true)) return undefined
-    const { access, markPreserved, recent } = this.#parts
+    const { access, recent } = this.#parts
     const key = keyOf(sworm, name)
     const pending = this.#queuedWrites.get(key)
     const stored = recent.take(sworm, name)?.stored
@@ -149,7 +149,9 @@ export class NameWriter {
     if (known === undefined || known === "undecodable") return undefined
     const write = {
       ...pending === undefined ? ownWrite : Rules.combineWrites(pending.write, ownWrite),
-      claim: finalClaim
+      claim: finalClaim,
+      // The store accepts the transaction only from an instance that has the row.
+      mayBeOutdated: false
     }
     const [after, outcome] = Rules.applyWrite(known, write)
     if (outcome !== "written" || after.forcedEndMs !== known.forcedEndMs) return undefined
@@ -159,7 +161,6 @@ export class NameWriter {
     const giveBack = (isWritten: boolean): void => {
       this.#lentRecords.delete(key)
       if (isWritten) recent.note(sworm, name, record)
-      if (isWritten && Rules.hasPreservedMark(after, write)) markPreserved?.(sworm, name)
       if (pending !== undefined) isWritten ? completeWrite(pending, "written") : this.#requeue([pending])
       if (this.#queuedWrites.has(key)) this.#startWriting()
     }
