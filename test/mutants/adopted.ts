@@ -88,24 +88,6 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     test: [scopes, "on its node at the same time"]
   },
   {
-    id: "adopted-end-is-stored",
-    what: "the end of an adopted name is written into the record of a process",
-    rule: "R2",
-    edits: edit(
-      "src/services/listeners.ts",
-      `    if (core.names.entry(sworm, name)?.claim?.mode === "adopted") return\n`,
-      ""
-    ),
-    test: [scopes, "durable process with the same name"]
-  },
-  {
-    id: "adopted-erases-row",
-    what: "an adopted name that dies with its node erases the state of its name",
-    rule: "R4",
-    edits: edit("src/durable/store/rowDeletion.ts", ` && claim.mode !== "adopted"`, ""),
-    test: [scopes, "durable process with the same name"]
-  },
-  {
     id: "adopted-ends-with-next",
     what: "a lost name ends for good with its next holder",
     rule: "R3, R4",

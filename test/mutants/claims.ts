@@ -111,7 +111,12 @@ export const claimMutants: ReadonlyArray<Mutant> = [
         "return Math.max(decision.epoch, names.nextEpoch(sworm, name))",
         "return decision.from.epoch"
       ),
-      ...edit("src/supervisor/takeover.ts", "Math.max(epoch, latest.epoch, process.epoch, ", "Math.max(epoch, ")
+      ...edit("src/supervisor/takeover.ts", "Math.max(epoch, latest.epoch)", "epoch"),
+      ...edit(
+        "src/supervisor/failoverClaim.ts",
+        "Math.max(decision.epoch, process.epoch, ",
+        "Math.max(decision.epoch, "
+      )
     ],
     test: [
       "test/engine/registry/onceOnly.long.test.ts",

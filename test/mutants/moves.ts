@@ -82,7 +82,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "kept-not-said",
     what: "a process that continues from a source's stored state doesn't say so, and an earlier offer replaces it",
     rule: "R6, H7",
-    edits: edit("src/supervisor/takeover.ts", "merged: restored?.merged ?? []", "merged: []"),
+    edits: edit("src/supervisor/failoverClaim.ts", "merged: restored?.merged ?? []", "merged: []"),
     test: ["test/engine/handoff/cancelledMoves.long.test.ts", "the late instance learns of the running one"]
   },
   {
@@ -174,7 +174,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the source of a move doesn't close its copy when it releases its claim",
     rule: "R6, H7",
     edits: edit(
-      "src/replicas/finalStates.ts",
+      "src/kinds/exits.ts",
       "return this.#core.closingProcesses.closeInForeground(",
       'return cause === "moved" ? Exit.void : this.#core.closingProcesses.closeInForeground('
     ),
@@ -275,8 +275,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7",
     edits: edit(
       merging,
-      "const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)",
-      "const epoch = claim.epoch"
+      "epoch: Math.max(names.nextEpoch(sworm, name), theirs.epoch + 1)",
+      "epoch: mine.epoch"
     ),
     test: [
       "test/engine/registry/onceOnly.long.test.ts",
@@ -289,8 +289,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H16",
     edits: edit(
       merging,
-      "registrations: union(claim.registrations, theirs.claim.registrations)",
-      "registrations: claim.registrations"
+      "registrations: union(mine.registrations, theirs.registrations)",
+      "registrations: mine.registrations"
     ),
     seeds: [1],
     test: ["test/engine/registry/onceOnly.long.test.ts", "[R7] [H16] [R8]"]
@@ -301,7 +301,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H18",
     edits: edit(
       merging,
-      "      if (claim.merged.includes(id)) return this.#commitMerge(process, id)\n",
+      "    if (claim.merged.includes(id)) return this.#commitMerge(process, id)\n",
       ""
     ),
     test: ["test/engine/supervisor/mergedOnce.test.ts", "[R7] [H18]"]
@@ -342,7 +342,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "groups-not-merged",
     what: "the surviving copy doesn't take over the other's groups",
     rule: "R7, H28",
-    edits: edit(merging, "groups: union(claim.groups, theirs.claim.groups)", "groups: claim.groups"),
+    edits: edit(merging, "groups: union(mine.groups, theirs.groups)", "groups: mine.groups"),
     test: ["test/engine/supervisor/conflictMerger.long.test.ts", "[H28]"]
   },
   {
@@ -357,7 +357,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a deserted sworm closes a prepared copy, which alone has the last changes",
     rule: "R6, H20",
     edits: edit("src/handoff/stopProcesses.ts", "shouldAwaitMoveSources && process", "false && process"),
-    test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "the process keeps its last state"]
+    test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "a durable process keeps its last state"]
   },
   {
     id: "arrival-outlasts-quorum",
@@ -423,7 +423,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "snapshot-before-move-wins",
     what: "a periodic snapshot is preferred to the later state of an unfinished move",
     rule: "R6",
-    edits: edit("src/kinds/snapshots.ts", "epoch >= moved.epoch", "true"),
+    edits: edit("src/replicas/unfinishedMoves.ts", "epoch >= moved.epoch", "true"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no state change of the moving process"]
   },
   {
@@ -437,7 +437,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-state-merged-again",
     what: "a process that continues an unfinished move merges a snapshot from before an earlier move",
     rule: "R6",
-    edits: edit("src/kinds/snapshots.ts", "withMergedStates(ancestors, ", "withMergedStates([], "),
+    edits: edit("src/replicas/unfinishedMoves.ts", "withMergedStates(ancestors, ", "withMergedStates([], "),
     test: ["test/engine/handoff/storedMoves.test.ts", "stored before an earlier move"]
   },
   {

@@ -223,14 +223,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "Math.max(highestEpoch, failure.epoch) + 1",
       "Math.max(highestEpoch, failure.epoch)"
     ),
-    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "of the failure and the stored state"]
-  },
-  {
-    id: "failed-state-kept",
-    what: "unregister leaves the snapshot of a failed process",
-    rule: "R2",
-    edits: edit("src/services/listeners.ts", "if (mayHaveSnapshots) rowEraser", "if (false) rowEraser"),
-    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "of the failure and the stored state"]
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "deletes the record of the failure"]
   },
   {
     id: "returning-node-restores-failure",

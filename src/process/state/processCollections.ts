@@ -336,7 +336,6 @@ export class ProcessCollections implements EntryAccess {
       }
       const current = fiber.getRef(CurrentWriter)
       if (current?.isVoid === true) return Effect.interrupt
-      if (snapshots!.row!.status === "deleted") return this.#unavailable("its collections have been deleted with the process")
       const [turn, reader] = [this.#process.image.ifOpen(current), fiber.getRef(CurrentReader)]
       const seesPendingWrites = turn instanceof StreamWriter ? turn.hasWrittenEntries : turn !== undefined
       const generations = seesPendingWrites ? this.generations : snapshots!.row!.collections
@@ -354,6 +353,7 @@ export class ProcessCollections implements EntryAccess {
   #read(view: EntryView, query: ItemQuery, collection = ""): ReadAttempt<ReadonlyArray<RangeEntry>> {
     const { access, generations, lastWrite } = view
     const cursor = this.#process.snapshots!.row!
+    if (cursor.status === "deleted") return this.#unavailable("its collections have been deleted with the process")
     // Before its first commit a process has only the entries that are pending.
     if (cursor.isFromArgs) return Exit.succeed([])
     const head = cursor.base?.head

@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref } from "effect"
 import type { Simulation } from "@sworm/sworm/testing"
-import { add, clusterOf, get, Once, register } from "../ledgers.ts"
+import { add, clusterOf, get, register, Stored } from "../ledgers.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
 const NAME = "one@b"
@@ -34,15 +34,15 @@ describe.each(["gossip", "strict"])("the last state change that the `run` hook m
         run: ({ state }) =>
           runs++ > 0 ? Effect.void : Effect.ensuring(Effect.never, Ref.update(state, (ops) => [...ops, "last"]))
       })
-      await cluster.get("a", register(Once, NAME))
-      await cluster.get("a", add(Once, NAME, "before"))
+      await cluster.get("a", register(Stored, NAME))
+      await cluster.get("a", add(Stored, NAME, "before"))
       cluster.world.stores.change(CONDITIONS[condition], { node: "b", store: "snapshots" })
       if (event === "leave") await cluster.leave("b")
       else assert.strictEqual((await cluster.ended(cluster.moving(NAME, "a", "b")))._tag, "Success")
       cluster.world.stores.heal()
-      await cluster.get("a", add(Once, NAME, "after"))
+      await cluster.get("a", add(Stored, NAME, "after"))
       await cluster.pass(SETTLE_MS)
-      assert.deepStrictEqual(await cluster.get("a", get(Once, NAME)), ["before", "last", "after"])
+      assert.deepStrictEqual(await cluster.get("a", get(Stored, NAME)), ["before", "last", "after"])
     }
   )
 })

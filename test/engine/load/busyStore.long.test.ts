@@ -56,7 +56,7 @@ describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
     await plant.get(addToAll)
     plant.world.stores.change({ capacity: { requests: 2 } }, { store: "snapshots" })
     let writes = 0
-    plant.world.stores.observe(({ method }) => method === "fenced.put" && writes++)
+    plant.world.stores.observe(({ method }) => method === "commit" && writes++)
     await plant.get(addToAll)
     assert.strictEqual(writes, 70)
     assert.include(plant.log, "the store is overloaded")

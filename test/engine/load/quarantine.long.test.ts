@@ -126,7 +126,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     const writes: Array<number> = []
     for (let takeovers = 0; takeovers <= 2; takeovers++) {
       let seen = 0
-      const stop = plant.world.stores.observe(({ method }) => void (/^(write|fenced.put)$/.test(method) && seen++))
+      const stop = plant.world.stores.observe(({ method }) => void (/^(write|commit)$/.test(method) && seen++))
       await plant.get(plan("clock"))
       await plant.pass(3000)
       stop()

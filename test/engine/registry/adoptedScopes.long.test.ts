@@ -79,7 +79,8 @@ describe.each<[string, GatewayOptions]>([
       timeouts++
       await staysFree(cluster, name)
     }
-    assert.isTrue(timeouts > 0 && timeouts < MOMENTS_MS.length)
+    // A lone node adopts a name without waiting.
+    assert.isTrue(cluster.ids.size === 1 ? timeouts === 0 : timeouts > 0 && timeouts < MOMENTS_MS.length)
   })
 
   it("can be adopted by a new connection if the previous scope closes at any step of its `adopt`", async () => {

@@ -12,16 +12,16 @@ const Job = Process.make("Job", {
   restart: "temporary",
   idleTimeout: 60_000
 })
-class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable: true }) {}
-const JobLive = Jobs.toLayer(Job, {
-  init: () => Effect.succeed(0),
-  handlers: {
-    Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1),
-    Crash: () => Effect.die("a bug")
-  }
-})
 
-const crashOffline = async (...nodes: ReadonlyArray<string>) => {
+const crashOffline = async (durable: boolean, ...nodes: ReadonlyArray<string>) => {
+  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable }) {}
+  const JobLive = Jobs.toLayer(Job, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1),
+      Crash: () => Effect.die("a bug")
+    }
+  })
   const cluster = new EngineCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
     database: true,
     strict: () => ({})
@@ -47,7 +47,7 @@ const crashOffline = async (...nodes: ReadonlyArray<string>) => {
 it.each(["runs", "sleeps", "has left", "was killed"])(
   "the crash of a temporary process on a disconnected node doesn't delete a newer instance that %s",
   async (how) => {
-    const { cluster, increment, node, reconnect } = await crashOffline("a", "b")
+    const { cluster, increment, node, reconnect } = await crashOffline(true, "a", "b")
     const other = node === "a" ? "b" : "a"
     expect(await increment(other)).toBe(2)
     await cluster.pass(how === "sleeps" ? 180_000 : 2000)
@@ -58,8 +58,14 @@ it.each(["runs", "sleeps", "has left", "was killed"])(
   }
 )
 
-it("a crash on a disconnected node deletes a temporary process that no other node has taken over", async () => {
-  const { cluster, reconnect } = await crashOffline("a")
+it("a crash on a disconnected node deletes a temporary process in memory that no other node has taken over", async () => {
+  const { cluster, reconnect } = await crashOffline(false, "a")
   await reconnect()
   expect(await cluster.get("a", (jobs) => jobs.exists("x"))).toBe(false)
+})
+
+it("a durable process continues from its row if its node has lost its lease before it could store the deletion", async () => {
+  const { increment, reconnect } = await crashOffline(true, "a")
+  await reconnect()
+  expect(await increment("a")).toBe(2)
 })
