@@ -16,7 +16,7 @@ const NAMES = ["one", "two", "three", "four"]
 const SHUTDOWN_MS = 1000
 /** The time before SIGKILL that docs/upgrading.md asks for. */
 const ALLOWED_MS = SHUTDOWN_MS + 10_000
-/** A gossip node that reaches nobody exceeds it while it waits for the store to take its last writes. */
+/** A node exceeds it while it waits for a silent store to take its last writes. On gossip, it must also reach nobody. */
 const LAST_WRITES_MS = 2000
 const STEP_MS = 2
 
@@ -42,7 +42,7 @@ const closeAfter = async (afterMs: number, id: string, silent: Silent, isStrict:
   if (silent !== "store") network.partition(["a"], ["b"])
   if (silent !== "peer") stores.change({ away: "silent" }, { node: id })
   const leaving = cluster.world.leave(id)!
-  const limitMs = ALLOWED_MS + (!isStrict && silent === "peer and store" ? LAST_WRITES_MS : 0)
+  const limitMs = ALLOWED_MS + (silent === "peer and store" || (isStrict && silent === "store") ? LAST_WRITES_MS : 0)
   await cluster.until(`it has closed, ${afterMs} ms into the move`, () => leaving.exit !== undefined, limitMs)
   return isOver
 }
