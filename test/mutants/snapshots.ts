@@ -180,7 +180,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "version, isReset }",
       'version, isReset: isReset || snapshots!.row!.status === "unread" }'
     ),
-    test: [catchUp, "moves have raised its epoch"]
+    test: ["test/engine/storage/commit/rejections.test.ts", "that its source has missed"]
   },
   {
     id: "moved-on-before-stored",

@@ -136,7 +136,8 @@ export class RowRestorer implements Restorer {
     const registrations = registrationsOf(slot.view.claims)
     if (headShowsDeleted(base.head, registrations)) return Exit.succeed({ _tag: "Deleted" })
     const fromRow = (): Effect.Effect<Recovery, StoreRequestFailure> => {
-      const isPreparedCurrent = row !== undefined && prepared?.snapshots!.row!.includes(row.head) === true
+      const isPreparedCurrent = row !== undefined && prepared !== undefined &&
+        prepared.snapshots!.row!.includes(row.head)
       return this.#found(request, read, isPreparedCurrent ? undefined : this.#stateOf(request, row))
     }
     if (isTransactional({ registrations }) || (row !== undefined && sharesRegistration(row, registrations))) {

@@ -101,8 +101,16 @@ describe.each(["gossip", "strict"])("on the %s backend", (backend) => {
     })
     await commitElsewhere()
     const calls = ["one", "two", "three"].map((line) => beginWrite("a", line))
-    for (const call of calls) same(await cluster.ended(call), Exit.succeed("OutcomeUnknown"))
+    for (const call of calls) same(await cluster.ended(call), Exit.succeed("OutcomeUnknown" as const))
     same(await cluster.read("b"), ["first", "foreign"])
+  })
+
+  it("the target of a move doesn't overwrite a commit that its source has missed", async () => {
+    const { cluster, commitElsewhere } = await open(backend)
+    await commitElsewhere()
+    same((await cluster.ended(cluster.moving(NAME, "b", "a")))._tag, "Success")
+    await cluster.pass(1000)
+    same(await cluster.write("b", "last"), ["first", "foreign", "last"])
   })
 
   it("a process restarts again after a second rejected commit", async () => {
