@@ -6,9 +6,11 @@ import { existsSync } from "node:fs"
 import { DatabaseSync } from "node:sqlite"
 import { Collection, Index, Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
+import { needing } from "../../support/needs.ts"
 import { sworm } from "../observe/command.ts"
+import { startServer, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "../setup/support.ts"
-import { LINES, linesOf, makeOldStore, onNode } from "./diaries.ts"
+import { diary, LINES, linesOf, makeOldStore, NAMES, onNode } from "./diaries.ts"
 
 const Shelf = Process.make("Shelf", { state: Schema.String, protocol: [Rpc.make("Put")] })
 const books = Collection.of(Shelf, "books", Schema.String)
@@ -61,3 +63,22 @@ it.live("sworm drop deletes all data of one sworm, which can then start in memor
     expect([yield* startsInMemory(database, "Diaries"), countWith(database, "second")]).toEqual([true, 0])
     expect(yield* onNode({ database }, linesOf("ada"))).toEqual([])
   }), 120_000)
+
+needing(withPostgres).live(
+  "two nodes import into PostgreSQL, and sworm drop deletes the states there",
+  () =>
+    Effect.gen(function* () {
+      const [{ url }, old] = [yield* startServer(), yield* makeOldStore]
+      const options = { database: url, schema: "shop" }
+      const importing = onNode({ ...options, importFrom: { ...old, keys: old.listing } }, Effect.void)
+      yield* Effect.all([importing, importing], { concurrency: 2 })
+      expect(old.entries()).toEqual([])
+      const add = Effect.flatMap(diary("ada"), (client) => client.Add({ line: "third" }))
+      const readAll = Effect.forEach(NAMES, linesOf)
+      expect(yield* onNode(options, Effect.andThen(add, readAll))).toEqual([[...LINES, "third"], LINES])
+      const { err, out } = yield* sworm("", ["drop", url, "Diaries", "--schema", "shop", "--yes"])
+      expect(out, err).toBe('Deleted 2 processes of "Diaries"\n')
+      expect(yield* onNode(options, readAll)).toEqual([[], []])
+    }),
+  120_000
+)
