@@ -132,11 +132,13 @@ export const remainingStayMs = (
 
 /**
  * Whether the suspected work may be about to run again, so that the evidence must be kept. A send comes back only with
- * its sender's next retry, which can be seconds after a failover or after the end of a quarantine.
+ * its sender's next retry, which can be seconds after a failover or after the end of a quarantine. If the sender is
+ * suspected too, its retry may wait for minutes, so counted deaths are kept for as long as they can still add up.
  */
 export const isEvidenceNeeded = (suspicion: Suspicion | undefined, nowMs: number): boolean =>
   suspicion !== undefined && needsMarks(suspicion) &&
-  nowMs < Math.max(suspicion.atMs, suspicion.untilMs) + RETRIED_WITHIN_MS
+  nowMs <
+    Math.max(suspicion.atMs, suspicion.untilMs) + (suspicion.deaths > 0 ? SUCCESSIVE_WITHIN_MS : RETRIED_WITHIN_MS)
 
 /** Returns the evidence after an operator has removed the work that killed the nodes. */
 export const withoutDeaths = (suspicion: Suspicion): Suspicion => ({ ...suspicion, ...NO_DEATHS })

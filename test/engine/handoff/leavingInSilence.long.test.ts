@@ -16,8 +16,8 @@ const NAMES = ["one", "two", "three", "four"]
 const SHUTDOWN_MS = 1000
 /** The time before SIGKILL that docs/upgrading.md asks for. */
 const ALLOWED_MS = SHUTDOWN_MS + 10_000
-/** A node exceeds it while it waits for a silent store to take its last writes. On gossip, it must also reach nobody. */
-const LAST_WRITES_MS = 2000
+/** A node exceeds it while it waits for a silent store to take its last writes, as docs/cluster-reference.md says. */
+const LAST_WRITES_MS = { gossip: 2000, strict: 8000 }
 const STEP_MS = 2
 
 type Silent = "peer" | "store" | "peer and store"
@@ -42,7 +42,8 @@ const closeAfter = async (afterMs: number, id: string, silent: Silent, isStrict:
   if (silent !== "store") network.partition(["a"], ["b"])
   if (silent !== "peer") stores.change({ away: "silent" }, { node: id })
   const leaving = cluster.world.leave(id)!
-  const limitMs = ALLOWED_MS + (silent === "peer and store" || (isStrict && silent === "store") ? LAST_WRITES_MS : 0)
+  const awaitsLastWrites = isStrict ? silent !== "peer" : silent === "peer and store"
+  const limitMs = ALLOWED_MS + (awaitsLastWrites ? LAST_WRITES_MS[isStrict ? "strict" : "gossip"] : 0)
   await cluster.until(`it has closed, ${afterMs} ms into the move`, () => leaving.exit !== undefined, limitMs)
   return isOver
 }

@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Buffer } from "node:buffer"
 import {
   afterTakeover,
+  isEvidenceNeeded,
   needsMarks,
   type Suspicion,
   suspicionAfterPassedTrial
@@ -52,4 +53,12 @@ it("[U2] the suspicion in a claim that 0.7.0 has stored is read whole", () => {
       mark: { attempt: "y", isApart: true }
     }
   })
+})
+
+it("a counted death keeps its process awake for as long as the next death would add to it", () => {
+  const marked = afterTakeover(afterTakeover(undefined, 0), 0)
+  const suspect = afterTakeover({ ...marked, mark: { attempt: "a send", isApart: false } }, 0)
+  const neededAt = (suspicion: typeof marked) =>
+    [19_000, 14 * 60_000, 15 * 60_000].map((ms) => isEvidenceNeeded(suspicion, ms))
+  assert.deepStrictEqual([neededAt(marked), neededAt(suspect)], [[true, false, false], [true, true, false]])
 })
