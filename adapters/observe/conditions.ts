@@ -32,7 +32,6 @@ export const CONDITIONS = [
   "ProcessesPause",
   "Quarantine",
   "StartsFail",
-  "DeadNodeAwaited",
   "TimersFail",
   "SendsWait",
   "InboxLags",
@@ -86,10 +85,6 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
       "failing starts": "that node is not ready: roll its deploy back, or give it what its processes need",
       "waiting name": "correct the cause, which sworm explain shows; the process then starts automatically"
     }
-  },
-  DeadNodeAwaited: {
-    of: "processes",
-    advice: { "dead member": "start it again. If you have confirmed that it has stopped, run sworm forget with its id" }
   },
   TimersFail: {
     of: "processes",
@@ -153,7 +148,6 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
 const CLUSTER_WIDE_KINDS: ReadonlyArray<string> = [
   "unreadable state",
   "waiting name",
-  "dead member",
   ...Object.keys(LOST_QUORUM_ADVICE)
 ]
 

@@ -135,12 +135,6 @@ groups:
         annotations:
           summary: "No process starts on one of the nodes, or names wait for their start"
           action: "sworm doctor says where, why, and what to do"
-      - alert: SwormDeadNodeAwaited
-        expr: max by (job) (sworm_condition{condition="DeadNodeAwaited"}) > 0
-        for: 5m
-        annotations:
-          summary: "Idle names stay in memory because of a dead node"
-          action: "sworm doctor says where, why, and what to do"
       - alert: SwormProjectionLags
         expr: max by (job) (sworm_condition{condition="ProjectionLags"}) > 0
         for: 5m

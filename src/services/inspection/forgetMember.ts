@@ -4,17 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
-import type { MemberRecord } from "../../protocol/rules/members.ts"
 import { Unavailable } from "../../SwormError.ts"
-
-/**
- * Returns the dead members that the gossip backend has not evicted yet. Idle processes and tombstones stay in memory,
- * in case these members return.
- */
-export const awaitedMembers = ({ parts: { convergence, members } }: Core): ReadonlyArray<MemberRecord> =>
-  convergence === undefined
-    ? []
-    : members.everyone().filter(({ forgotten, status }) => status === "dead" && forgotten !== true)
 
 /** Returns the sworms of this node for which the live members are too few to form a quorum. */
 export const swormsWithoutQuorum = ({ parts: { processes }, quorum }: Core): ReadonlyArray<string> =>

@@ -9,18 +9,7 @@ import { atOnce, inside, namesOf } from "../../engine/load/plant.ts"
 import { countersOf } from "../../support/counters.ts"
 import { forget } from "../../support/operator.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
-import {
-  add,
-  type Backend,
-  Cart,
-  cart,
-  CartInbox,
-  Carts,
-  Guest,
-  program,
-  Refund,
-  WatchedCluster
-} from "./watchedCluster.ts"
+import { add, type Backend, Cart, cart, CartInbox, Carts, program, Refund, WatchedCluster } from "./watchedCluster.ts"
 
 interface Case {
   readonly condition: ConditionName
@@ -142,19 +131,6 @@ const cases: ReadonlyArray<Case> = [
       await cluster.get(moveAll)
     },
     remedy: (cluster) => cluster.get(moveAll)
-  },
-  {
-    condition: "DeadNodeAwaited",
-    by: "a node that never returns",
-    backend: "gossip",
-    cause: async (cluster) => {
-      cluster.start("c")
-      await cluster.pass(5000)
-      cluster.world.crash("c")
-      await cluster.pass(15_000)
-      await cluster.get(Carts.use((carts) => carts.register("one", Guest, {}, { idleTimeout: 1000 })))
-    },
-    remedy: (cluster) => cluster.get(forget("c"))
   },
   ...(["Plan", "Repeat"] as const).map((tag): Case => ({
     condition: "TimersFail",

@@ -31,9 +31,7 @@ export const program = { rejectsStates: false }
 const state = Schema.Int.check(Schema.makeFilter((count) => count === 0 || !program.rejectsStates))
 
 export const Cart = Process.make("Cart", { state, protocol })
-/** Has no state, so on gossip it stays in memory while a node is dead. */
-export const Guest = Process.make("Guest", { protocol: [] })
-export class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart, Guest], durable: true }) {}
+export class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart], durable: true }) {}
 export const CartInbox = Inbox.of(Carts.receiver(Cart))
 export const Refund = workflowOf("Refund").annotate(Workflow.SuspendOnFailure, true)
 
@@ -102,7 +100,6 @@ export class WatchedCluster {
 
   #app(id: string) {
     const carts = Layer.provide(Carts.layer, [
-      Carts.toLayer(Guest, { init: () => Effect.void, handlers: {} }),
       Carts.toLayer(Sends.from(Cart, [Cart]), {
         init: () => Effect.as(this.onInit(id), 0),
         handlers: {
