@@ -76,17 +76,19 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable process that is bei
       assert.strictEqual(yield* (yield* start("b")).till.Add(), 2)
     }))
 
-  itVirtual("loses its state when the deletion is stored after a long outage", () =>
-    Effect.gen(function* () {
-      const { a, cutOff, hasState } = yield* setUp(backend)
-      yield* cutOff(true)
-      yield* Effect.forkChild(a.tills.unregister("till"))
-      yield* Effect.sleep("12 seconds")
-      assert.isTrue(yield* hasState)
-      yield* cutOff(false)
-      yield* Effect.sleep("6 seconds")
-      assert.isFalse(yield* hasState)
-    }))
+  itVirtual(
+    "continues with its state if an outage outlasts the deletion, and can be deleted afterwards",
+    () =>
+      Effect.gen(function* () {
+        const { a, cutOff, hasState } = yield* setUp(backend)
+        yield* cutOff(true)
+        assert.strictEqual((yield* Effect.flip(a.tills.unregister("till")))._tag, "Unavailable")
+        yield* cutOff(false)
+        assert.strictEqual(yield* a.till.Add(), 2)
+        yield* a.tills.unregister("till")
+        assert.isFalse(yield* hasState)
+      })
+  )
 
   itVirtual("loses its state if its node leaves right after the deletion", () =>
     Effect.gen(function* () {

@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { DurableDeferred } from "effect/workflow"
 import { isEmptyRow } from "../../../src/protocol/rules/rows.ts"
 import { decodeRow } from "../../../src/protocol/wire/rows.ts"
+import { writesOf } from "../../simulation/bank/writes.ts"
 import { Approval, approve, Flow, start } from "./clusterFixtures.ts"
 import { KEY, Notes, untilResult } from "./support.ts"
 import { Cluster } from "./world.ts"
@@ -20,12 +21,13 @@ describe("an execution of 1,000 steps of 1 KB", () => {
     const cluster = await new Cluster(() => Flow.toLayer(() => body), { keepFor: "1 minute" }).form("a")
     const bytes = Array.from({ length: 10 }, () => 0)
     const stored = new Map<unknown, Uint8Array>()
-    cluster.world.stores.observe(({ args: [, name, data], method, store }) => {
-      if (store !== "snapshots" || name === "used by cluster") return
-      if (method === "remove") stored.delete(name)
-      if (!(data instanceof Uint8Array)) return
-      stored.set(name, data)
-      bytes[Math.min(9, Math.floor(notes.lines.length / 100))]! += data.byteLength
+    cluster.world.stores.observe((arrival) => {
+      for (const [, name, data] of writesOf(arrival)) {
+        if (name === "used by cluster") continue
+        if (data === undefined) stored.delete(name)
+        else stored.set(name, data)
+        bytes[Math.min(9, Math.floor(notes.lines.length / 100))]! += data?.byteLength ?? 0
+      }
     })
     await cluster.get("a", Effect.flatMap(start, (id) => untilResult(Flow, id, "Suspended")))
     assert.isBelow(bytes.reduce((a, b) => a + b), 8_000_000)
@@ -41,6 +43,7 @@ describe("an execution of 1,000 steps of 1 KB", () => {
     )
     const id = await cluster.get("a", Flow.executionId(KEY))
     await cluster.until("its row is empty", () => isEmptyRow(decodeRow(stored.get(id)!)))
-    assert.sameMembers([...stored.keys()], [id, "store id"])
+    // The other key schedules the removal of the empty row.
+    assert.deepStrictEqual([...stored.keys()].filter((name) => !String(name).startsWith("sweep ")), [id])
   })
 })

@@ -1,6 +1,7 @@
 // Nightly only.
 // The writes of a workflow grow with the number of its steps, and not with the square of that.
 import { assert, it } from "@effect/vitest"
+import { writesOf } from "../../simulation/bank/writes.ts"
 import { Notes } from "./support.ts"
 import { type Kind, kinds, layerWide, Wide } from "./wide.ts"
 import { Cluster } from "./world.ts"
@@ -11,9 +12,9 @@ const costOfEach = async (key: Kind, count: number) => {
   const notes = new Notes()
   const cluster = await new Cluster(() => layerWide(notes, count, 100)).form("a")
   const cost = { writes: 0, bytes: 0 }
-  cluster.world.stores.observe(({ args: [, , data], method }) => {
-    if (/put|write|remove/.test(method)) cost.writes += 1 / count
-    if (data instanceof Uint8Array) cost.bytes += data.byteLength / count
+  cluster.world.stores.observe((arrival) => {
+    if (/commit|put|write|remove/.test(arrival.method)) cost.writes += 1 / count
+    for (const [, , data] of writesOf(arrival)) cost.bytes += (data?.byteLength ?? 0) / count
   })
   await cluster.get("a", Wide.execute({ key }, { discard: true }))
   await cluster.until("it ends", () => notes.lines.at(-1) === key)

@@ -14,7 +14,7 @@ const [FIRST = 1, LAST = 20] = process.env["SWORM_WORKFLOW_SEEDS"]?.split("-").m
 const FOUND = [404, 494]
 
 const isWrite = ({ args, method, store }: Simulation.StoreArrival): boolean =>
-  store !== "strict" && /put|write|remove/.test(method) && args[1] !== "used by cluster"
+  store !== "strict" && /commit|put|write|remove/.test(method) && args[1] !== "used by cluster"
 
 describe.each(backends)("an order workflow on %s", (backend) => {
   /** Runs an order on one node, which is killed when the write of this number reaches the store; `false` if there are fewer. */
