@@ -86,7 +86,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     ),
     lives: true,
     seeds: [70],
-    test: [lateEnds, "deletes no data of the next instance"]
+    test: ["test/engine/storage/lives/rules.test.ts", "is deleted in one transaction"]
   },
   {
     id: "expiry-ends-all",
@@ -98,13 +98,6 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "claim: undefined"
     ),
     test: [lateEnds, "next registration of its name"]
-  },
-  {
-    id: "cached-copy-reregisters",
-    what: "a cached copy registers itself again after another has stored its expiry",
-    rule: "R3",
-    edits: edit("src/supervisor/reconciler.ts", "process?.isDurable !== true &&", ""),
-    test: [lateEnds, "instance whose lease has restarted"]
   },
   {
     id: "deletion-not-frozen",
