@@ -76,8 +76,8 @@ const REMOVE_FLAG_AFTER_MS = 5000
 /** How long one attempt to unregister waits for the sends of the process. */
 const UNREGISTER_WAIT_MS = 2000
 /**
- * How often a deletion checks the sends of its process without a pause, on a single node with its store in memory, where a
- * test clock may stand still.
+ * How often a deletion checks the sends of its process without a pause, on a single node with its store in memory,
+ * where a test clock may stand still.
  */
 const MAX_INSTANT_CHECKS = 100
 
