@@ -139,7 +139,7 @@ describe("the last node", () => {
     expect(warnings("a")).toEqual([])
   })
 
-  it("lets a linked process without a store finish its message while a dependent process closes", async () => {
+  it("lets a linked process in memory finish its message while a dependent process closes", async () => {
     const { cluster, leave, register, work } = await startJobs("a", { stop: () => Effect.sleep(300) })
     await register(["db", "web"])
     await cluster.get("a", (jobs) => jobs.link({ strategy: "rest_for_one", names: ["db", "web"] }))

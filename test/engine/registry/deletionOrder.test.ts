@@ -81,7 +81,7 @@ describe("while the stores are unavailable", () => {
       "a",
       (things) => things.client(Thing, NAME, { timeout: 12_000 }).Pass({ door: "door", then: "stop" })
     )
-    expect(String(await cluster.ended(stopping))).toMatch(/OutcomeUnknown|Timeout/)
+    expect(String(await cluster.ended(stopping))).toContain("Timeout")
   })
 
   it("an expired lease doesn't close a process whose deletion must be committed", async () => {

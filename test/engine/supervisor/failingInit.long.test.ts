@@ -35,7 +35,7 @@ const makeMeters = (durable: boolean, idleTimeout: "1 second" | undefined) => {
 const scenarios = [
   { start: "a wake from the store", durable: true, idleTimeout: "1 second", restarted: ["a", "b"] },
   { start: "a failover", durable: true, idleTimeout: undefined, restarted: ["a"] },
-  { start: "a failover without a store", durable: false, idleTimeout: undefined, restarted: ["a"] },
+  { start: "a failover in memory", durable: false, idleTimeout: undefined, restarted: ["a"] },
   { start: "the wake of a passivated process", durable: false, idleTimeout: "1 second", restarted: [] },
   { start: "the wake of a passivated durable process", durable: true, idleTimeout: "1 second", restarted: [] }
 ] as const

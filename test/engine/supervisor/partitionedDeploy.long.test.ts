@@ -1,4 +1,4 @@
-// A rolling deploy with a network partition in it, of processes without a store.
+// A rolling deploy with a network partition in it, of processes in memory.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Memory, Node, Placement } from "@sworm/sworm"

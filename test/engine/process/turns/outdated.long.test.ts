@@ -4,7 +4,7 @@ import { Effect, Exit } from "effect"
 import { Account, AccountCluster, NAME, Sleeper, textOf } from "./accounts.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
-/** Books whose snapshot store delays the writes of a node, or all fences and writes, as long as `held` says so. */
+/** Books whose store delays the writes of a node, or all fences and writes, as long as `held` says so. */
 const withHeldStore = () => {
   const held = { writesOf: "", isAll: false }
   const until = <A, E>(isFree: () => boolean, work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
@@ -70,10 +70,10 @@ describe("an outdated instance whose turn waits for the store", () => {
     assert.deepStrictEqual(await linesWithStores(), ["before", "there"])
   })
 
-  it("continues from the stored state, even if it is asked to move first", async () => {
+  it("continues from the stored state, and fails a move that was waiting for the turn", async () => {
     const { linesWithStores, cluster } = await outdated()
     const move = cluster.moving(NAME, "b", "a")
-    assert.deepStrictEqual([await linesWithStores(), move.exit !== undefined], [["before", "there"], true])
+    assert.deepStrictEqual([await linesWithStores(), move.exit?._tag], [["before", "there"], "Failure"])
   })
 })
 
