@@ -52,7 +52,7 @@ const pathsIn = (directory: string, pattern: RegExp, advice: string): Stream.Str
   )
 
 const describeDamage = (path: string): string =>
-  `${path} is damaged. If you have a backup of it, put that in its place. To start its process afresh, delete the file`
+  `${path} is damaged. If you have a backup of it, put that in its place. Otherwise delete the file, and its data is lost`
 
 /** Returns the key of a file. A file that another node has just imported has none. */
 const keysOfFile = (path: string): Effect.Effect<ReadonlyArray<readonly [string, string]>, SnapshotStoreError> =>

@@ -57,6 +57,8 @@ export const withImportedNames = (
     return {
       ...store,
       lookUp: afterCopy(store.lookUp),
+      // The build of an index must find the rows that move with the names.
+      range: (range) => range.sworm === ITEMS ? store.range(range) : afterCopy(() => store.range(range))(range.sworm),
       firstSworm: afterCopy(store.firstSworm),
       // A write needs no wait, since the engine reads a record before it writes one.
       names: {

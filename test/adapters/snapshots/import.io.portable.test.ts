@@ -1,14 +1,15 @@
 // The options `importFrom` and `importNamesFrom`. `test/released` imports the stores that the releases have written.
 import { describe, expect, it } from "@effect/vitest"
-import { Cause, Deferred, Effect, Fiber, Layer, Stream } from "effect"
+import { Cause, Deferred, Effect, Fiber, Layer, Schema, Stream } from "effect"
 import { KeyValueStore } from "effect/persistence"
 import { existsSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { Memory, SnapshotStore, Sworm } from "@sworm/sworm"
+import { Index, Log, Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import * as Snapshots from "@sworm/sworm/snapshots"
 import * as Sql from "@sworm/sworm/sql"
 import { storageKey } from "../../../src/model/rows/storageKey.ts"
+import { becomes } from "../../cluster/wait.ts"
 import { logged } from "../../support/logged.ts"
 import { newFile } from "../setup/support.ts"
 import { Diaries, Diary, diary, LINES, linesOf, makeOldStore, NAMES, type OldStore, onNode } from "./diaries.ts"
@@ -213,6 +214,44 @@ it.live("the names of a custom name store are copied once, together with their s
     yield* onNode({ database }, sweep("ada"))
     expect(yield* onNode(options, names)).toEqual(NAMES.slice(1))
   }))
+
+for (const hasNames of [false, true]) {
+  it.live(
+    `an index lists a state that is imported ${hasNames ? "with its name" : "after the index was built"}`,
+    () =>
+      Effect.gen(function* () {
+        const { database, old } = yield* setUp
+        const Indexed = Process.make("Diary", {
+          state: Schema.Struct({ count: Schema.Int, lines: Log.schema }),
+          protocol: []
+        })
+        const byCount = Index.of(Indexed, "byCount", ({ count }) => [count])
+        class Library extends Sworm.Service<Library>()("Diaries", { processes: [Indexed], durable: true }) {}
+        const implementation = Library.toLayer(Indexed, {
+          init: () => Effect.succeed({ count: 0, lines: Log.empty }),
+          handlers: {}
+        })
+        const slowNames: Sql.OldNameStore = { list: (...query) => Effect.delay(old.names.list(...query), 200) }
+        const node = Setup.layer({ database, importFrom: old, importNamesFrom: hasNames ? slowNames : undefined })
+        const entries = Index.find(Library, byCount).pipe(
+          Stream.map(({ key, name }) => `${name} ${key}`),
+          Stream.runCollect,
+          Effect.catchTag("IndexUnavailable", () => Effect.undefined)
+        )
+        yield* Effect.provide(
+          Effect.gen(function* () {
+            if (!hasNames) {
+              yield* becomes("the index is built", entries, [])
+              for (const name of NAMES) yield* (yield* Library).register(name, Indexed, {})
+            }
+            yield* becomes("the index has the states", entries, NAMES.map((name) => `${name} 2`))
+          }),
+          Library.layer.pipe(Layer.provide(implementation), Layer.provideMerge(node))
+        )
+      }),
+    15_000
+  )
+}
 
 describe("the start fails with the next step", () => {
   const start = (store: Layer.Layer<SnapshotStore.SnapshotStore>) =>

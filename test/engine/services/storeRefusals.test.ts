@@ -9,24 +9,28 @@ type Store = SnapshotStore.SnapshotStore
 
 const appOf = (durable: boolean) => thingsOf(new Stage(), { durable })
 
-describe.for(["gossip", "strict"])("a host with a copy of the database, on %s", (backend) => {
+describe.for(["gossip", "strict"])("a host with another database or a copy, on %s", (backend) => {
   const clusterOn = (store: (id: string) => Store) =>
     new EngineCluster(appOf(true), { store, strict: () => backend === "strict" ? {} : undefined })
   const probesIn = (store: Store) => Effect.runSync(store.range({ sworm: "", from: "sweep", to: "sweeq", limit: 9 }))
 
-  it("stops hosting, and leaves no probe", async () => {
-    const [original, copy] = [SnapshotStore.makeMemory("same"), SnapshotStore.makeMemory("same")]
-    const cluster = clusterOn((id) => id === "a" ? copy : original)
-    await cluster.form("b", "c")
-    await cluster.pass(1000)
-    cluster.start("a")
-    await cluster.untilLasting(
-      "only the older nodes are hosts",
-      () => ["a", "b", "c"].every((id) => cluster.syncedOn(id).length === 3 && cluster.candidates(id).join() === "b,c")
-    )
-    await cluster.get("a", (things) => things.ensure(Thing, "x@a", { start: 0 }).Add({ by: 1 }))
-    expect([cluster.running(), probesIn(original), probesIn(copy)]).toEqual([["x@a on b"], [], []])
-  })
+  it.for(["the same", "different"])(
+    "stops hosting if the id of its store is %s, and leaves no probe",
+    async (storeId) => {
+      const [original, copy] = [SnapshotStore.makeMemory("the same"), SnapshotStore.makeMemory(storeId)]
+      const cluster = clusterOn((id) => id === "a" ? copy : original)
+      await cluster.form("b", "c")
+      await cluster.pass(1000)
+      cluster.start("a")
+      await cluster.untilLasting(
+        "only the older nodes are hosts",
+        () =>
+          ["a", "b", "c"].every((id) => cluster.syncedOn(id).length === 3 && cluster.candidates(id).join() === "b,c")
+      )
+      await cluster.get("a", (things) => things.ensure(Thing, "x@a", { start: 0 }).Add({ by: 1 }))
+      expect([cluster.running(), probesIn(original), probesIn(copy)]).toEqual([["x@a on b"], [], []])
+    }
+  )
 
   it("is not confused with a database that loses one probe, or is unavailable", async () => {
     const store = SnapshotStore.makeMemory()

@@ -61,6 +61,9 @@ export const sample = defineSample({
     yield* (yield* Diaries).register("reused", Diary, {})
     assert.deepEqual(yield* note("reused", "anew"), ["anew"])
     // The records of earlier releases don't say that their erasure is unfinished.
-    if (scene.isSince("7753f74")) yield* becomes("the erasure is finished", hasSecret("abandoned"), false)
+    if (!scene.isSince("7753f74")) return
+    yield* becomes("the erasure is finished", hasSecret("abandoned"), false)
+    const records = (yield* SnapshotStore.SnapshotStore).names.read("Diaries", ["abandoned"])
+    yield* becomes("the record is no longer due", Effect.map(records, ([record]) => record!.dueMs), undefined)
   }
 })
