@@ -1,7 +1,8 @@
 /**
  * Owns the states that instances in memory leave behind when they close (`kinds/exits.ts`).
  *
- * A final state stays on this node until the registry shows what became of it, and is then removed exactly once: the
+ * The state of a process that has moved away is retained among the replicas that this node holds (`heldReplicas.ts`). Any
+ * other final state stays on this node until the registry shows what became of it, and is then removed exactly once: the
  * next instance has continued from the state, or the process was deleted, or the state is reported as lost. The state
  * of an instance that had to stop without a lease or a quorum is _parked_: the next node that starts the process can
  * fetch the state (`snapshotCollector.ts`). A network partition or an outage therefore loses no state unless another

@@ -66,7 +66,7 @@ export class SnapshotReplication {
     }, fork)
   }
 
-  /** Sends a snapshot to these replicas. */
+  /** Sends a snapshot to these replicas. The only host of a sworm has none, and its snapshots count as stored. */
   replicate(
     process: LocalProcess,
     replicas: ReadonlyArray<SectionId>,

@@ -7,7 +7,7 @@
  *              Start                              Release
  *   (nothing) -------> live, adopted ----------------------------> released
  *       |              ^    |    ^                                    |
- *       | Prepare      |    |    | Rise, Restart, Merge, Change       | Erase, once every node knows the next holder
+ *       | Prepare      |    |    | RaiseEpoch, Restart, Merge, Change | Erase, once every node knows the next holder
  *       v              |    +----+                                    v
  *    prepared ---------+                                          (nothing)
  *               Serve                 End, from any state: a tombstone, and no claim
@@ -169,7 +169,7 @@ const applyClaimChange = (claim: Claim, change: ClaimChange): Claim => {
 }
 
 /** Returns the node's claim after an event, or `undefined` if the event is not allowed in the claim's current state. */
-const claimWithRowDetails = (claim: Claim | undefined, event: Transition): Claim | undefined => {
+const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefined => {
   switch (event._tag) {
     case "Start":
       return mayReplaceClaim(claim, event.claim.epoch) ? event.claim : undefined
@@ -260,7 +260,7 @@ export const transition = (entry: NameEntry = EMPTY_ENTRY, event: Transition): N
       return { claim, tombstone: event.but.length === 0 ? undefined : { ...tombstone, registrations: event.but } }
     }
     default: {
-      const after = claimWithRowDetails(claim, event)
+      const after = claimAfter(claim, event)
       return after === undefined ? undefined : after === claim ? entry : { claim: after, tombstone }
     }
   }
