@@ -1,7 +1,7 @@
 // A name is given out once, whichever step of its registration is slow, lost or rejected.
 import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Schema, Stream } from "effect"
-import { Index, Placement, Process, type Supervisor, Sworm } from "@sworm/sworm"
+import { Index, Placement, Process, Sworm } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
 import { loseFrames } from "./lostFrames.ts"

@@ -1,7 +1,6 @@
 // A turn takes effect whole or not at all, and nothing is shown before it is stored.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit } from "effect"
-import { SwormError } from "@sworm/sworm"
+import { Effect } from "effect"
 import { Account, AccountCluster, NAME, Plain, textOf } from "./accounts.ts"
 
 describe("a handler whose caller stops waiting", () => {

@@ -1,7 +1,5 @@
 // Both sides of a split register one name at the same time. Whichever copy is older, no acknowledged call is lost.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { SwormError } from "@sworm/sworm"
 import { Account, AccountCluster, NAME, textOf } from "./accounts.ts"
 
 /** A split in which the slow side has registered the name, and lost the stores before it wrote. The epochs of "b" are higher. */
