@@ -140,7 +140,12 @@ needing(withPrometheus).describe("the alerts", () => {
     cluster.onRefund = Effect.fail("declined")
     await start("stuck")
     for (const id of "ab") world.crash(id)
-    cluster.onStores = ({ snapshots: { names } }) => Object.assign(names, { list: withCopies(names, done, 100_000) })
+    cluster.onStores = ({ snapshots: { names } }) => {
+      const list = withCopies(names, done, 100_000)
+      const countPage: NameRecords["countPage"] = (sworm, query) =>
+        Effect.map(list(sworm, query), (page) => ({ count: page.length, last: page.at(-1)?.name }))
+      Object.assign(names, { list, countPage })
+    }
     cluster.start("a")
     await cluster.pass(10_000)
     const series = await scrape(cluster, 12, () => cluster.pass(1000 * SCRAPE_SECONDS))
