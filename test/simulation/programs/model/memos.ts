@@ -36,19 +36,6 @@ const OTHER_INSTANCE: Allowance<Step> = {
   }
 }
 
-const REJECTED_AFTER_WAKE: Allowance<Step> = {
-  id: "write rejected after a wake",
-  cites: ["internals/storage", "If the store rejects that commit, the earlier value returns together with its state."],
-  applies: (mark, facts) => {
-    const { found, state } = mark.memo!
-    const written = state.map((id) => facts.history.steps.get(id)!).filter(({ memo }) => memo !== undefined)
-    // The memo still has to agree with the state, and can't have come from another node.
-    return endsWith(written.map(({ id }) => id), found) &&
-      found.every((id) => facts.history.steps.get(id)!.run.node === mark.run.node) &&
-      facts.faults.isSplit(mark.target, sinceStartOf(mark, facts))
-  }
-}
-
 /** Whether a fault or a crash has ended an instance before its response, and the next one may have taken that response from the store. */
 const isAnsweredByNextInstance = (mark: Step, facts: Facts): boolean =>
   facts.runs.some((start) => {
@@ -68,7 +55,7 @@ export const memoRules: ReadonlyArray<Rule> = [{
       mark.memo !== undefined && mark.memo.found.join() !== expectedIn(mark, facts).join() &&
       `the memo has [${mark.memo.found}] in place of [${expectedIn(mark, facts)}]`
   ),
-  unless: [OTHER_INSTANCE, REJECTED_AFTER_WAKE]
+  unless: [OTHER_INSTANCE]
 }, {
   id: "memo-unreported",
   cites: ["internals/storage", "Its listener gets the stored value after each commit, before the response leaves"],
