@@ -14,13 +14,11 @@ import { encodeMarker } from "./projections/rules.ts"
 import { directoryKey } from "./store/housekeeping.ts"
 import { indexWrites } from "./store/indexEntries.ts"
 import { itemsOf, referencesOf } from "./store/ownedItems.ts"
-import { scanned, type ScannedRow, scanRows } from "./store/storeScan.ts"
+import { scanned, type ScannedRow, scanRows, type StoreScan } from "./store/storeScan.ts"
 
 const NAMES_PER_PAGE = 100
 const ENTRIES_PER_DELETE = 1000
 const CONCURRENTLY = { concurrency: 32 } as const
-
-type StoreScan<A> = Stream.Stream<A, SnapshotStoreError>
 
 /** A name whose row has a state or is damaged, or whose record is listed. `row` is `undefined` if it can't be read. */
 interface StoredProcess extends ScannedRow {

@@ -26,7 +26,7 @@ import type { OldSnapshotStore } from "./options.ts"
 /** Concurrent moves share a transaction. */
 export const MOVES_AT_ONCE = { concurrency: 32 } as const
 
-type Step<A = void> = Effect.Effect<A, SnapshotStoreError>
+export type ImportStep<A = void> = Effect.Effect<A, SnapshotStoreError>
 
 const isDamaged = (error: SnapshotStoreError): boolean => error.isDamaged === true
 
@@ -44,7 +44,7 @@ export class RowImport {
   }
 
   /** Moves all values that the old store lists. Fails if an old node still uses that store. */
-  readonly begin: Step = Effect.gen({ self: this }, function* () {
+  readonly begin: ImportStep = Effect.gen({ self: this }, function* () {
     const old = this.#old
     // Other programs renew their heartbeat in real time, so a virtual clock can't wait for them.
     if (isInRealTime(yield* Effect.context<never>())) yield* requireNoOtherRelease(old)
@@ -62,10 +62,10 @@ export class RowImport {
   /** Returns the SQL store, with requests that first move the row that they concern. */
   get store(): SnapshotStore {
     const store = this.#store
-    const afterMove = <A>(sworm: string, name: string, request: () => Step<A>): Step<A> =>
+    const afterMove = <A>(sworm: string, name: string, request: () => ImportStep<A>): ImportStep<A> =>
       sworm === ITEMS ? request() : Effect.flatMap(this.move(sworm, name), request)
     // Only a damaged original is left when a row is removed.
-    const afterRemoval = (sworm: string, name: string, request: () => Step): Step =>
+    const afterRemoval = (sworm: string, name: string, request: () => ImportStep): ImportStep =>
       sworm === ITEMS ? request() : Effect.flatMap(this.#old.remove(sworm, name), request)
     return {
       ...store,
@@ -83,7 +83,7 @@ export class RowImport {
   }
 
   /** Moves a row with its items. A damaged original is an error, unless the database has a row that replaces it. */
-  move(sworm: string, name: string): Step {
+  move(sworm: string, name: string): ImportStep {
     return this.#old.get(sworm, name).pipe(
       Effect.flatMap((data) => data === undefined ? Effect.void : this.#moveRow(sworm, name, data, rowIn(data))),
       Effect.catchIf(
@@ -98,7 +98,7 @@ export class RowImport {
    * Returns whether a row has moved. A listed value that is no row stays, because the old store may also have values of
    * other owners.
    */
-  #moveListed(sworm: string, name: string): Step<boolean> {
+  #moveListed(sworm: string, name: string): ImportStep<boolean> {
     const moved = sworm === ITEMS
       ? Effect.as(this.#moveItem(name), false)
       : Effect.flatMap(this.#old.get(sworm, name), (data) => {
@@ -124,7 +124,7 @@ export class RowImport {
     }
   )
 
-  #moveItem(key: string): Step {
+  #moveItem(key: string): ImportStep {
     return Effect.flatMap(
       this.#old.get(ITEMS, key),
       (data) => data === undefined ? Effect.void : this.#moveValue(ITEMS, key, data, undefined)
@@ -143,7 +143,7 @@ export class RowImport {
   })
 
   /** Keeps an original whose process has run on the database without it, as on a node that lacks `importFrom`. */
-  #setAside(sworm: string, name: string, data: Uint8Array): Step {
+  #setAside(sworm: string, name: string, data: Uint8Array): ImportStep {
     const key = `not imported ${randomUUID()}`
     return Effect.andThen(
       this.#store.put(ITEMS, key, data),

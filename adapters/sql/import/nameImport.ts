@@ -4,25 +4,24 @@
  * an item notes that the copy is complete. Otherwise, a deleted process would be copied again.
  */
 import { Effect, Exit, Fiber, type Scope } from "effect"
+import type { StoredName } from "../../../src/model/rows/nameRecords.ts"
 import { ITEMS } from "../../../src/model/rows/transactions.ts"
 import type { SnapshotStore } from "../../../src/SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 import type { OldNameStore } from "./options.ts"
-import { MOVES_AT_ONCE, type RowImport } from "./RowImport.ts"
+import { type ImportStep, MOVES_AT_ONCE, type RowImport } from "./RowImport.ts"
 
 const NAMES_PER_PAGE = 500
-
-type Step<A = void> = Effect.Effect<A, SnapshotStoreError>
 
 const copyNames = Effect.fnUntraced(
   function* (old: OldNameStore, store: SnapshotStore, rows: RowImport | undefined, sworm: string) {
     const doneKey = `imported names ${JSON.stringify(sworm)}`
     if ((yield* store.get(ITEMS, doneKey)) !== undefined) return
-    for (let after: string | undefined;;) {
-      const page = yield* old.list(sworm, { after, limit: NAMES_PER_PAGE })
+    for (let after: string | undefined = undefined;;) {
+      const page: ReadonlyArray<StoredName> = yield* old.list(sworm, { after, limit: NAMES_PER_PAGE })
       if (page.length === 0) return after === undefined ? undefined : yield* store.put(ITEMS, doneKey, Uint8Array.of(1))
       // A damaged row is reported when its process starts.
-      const moveRow = (name: string): Step =>
+      const moveRow = (name: string): ImportStep =>
         Effect.catchIf(rows?.move(sworm, name) ?? Effect.void, (error) => error.isDamaged === true, () => Effect.void)
       yield* Effect.forEach(page, ({ name }) => moveRow(name), MOVES_AT_ONCE)
       // The first revision is written only if the database has no record of the name.
@@ -50,8 +49,8 @@ export const withImportedNames = (
         )
       })
     const afterCopy =
-      <Rest extends ReadonlyArray<unknown>, A>(request: (sworm: string, ...rest: Rest) => Step<A>) =>
-      (sworm: string, ...rest: Rest): Step<A> =>
+      <Rest extends ReadonlyArray<unknown>, A>(request: (sworm: string, ...rest: Rest) => ImportStep<A>) =>
+      (sworm: string, ...rest: Rest): ImportStep<A> =>
         copyOf(sworm).pipe(Effect.flatMap(Fiber.join), Effect.flatMap(() => request(sworm, ...rest)))
     const { names } = store
     return {

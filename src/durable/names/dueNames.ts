@@ -20,6 +20,7 @@ import {
 import type { WakeOutcome } from "../../Registry.ts"
 import { repeatWhile } from "../../util/time/pollingLoops.ts"
 import { finishErasure } from "../migrations/finishErasure.ts"
+import { erase } from "../store/rowDeletion.ts"
 import type { RowStore } from "../store/rowStore.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { HostClocks } from "./hostClocks.ts"
@@ -248,8 +249,10 @@ export class DueNames {
           const isHome = typeof record === "object" && this.#isHome(sworm, name, record)
           if (!isScanner && !isHome && this.#waker.wakingHostOfName(sworm, name)?.id !== node.id) continue
           if (typeof record === "object" && record.claim === undefined) {
-            const parts = { core: this.#core, rows: this.#rows!, records: this.#durable }
-            yield* Effect.ignore(finishErasure(parts, stored, record))
+            yield* Effect.ignore(finishErasure(record, {
+              eraseRow: (deletion) => erase(this.#core, this.#rows!, stored, deletion),
+              endRecord: ({ epoch, registrations }) => this.#durable.ended(sworm, name, registrations, epoch)
+            }))
           } else if (this.#reserveMemory(sworm, search, name)) yield* this.#addPending(sworm, search, after, isHome)
           else {
             search.overflowMs = Math.min(search.overflowMs, dueMs)

@@ -22,7 +22,7 @@ const ENTRIES_PER_PAGE = 500
 const MAX_RESTARTS = 5
 
 type StoreRead<A> = Effect.Effect<A, SnapshotStoreError>
-type StoreScan<A> = Stream.Stream<A, SnapshotStoreError>
+export type StoreScan<A> = Stream.Stream<A, SnapshotStoreError>
 
 export interface ScannedRow {
   readonly name: string
