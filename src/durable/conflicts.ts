@@ -3,7 +3,7 @@
  * merged: the survivor only proves by a commit that it has the row. If the store rejects that commit, the survivor
  * restarts from the row, and the loser tries again.
  */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Ref } from "effect"
 import { unmergedClaims } from "../kinds/formerHolders.ts"
 import type { Conflicts, Loser, Merge } from "../kinds/kind.ts"
 import { includedStatesOf } from "../kinds/restoredState.ts"
@@ -20,8 +20,10 @@ import { withMergedStates } from "../protocol/rules/snapshots.ts"
 export class RowConflicts implements Conflicts {
   readonly sendsState = false
   readonly #core: Core
+  readonly #inMemory: Conflicts
 
-  constructor(core: Core) {
+  constructor(core: Core, inMemory: Conflicts) {
+    this.#inMemory = inMemory
     this.#core = core
   }
 
@@ -34,7 +36,12 @@ export class RowConflicts implements Conflicts {
     return false
   }
 
-  merge(process: LocalProcess, _claim: Claim, loser: Loser): Effect.Effect<Merge | MergeReply> {
+  merge(process: LocalProcess, claim: Claim, loser: Loser): Effect.Effect<Merge | MergeReply> {
+    // While a cluster gets a database, a failover may have started the survivor from its args, although the state was
+    // only cut off. As long as the survivor hasn't changed anything, it takes the state from the loser's memory.
+    if (loser.withState && process.isFree && process.image.isInitial(Ref.getUnsafe(process.state))) {
+      return this.#inMemory.merge(process, claim, loser)
+    }
     return Effect.flatMap(
       process.snapshots!.confirm,
       (isCurrent) =>

@@ -102,7 +102,7 @@ const makeKind = (
     begin: (command, steps) => starts.begin(command, steps),
     commit: new RowCommitter({ ...parts, core, records, rowWriter, snapshotQueue, markSends: upcalls.markSends }),
     restore: new RowRestorer({ ...parts, core, pruner, inMemory: inMemory.restore }),
-    conflicts: new RowConflicts(core),
+    conflicts: new RowConflicts(core, inMemory.conflicts),
     exit: durableExit(inMemory.exit, sleepScheduler),
     end: storedEnd({ ...parts, core, rowWriter })
   }

@@ -1,8 +1,9 @@
 /** Selects the node that starts a newly registered process, or explains why there is none. */
 import { Effect, Exit } from "effect"
-import type { Core } from "../node/core.ts"
 import type { NoResponse } from "../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
+import type { Core } from "../node/core.ts"
+import { whyNoHostIsDurable } from "../node/placement/durableHosts.ts"
 import { QUICK_REQUEST_TIMEOUT_MS, RETRY } from "../node/retries.ts"
 import { requestWithCatchUp } from "./requestWithCatchUp.ts"
 
@@ -53,7 +54,7 @@ export class HostPicker {
   }
 
   /** Returns why no node can start a process of this type now. */
-  whyNoHost(sworm: string, type: string | undefined): string {
+  whyNoHost(sworm: string, name: string, type: string | undefined): string {
     const hostCount = this.#core.hosts.of(sworm).length
     const hosted = this.#core.parts.processes.hosted(sworm)
     const quorum = hosted?.placement.quorum ?? 0
@@ -65,6 +66,7 @@ export class HostPicker {
     if (type !== undefined && this.#core.hosts.of(sworm, type).length === 0) {
       return `none of the ${hostCount} nodes that host "${sworm}" has the process type "${type}"`
     }
-    return `placement picks none of the ${hostCount} nodes that host it`
+    return whyNoHostIsDurable(this.#core.hosts, this.#core.parts.directory, sworm, name) ??
+      `placement picks none of the ${hostCount} nodes that host it`
   }
 }

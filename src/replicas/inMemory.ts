@@ -2,12 +2,15 @@
  * The kind of process that lives in memory (`kinds/kind.ts`). The truth is the running instance. If its type has the
  * option `snapshot`, other nodes hold replicas of its state. Nothing here uses a store.
  */
+import { Exit } from "effect"
 import { Exits } from "../kinds/exits.ts"
 import type { Kind } from "../kinds/kind.ts"
 import { Core } from "../node/core.ts"
+import { onlyInMemory } from "../node/placement/durableHosts.ts"
 import { tryAgain } from "../node/retries.ts"
 import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
 import { SnapshotTable } from "../protocol/rules/snapshots.ts"
+import { Unavailable } from "../SwormError.ts"
 import { FinalStates } from "./finalStates.ts"
 import { HeldReplicas } from "./heldReplicas.ts"
 import { ReplicaCommitter } from "./replicaCommitter.ts"
@@ -37,7 +40,10 @@ export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQu
   const begin: Kind["begin"] = (command, steps) => {
     const { name, sworm } = command.registration
     // Once the sworm has had a durable host, the name may belong to a sleeping process, which only such a host can find.
-    if (directory.isStored(sworm)) return tryAgain
+    if (directory.isStored(sworm)) {
+      const error = new Unavailable({ operation: `register "${name}"`, detail: onlyInMemory(sworm) })
+      return directory.hasDurableHost(sworm) ? tryAgain : Exit.fail(error)
+    }
     const start = () =>
       steps.awaitAcceptance(steps.refusal(command) ?? steps.initialize(command, undefined, steps.publish))
     return nameLocks.run(sworm, name, start) ?? tryAgain

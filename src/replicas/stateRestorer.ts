@@ -5,7 +5,7 @@
 import { Effect, Exit } from "effect"
 import { DedupPruner } from "../kinds/dedupPruner.ts"
 import { possibleHosts } from "../kinds/formerHolders.ts"
-import type { FoundState, Restorer, RestoreRequest } from "../kinds/kind.ts"
+import type { FoundState, Recovery, Restorer, RestoreRequest } from "../kinds/kind.ts"
 import {
   decodeInstanceImage,
   includedStatesOf,
@@ -17,9 +17,11 @@ import { sectionOf } from "../membership/memberViews.ts"
 import type { HostedType } from "../model/hosted/hostedSworm.ts"
 import { Core } from "../node/core.ts"
 import { NameSlot } from "../node/directory/nameSlot.ts"
+import { onlyInMemory } from "../node/placement/durableHosts.ts"
 import { type InstanceImage, mergeImages } from "../process/image/merge.ts"
 import { type Held, type Spec, union } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
+import { isTransactional } from "../protocol/rules/lives.ts"
 import { currentMoment } from "../protocol/rules/responseCache.ts"
 import { lineages, type Snapshot, withMergedStates } from "../protocol/rules/snapshots.ts"
 import { reportDropped } from "./droppedStates.ts"
@@ -51,8 +53,15 @@ export class StateRestorer implements Restorer {
   }
 
   /** Returns the newest state, and makes replicas reject snapshots of earlier epochs from now on. */
-  find(request: RestoreRequest): Effect.Effect<FoundState> | undefined {
+  find(request: RestoreRequest): Effect.Effect<Recovery> | undefined {
     const { epoch, moved, slot, spec } = request
+    // A life is in a store, so a process that started here would lack its state (`node/placement/durableHosts.ts`).
+    if (slot.view.claims.some(({ claim }) => isTransactional(claim))) {
+      const { changed, directory } = this.#core.parts
+      if (!directory.isStored(slot.sworm)) queueMicrotask(changed.emit)
+      directory.noteStored(slot.sworm)
+      return Exit.succeed({ _tag: "Wait", why: onlyInMemory(slot.sworm), isOutage: false })
+    }
     const isReplicated = this.#mayHaveReplicas(slot, spec)
     const mayHaveSnapshot = isReplicated || this.#moveSources(slot).length > 0
     if (moved === undefined && !mayHaveSnapshot && this.#collector.holdersOf(slot).length === 0) return undefined

@@ -1,4 +1,4 @@
-/** What a node offers to the adapter for projections, and to operators. `storage/projections` implements it. */
+/** What a node offers to the adapter for projections, and to operators. `durable/projections` implements it. */
 import type { Effect, Stream } from "effect"
 import type { ProjectionIdentity } from "../../durable/projections/identityRules.ts"
 import type { ProjectionId } from "../../durable/projections/rules.ts"

@@ -101,7 +101,7 @@ export class Directory {
   readonly undecodable: ReplicatedRecords<string> = new ReplicatedRecords()
   /** The ids of the stores in which the nodes persist durable names. */
   readonly #storeIds: ReplicatedRecords<string> = new ReplicatedRecords()
-  /** The sworms that have had a durable host while this node has hosted them. Their rows outlast that host. */
+  /** The sworms that this node hosts, and that are known to have had a durable host. Their rows outlast that host. */
   readonly #onceStored = new Set<string>()
   readonly history: History
   readonly metaEntries: ReplicatedRecords<MetaEntry> = new ReplicatedRecords()
@@ -145,7 +145,8 @@ export class Directory {
     const storeKey = parseStoreKey(key)
     if (storeKey !== undefined) {
       this.#storeIds.set(storeKey, "", section, text)
-      return this.#hostsChanged(this.#getOrAddSworm(storeKey))
+      this.#getOrAddSworm(storeKey).generation++
+      return text === undefined ? undefined : this.noteStored(storeKey)
     }
     const parsed = parseKey(key)
     if (parsed === undefined) return
@@ -154,7 +155,11 @@ export class Directory {
       case "Sworm": {
         if (value === undefined) this.#withdrawOffer(sworm, section)
         else sworm.offers.set(section, value as HostOffer)
-        this.#hostsChanged(sworm)
+        sworm.generation++
+        if (this.#options.isOwn(section)) {
+          if (value === undefined) this.#onceStored.delete(sworm.id)
+          else if (this.storesOf(sworm.id).length > 0) this.noteStored(sworm.id)
+        }
         return this.#listener?.onHosts(parsed.sworm)
       }
       case "Meta":
@@ -591,15 +596,29 @@ export class Directory {
     return [...this.#storeIds.of(sworm, "").values()]
   }
 
-  /** Whether the sworm is durable on some node, in which case a name without a claim may belong to a sleeping process. */
+  /**
+   * Whether a name of the sworm that has no claim may belong to a sleeping process. If all durable hosts are gone, and
+   * living hosts keep the sworm in memory, only those hosts decide that.
+   */
   isStored(sworm: string): boolean {
-    return this.#storeIds.of(sworm, "").size > 0 || (this.#onceStored.size > 0 && this.#onceStored.has(sworm))
+    if (this.#onceStored.size > 0 && this.#onceStored.has(sworm)) return true
+    if (this.#storeIds.of(sworm, "").size === 0) return false
+    return this.hasDurableHost(sworm) || [...this.#findSworm(sworm)!.offers.keys()].every((one) => this.isGone(one))
   }
 
-  #hostsChanged(sworm: SwormNames): void {
-    sworm.generation++
-    if (this.isStored(sworm.id) && [...sworm.offers.keys()].some(this.#options.isOwn)) this.#onceStored.add(sworm.id)
-    else this.#onceStored.delete(sworm.id)
+  hasDurableHost(sworm: string): boolean {
+    for (const section of this.#storeIds.of(sworm, "").keys()) if (!this.isGone(section)) return true
+    return false
+  }
+
+  /** Records that a store may have processes of a sworm, for as long as this node hosts that sworm. */
+  noteStored(sworm: string): void {
+    if ([...this.#findSworm(sworm)?.offers.keys() ?? []].some(this.#options.isOwn)) this.#onceStored.add(sworm)
+  }
+
+  /** Records that the store has no process of a sworm any more. */
+  noteDropped(sworm: string): void {
+    this.#onceStored.delete(sworm)
   }
 
   /** Returns a counter that increases whenever the hosts of the sworm change. */

@@ -31,6 +31,11 @@ export const whyHostIsNotDurable = (
     ? `it is durable, and that node keeps "${sworm}" in memory`
     : undefined
 
+/** Says why a process can't run on the present hosts of a sworm that has been durable, and what to do. */
+export const onlyInMemory = (sworm: string): string =>
+  `"${sworm}" has been durable, and its present hosts keep it in memory. Start a node that hosts it with durable: true. ` +
+  "To give up its stored processes instead, run sworm drop, and start a host with that database and durable: false"
+
 /** Returns the reason if there are hosts other than `excludedId`, but none can take a process, because none is durable. */
 export const whyNoHostIsDurable = (
   hosts: Hosts,
@@ -43,5 +48,5 @@ export const whyNoHostIsDurable = (
   return otherHosts.length === 0 || otherHosts.some(({ section }) => directory.storeOf(sworm, section) !== undefined) ||
       !needsDurableHost(directory, sworm, name)
     ? undefined
-    : `it is durable, and the other hosts keep "${sworm}" in memory. Start a node that hosts it with durable: true`
+    : onlyInMemory(sworm)
 }

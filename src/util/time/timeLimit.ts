@@ -1,7 +1,7 @@
 /** Time limits for effects. */
-import { type Context, Effect, Fiber } from "effect"
-import * as Fiberless from "../effect/fiberless.ts"
+import { type Context, Effect } from "effect"
 import { type Alarms, later } from "./alarms.ts"
+import * as Fiberless from "../effect/fiberless.ts"
 
 /**
  * Runs an effect until `watch` calls `abort` with a fallback. The effect is then interrupted, and the fallback runs
@@ -104,18 +104,4 @@ export const keepAlarmsRunning = (alarms: Alarms): Effect.Effect<void> =>
   Effect.map(
     Effect.context<never>(),
     (context) => alarms.replaceTimer((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
-  )
-
-/**
- * Lets an effect continue for up to `graceMs` after its fiber is interrupted. The fiber that interrupts it waits for
- * the effect meanwhile.
- */
-export const withGrace = <A, E>(effect: Effect.Effect<A, E>, graceMs: number): Effect.Effect<A, E> =>
-  Effect.acquireUseRelease(
-    Effect.forkDetach(effect, { startImmediately: true }),
-    Fiber.join,
-    (fiber) =>
-      fiber.pollUnsafe() !== undefined
-        ? Effect.void
-        : Effect.andThen(Effect.timeoutOption(Fiber.await(fiber), graceMs), Fiber.interrupt(fiber))
   )

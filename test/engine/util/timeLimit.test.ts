@@ -5,7 +5,7 @@ import { TestClock } from "effect/testing"
 import { SharedResult } from "../../../src/util/concurrency/sharedResult.ts"
 import { afterInScope, Alarms } from "../../../src/util/time/alarms.ts"
 import { monotonicMs } from "../../../src/util/time/clocks.ts"
-import { abandonAfter, keepAlarmsRunning, withGrace, within } from "../../../src/util/time/timeLimit.ts"
+import { abandonAfter, keepAlarmsRunning, within } from "../../../src/util/time/timeLimit.ts"
 import { forkNow } from "../../support/testClock.ts"
 
 const LATE = Effect.succeed("late")
@@ -86,14 +86,3 @@ it.effect("the wait for a shared result needs no fiber under a time limit, and i
     assert.deepStrictEqual(yield* Fiber.joinAll([early, patient]), ["late", "first"])
     assert.deepStrictEqual([yield* lazy, result.await()], ["first", Exit.succeed("first")])
   }))
-
-it.effect.each([[1200, 1200], [9000, 1500]] as const)(
-  "an interruption waits for work of %i ms, but only for the grace period that begins then",
-  ([workMs, endMs]) =>
-    Effect.gen(function* () {
-      const work = yield* forkNow(withGrace(Effect.sleep(workMs), 1000))
-      const ended = yield* forkNow(Effect.andThen(Effect.delay(Fiber.interrupt(work), 500), Clock.currentTimeMillis))
-      yield* TestClock.adjust(10_000)
-      assert.strictEqual(yield* Fiber.join(ended), endMs)
-    })
-)

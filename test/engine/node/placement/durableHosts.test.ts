@@ -1,7 +1,8 @@
 // A running cluster gets a database by a rolling deploy, during which processes move only towards the durable hosts.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { Placement, SwormError } from "@sworm/sworm"
+import { Placement, SnapshotStore, SwormError } from "@sworm/sworm"
+import { dropProcesses } from "../../../../src/durable/storedProcesses.ts"
 import { times } from "../../../support/stubs.ts"
 import { variants } from "../../../support/variants.ts"
 import { Journal, JournalCluster, type JournalOptions } from "../../supervisor/journals.ts"
@@ -143,4 +144,89 @@ it("a durable host sends a response that it has restored from a replica only onc
   await cluster.always("the call waits", () => call.exit === undefined, 1000)
   isWritable = true
   expect([await cluster.ended(call), writes]).toEqual([Exit.succeed(["once"]), 1])
+})
+
+describe.each(["gossip", "strict"])("after the last durable host on %s has gone,", (backend) => {
+  const open = (inMemory: JournalOptions = { snapshot: "eachCall" }) => {
+    const [durable, withDatabase, store] = [new Set<string>(), new Set<string>(), SnapshotStore.makeMemory()]
+    const cluster = new JournalCluster((id) => durable.has(id) ? { durable: true } : { ...inMemory, durable: false }, {
+      store: (id) => durable.has(id) || withDatabase.has(id) ? store : undefined,
+      strict: () => backend === "strict" ? { leaseTtl: 3000 } : undefined
+    })
+    const end = async (id: string, ending: Ending): Promise<void> => {
+      if (ending === "stop") await cluster.leave(id)
+      else cluster.world.crash(id)
+      await cluster.pass(20_000)
+    }
+    const register = (id: string, name: string) => cluster.ask(id, (all) => all.register(name, Journal, { lines: [] }))
+    return { cluster, durable, end, register, store, withDatabase }
+  }
+
+  it.each(["stop", "kill"] as const)("an old node that restarts leaves its processes alone (%s)", async (ending) => {
+    const { cluster, durable, end, register } = open()
+    await cluster.form("a", "b")
+    durable.add("d")
+    await join(cluster, "d")
+    await cluster.register("a", "one")
+    const lines = await cluster.write("a", "stored", "one")
+    await end("d", ending)
+    for (const id of ["a", "b"]) {
+      await end(id, "kill")
+      cluster.start(id)
+      await cluster.pass(20_000)
+    }
+    expect(cluster.running()).toEqual([])
+    expect(String(await register("a", "new"))).toContain("Start a node that hosts it with durable: true")
+    await join(cluster, "d")
+    expect(await cluster.read("a", "one")).toEqual(lines)
+  })
+
+  it.each(["stop", "kill"] as const)("a dropped process stays deleted, and its name is free (%s)", async (ending) => {
+    const { cluster, durable, end, register, store, withDatabase } = open()
+    durable.add("a")
+    await cluster.form("a")
+    await cluster.register("a", "one", ["args"])
+    await end("a", ending)
+    await Effect.runPromise(dropProcesses(store, "Journals"))
+    withDatabase.add("b")
+    cluster.start("b")
+    await cluster.pass(20_000)
+    expect(cluster.running()).toEqual([])
+    expect(Exit.isSuccess(await register("b", "one"))).toBe(true)
+    expect(await cluster.read("b", "one")).toEqual([])
+  })
+
+  it("running hosts with the database accept new names once the stored processes are dropped", async () => {
+    const { cluster, durable, end, register, store, withDatabase } = open()
+    durable.add("d")
+    withDatabase.add("a")
+    await cluster.form("a")
+    await join(cluster, "d")
+    await cluster.register("a", "one")
+    await end("d", "stop")
+    expect(String(await register("a", "new"))).toContain("sworm drop")
+    await Effect.runPromise(dropProcesses(store, "Journals"))
+    await cluster.pass(10_000)
+    expect(Exit.isSuccess(await register("a", "new"))).toBe(true)
+    expect(cluster.running()).toEqual(["new on a"])
+  })
+})
+
+it("a durable host that has started a process from its args takes the state of an old node that was cut off", async () => {
+  const cluster = new JournalCluster((id) => id === "d" ? { durable: true } : {}, {
+    database: true,
+    wrapDatabase: (store, id) => id === "d" ? store : undefined
+  })
+  await cluster.form("a", "b")
+  await cluster.register("a", "one@d")
+  const lines = await cluster.write("a", "in memory", "one@d")
+  const holder = cluster.whereis("a", "one@d")!
+  await join(cluster, "d")
+  await cluster.part([holder], ["a", "b", "d"].filter((id) => id !== holder))
+  await cluster.until("it runs twice", () => cluster.running().length === 2)
+  cluster.world.network.heal()
+  await cluster.untilLasting("one instance is left", () => cluster.running().join() === "one@d on d")
+  cluster.world.crash("d")
+  await join(cluster, "d")
+  expect(await cluster.read("d", "one@d")).toEqual(lines)
 })
