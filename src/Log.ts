@@ -51,7 +51,7 @@ import {
   type PartsOfLog,
   withParts
 } from "./protocol/rules/logs.ts"
-import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.ts"
+import { type CallError, InvalidInput, type SnapshotStoreError } from "./SwormError.ts"
 import { inGroups } from "./util/pacing/timeSlicing.ts"
 
 /** A log within a state. Its fields are internal, so use the functions that `Log.of` returns. */

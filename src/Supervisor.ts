@@ -35,7 +35,7 @@
  *
  * @module
  */
-import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
+import type { Context, Duration, Effect, Exit, Option, Scope, Stream } from "effect"
 import type { Hosted } from "./model/hosted/hostedSworm.ts"
 import type { Placement } from "./Placement.ts"
 import type { Restart } from "./Process.ts"

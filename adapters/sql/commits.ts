@@ -1,6 +1,6 @@
 /**
  * Builds the SQL that commits a process's state. One transaction writes the process's row in the snapshot store, its
- * items (such as the entries of its collections), and its record in the name store.
+ * items (such as the entries of its collections), and its record in the store.
  */
 import type { ItemWrite } from "../../src/model/rows/transactions.ts"
 import type { PlannedWrites, WriteKind } from "./GroupCommit.ts"
@@ -121,7 +121,7 @@ const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<Encode
 }
 
 /**
- * Returns the statements that run before and after commits that create a name's first record in the name store. `FOR
+ * Returns the statements that run before and after commits that create a name's first record in the store. `FOR
  * UPDATE` can't lock a missing record, so another transaction could insert the record after the process's snapshot row
  * is written. A placeholder record at revision 0 makes one of the two transactions wait for the other.
  */

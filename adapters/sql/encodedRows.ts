@@ -1,5 +1,5 @@
 /**
- * The form in which commits of processes and records of the name store wait to be written, and the SQL fragments that
+ * The form in which commits of processes and records of the store wait to be written, and the SQL fragments that
  * their statements share.
  */
 import type { RowCommit } from "../../src/model/rows/transactions.ts"
@@ -51,8 +51,9 @@ export const lastCommitIdSql = ({ snapshots }: Tables): string =>
   `(SELECT o.copy FROM ${snapshots} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
 
 /**
- * The SQL condition under which a commit may replace a row of the snapshot table: it has a higher version than the row, or
- * has the same version while no other commit has written the row. The column `epoch` has the version, and `copy` the id.
+ * The SQL condition under which a commit may replace a row of the snapshot table: it has a higher version than the row,
+ * or has the same version while no other commit has written the row. The column `epoch` has the version, and `copy` the
+ * id.
  */
 export const IS_CURRENT_WRITER_SQL =
   "s.epoch IS NULL OR excluded.epoch > s.epoch OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))"

@@ -51,7 +51,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       (rows) => rows.map((row) => recordOf(sworm, row))
     )
   /**
-   * Reads the name store's records for the names that `query` selects. `query` gets one pair of parameters, the sworm
+   * Reads the store's records for the names that `query` selects. `query` gets one pair of parameters, the sworm
    * and a value, for each of `values`. With a single condition on the sworm instead, PostgreSQL would read all rows of
    * the sworm until it has statistics.
    */
@@ -199,7 +199,7 @@ const writeNames = (tables: Tables, { dialect, send }: Database): WriteKind<Enco
 })
 
 /**
- * Plans the statements that write records of the name store. `lastCommitIdSql` is a subquery for the id of the commit
+ * Plans the statements that write records of the store. `lastCommitIdSql` is a subquery for the id of the commit
  * that last wrote a process's snapshot row. If it is given, a record is written only if the record's own commit has
  * written that row.
  */
@@ -227,7 +227,7 @@ export const planNames = (
 }
 
 /**
- * Builds the conditional upsert of records of the name store. A record is written if its revision follows the stored
+ * Builds the conditional upsert of records of the store. A record is written if its revision follows the stored
  * revision, or if an earlier attempt of the same write has stored it. PostgreSQL checks this condition again after it
  * has waited for a row's lock.
  */

@@ -81,7 +81,7 @@ export const sendToPostgres = (reserve: Reserve, statement: Statement): Effect.E
  * locked before anything can be committed, so a transaction that the client has given up on can't arrive after a later
  * transaction and overwrite it.
  *
- * A conditional transaction is retried if its connection is lost. The retry of a write to the name store can then be
+ * A conditional transaction is retried if its connection is lost. The retry of a write to the store can then be
  * rejected because the first attempt has succeeded, which the caller discovers by reading the name's record.
  */
 export const writeInPostgres = (

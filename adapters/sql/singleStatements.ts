@@ -31,7 +31,7 @@ const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) 
  */
 const ROW_TYPES = ["BYTEA", "BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA"]
 /**
- * The parameter types for a record of the name store: its sworm, name, revision, data, aliases and groups, due time,
+ * The parameter types for a record of the store: its sworm, name, revision, data, aliases and groups, due time,
  * and the id of the write.
  */
 const RECORD_TYPES = ["BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA", "BIGINT", "BIGINT"]
@@ -48,7 +48,7 @@ const ITEM_TYPES = ["BYTEA", "BYTEA", "BYTEA", "BYTEA"]
 const HAS_WRITTEN_ROW = "((v.column1, v.column2) IN (SELECT sworm, name FROM written)) IS TRUE"
 
 /**
- * Whether a record of the name store can be written by a single statement: the record is not that of a deleted process,
+ * Whether a record of the store can be written by a single statement: the record is not that of a deleted process,
  * and needs no change in the table of aliases and groups.
  */
 const isRecordSimple = (record: WrittenName): boolean =>
@@ -142,7 +142,7 @@ export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCo
 }
 
 /**
- * Returns a function that makes one statement for a batch of records of the name store. The statement returns the keys
+ * Returns a function that makes one statement for a batch of records of the store. The statement returns the keys
  * of the records that it has written.
  */
 export const recordStatements = (tables: Tables): (rows: ReadonlyArray<EncodedName>) => Statement | undefined => {

@@ -1,6 +1,6 @@
 /**
- * Reads everything that a process needs to start, in one statement. The statement returns the process's record in the
- * name store and its row in the snapshot store. If another process uses the name as an alias, the statement also
+ * Reads everything that a process needs to start, in one statement. The statement returns the process's record
+ * and its row. If another process uses the name as an alias, the statement also
  * returns that process's record.
  */
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
@@ -42,7 +42,7 @@ export const makeStartLookup = (database: Database, tables: Tables): SnapshotSto
     const from = partsOfNames(tables, database.dialect, padToPowerOfTwo(requests).length)
     return selectWithData(database, { columns: COLUMNS, from, params }).pipe(
       Effect.map((rows) => toStoredParts(rows, requests)),
-      // If a row is corrupt, the read is repeated without the snapshot rows. The name store's record must stay
+      // If a row is corrupt, the read is repeated without the snapshot rows. The store's record must stay
       // readable, because it is needed to reset the process.
       Effect.catchIf(
         (error) => isRowError(error) && requests.some(({ withRow }) => withRow),
@@ -58,7 +58,7 @@ const bytesIn = ({ aliased, own, row }: StoredParts): number =>
   (own?.data.length ?? 0) + (aliased?.data.length ?? 0) + (row?.data?.length ?? 0)
 
 /**
- * Returns the SQL that selects, for each of `count` names, its record in the name store, the record that has the name
+ * Returns the SQL that selects, for each of `count` names, its record in the store, the record that has the name
  * as an alias, and its snapshot row. A snapshot's data is omitted if it exceeds its share of the response's size limit.
  */
 const partsOfNames = ({ keys, names, snapshots }: Tables, dialect: Dialect, count: number): string => {

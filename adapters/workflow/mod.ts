@@ -1,5 +1,6 @@
 /**
- * A durable engine for the workflows of effect/workflow. Each execution is a durable process, so the backend needs a store.
+ * A durable engine for the workflows of effect/workflow. Each execution is a durable process, so the backend needs a
+ * store.
  *
  * @example
  * ```ts
@@ -40,7 +41,7 @@
 import { Context, Duration, Effect, Layer, Option } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { WorkflowEngine } from "effect/workflow"
-import { type Placement, Sworm, SwormError } from "../../mod.ts"
+import { type Placement, type Sworm, SwormError } from "../../mod.ts"
 import { checkedOptions } from "../../src/services/extensionPoints.ts"
 import { type HostSettings, makeEngine } from "./engine.ts"
 import { Executions, makeExecutions } from "./Executions.ts"

@@ -1,6 +1,6 @@
 /**
- * Resolves a conflict between two durable instances. The row has every change that either has acknowledged, so nothing is
- * merged: the survivor only proves by a commit that it has the row. If the store rejects that commit, the survivor
+ * Resolves a conflict between two durable instances. The row has every change that either has acknowledged, so nothing
+ * is merged: the survivor only proves by a commit that it has the row. If the store rejects that commit, the survivor
  * restarts from the row, and the loser tries again.
  */
 import { Effect, Exit, Ref } from "effect"
@@ -8,9 +8,9 @@ import { unmergedClaims } from "../kinds/formerHolders.ts"
 import type { Conflicts, Loser, Merge } from "../kinds/kind.ts"
 import { includedStatesOf } from "../kinds/restoredState.ts"
 import { type MergeReply, RETRY_MERGE } from "../messaging/requests/messages/images.ts"
-import { Core } from "../node/core.ts"
-import { NameSlot } from "../node/directory/nameSlot.ts"
-import { LocalProcess } from "../process/localProcess.ts"
+import type { Core } from "../node/core.ts"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import { type Claim, includesAll } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"

@@ -1,16 +1,17 @@
 /**
- * The durable kind of process (`kinds/kind.ts`). The truth is the process's row in the store, and its instance is a cache
- * of that row. The name's record says that the process exists, and when it has to wake. Nothing here uses replicas.
+ * The durable kind of process (`kinds/kind.ts`). The truth is the process's row in the store, and its instance is a
+ * cache of that row. The name's record says that the process exists, and when it has to wake. Nothing here uses
+ * replicas.
  *
  * A node without a store has no durable processes, but still asks the hosts for sleeping ones.
  */
 import { Effect } from "effect"
 import { DedupPruner } from "../kinds/dedupPruner.ts"
-import { Exits } from "../kinds/exits.ts"
+import type { Exits } from "../kinds/exits.ts"
 import type { Kind } from "../kinds/kind.ts"
-import { Core } from "../node/core.ts"
-import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
-import { SnapshotStore } from "../SnapshotStore.ts"
+import type { Core } from "../node/core.ts"
+import type { SnapshotQueue } from "../process/state/snapshotQueue.ts"
+import type { SnapshotStore } from "../SnapshotStore.ts"
 import { LateBound } from "../util/lateBound.ts"
 import { DurableStarts } from "./begin.ts"
 import { type CommitterParts, RowCommitter } from "./commit/committer.ts"

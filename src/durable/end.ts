@@ -1,14 +1,14 @@
 /** Deletes durable processes in the store. `registry/deletion/deleteAtHolder.ts` has the order of all steps. */
 import { Effect } from "effect"
 import type { StoredEnd } from "../kinds/kind.ts"
-import { Core } from "../node/core.ts"
+import type { Core } from "../node/core.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 import { headShowsDeleted } from "../protocol/rules/rows.ts"
 import { amendRow } from "./commit/amendments.ts"
-import { RowWriter } from "./commit/rowWriter.ts"
-import { DurableNames } from "./names/durableNames.ts"
-import { Lives } from "./names/lives.ts"
-import { RowStore } from "./store/rowStore.ts"
+import type { RowWriter } from "./commit/rowWriter.ts"
+import type { DurableNames } from "./names/durableNames.ts"
+import type { Lives } from "./names/lives.ts"
+import type { RowStore } from "./store/rowStore.ts"
 import { orMissing } from "./store/storeRequests.ts"
 
 export interface StoredEndParts {

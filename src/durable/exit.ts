@@ -5,8 +5,8 @@
 import { Effect } from "effect"
 import type { FinalStateKeeper } from "../kinds/finalStateKeeper.ts"
 import { holdsState } from "../kinds/stateLoss.ts"
-import { LocalProcess } from "../process/localProcess.ts"
-import { SleepScheduler } from "./names/sleep.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import type { SleepScheduler } from "./names/sleep.ts"
 
 /** Returns the keeper of the durable kind, which leaves the instances without a row to `inMemory`. */
 export const durableExit = (inMemory: FinalStateKeeper, sleepScheduler: SleepScheduler): FinalStateKeeper => ({

@@ -73,7 +73,9 @@ export const undeletedNames = (store: SnapshotStore, sworm: string): StoreScan<s
       ))
   )
 
-/** Writes the deletion to the name's record, so that an instance that is still running can't store the process again. */
+/**
+ * Writes the deletion to the name's record, so that an instance that is still running can't store the process again.
+ */
 const endRecord = Effect.fnUntraced(function* (store: SnapshotStore, sworm: string, process: StoredProcess) {
   const { name, row, stored } = process
   const before = decoded(stored)

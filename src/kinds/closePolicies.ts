@@ -9,8 +9,8 @@ export interface ClosePolicy {
   /** Whether a process with a stored state commits that state once more before it closes. */
   readonly commits: boolean
   /**
-   * What happens to the data of an instance in memory. `"retained"` keeps the data among the snapshots that this node holds as a
-   * replica. `"parked"` keeps the data on this node, where the next instance can fetch it.
+   * What happens to the data of an instance in memory. `"retained"` keeps the data among the snapshots that this node
+   * holds as a replica. `"parked"` keeps the data on this node, where the next instance can fetch it.
    */
   readonly image: "retained" | "parked" | "dropped"
   /** What happens to the instance's claim. The caller needs the name's lock only for `"released after the close"`. */

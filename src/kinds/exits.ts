@@ -1,11 +1,11 @@
 /**
  * Implements the exit of an instance whose process continues elsewhere or later. An exit makes the last commit, gives
- * the state to the process's kind, closes and removes the instance, and releases its claim. `closePolicies.ts` says what
- * each step does.
+ * the state to the process's kind, closes and removes the instance, and releases its claim. `closePolicies.ts` says
+ * what each step does.
  */
 import { Effect, Exit } from "effect"
-import { Core } from "../node/core.ts"
-import { LocalProcess } from "../process/localProcess.ts"
+import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { CLOSE_POLICIES, type CloseCause, type ClosePolicy } from "./closePolicies.ts"
 import type { Departure, FinalStateKeeper } from "./finalStateKeeper.ts"
@@ -51,7 +51,9 @@ export class Exits {
     return this.whenFree(process, () => this.exit(process, cause, undefined, mayCommit))
   }
 
-  /** Runs `exit` under the lock of a process's name, unless the instance has been removed by the time that it is free. */
+  /**
+   * Runs `exit` under the lock of a process's name, unless the instance has been removed by the time that it is free.
+   */
   whenFree(process: LocalProcess, exit: () => Effect.Effect<void>): Effect.Effect<void> {
     const { nameLocks, parts: { processes } } = this.#core
     const { name, sworm } = process

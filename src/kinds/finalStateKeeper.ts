@@ -1,7 +1,7 @@
 /** The part of a kind that an exit uses (`exits.ts`). */
-import { Effect } from "effect"
+import type { Effect } from "effect"
 import type { PackedState } from "../process/image/packedState.ts"
-import { LocalProcess } from "../process/localProcess.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { ClosePolicy } from "./closePolicies.ts"

@@ -5,7 +5,7 @@
 import type { Members } from "../membership/backend.ts"
 import { sectionOf } from "../membership/memberViews.ts"
 import type { Core } from "../node/core.ts"
-import { NameSlot } from "../node/directory/nameSlot.ts"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Held, NameView } from "../protocol/rules/claims.ts"
 import { bootOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"

@@ -1,18 +1,18 @@
 /** The state with which a process continues after a failover, and how it is built from snapshots. */
 import { describe } from "../util/describe.ts"
 import type { HostedType } from "../model/hosted/hostedSworm.ts"
-import { Core } from "../node/core.ts"
+import type { Core } from "../node/core.ts"
 import { applyDedup, type DedupTable } from "../process/image/dedupTable.ts"
 import { unpackImage } from "../process/image/formats.ts"
 import type { InheritedState } from "../process/image/image.ts"
 import type { InstanceImage } from "../process/image/merge.ts"
-import { LocalProcess } from "../process/localProcess.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import type { Held } from "../protocol/rules/claims.ts"
 import { type ClaimId, nodeOf } from "../protocol/rules/ids.ts"
 import type { ClockReading } from "../protocol/rules/responseCache.ts"
 import { finalClaimOf, type HolderState, type Snapshot, withMergedStates } from "../protocol/rules/snapshots.ts"
 import { joinedBytes } from "../protocol/wire/patchedBytes.ts"
-import { DedupPruner } from "./dedupPruner.ts"
+import type { DedupPruner } from "./dedupPruner.ts"
 
 /** A restored state with its metadata. */
 export interface RestoredState extends InheritedState {

@@ -2,8 +2,8 @@
  * Finds the processes that no node has in its registry. Only a durable process sleeps, so for a sworm in memory every
  * such name is absent. Any node may ask, since the hosts look names up on its behalf.
  */
-import { Effect } from "effect"
-import { Host } from "../node/placement/hosts.ts"
+import type { Effect } from "effect"
+import type { Host } from "../node/placement/hosts.ts"
 
 /**
  * The result of waking a process that this node's registry lacks. `"absent"` means that no process has the name.

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import type { Refused } from "../membership/backend.ts"
 import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
 import { type RETRY, tryAgain } from "../node/retries.ts"
-import { LocalProcess } from "../process/localProcess.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { NameTaken, type RegisterError } from "../SwormError.ts"
@@ -28,7 +28,9 @@ export const onRefused = ({ ref }: Refused): StartAttempt =>
 
 /** The steps of a start that both kinds share (`registry/start.ts`). The kind locks the name, and orders the steps. */
 export interface StartSteps {
-  /** Runs `start` while no other node can start the process. `readAhead` runs while a strict backend grants the name. */
+  /**
+   * Runs `start` while no other node can start the process. `readAhead` runs while a strict backend grants the name.
+   */
   readonly asOwner: (command: StartCommand, start: () => StartAttempt, readAhead: () => void) => StartAttempt
   /** Returns the outcome if the process must not start here now. */
   readonly refusal: (command: StartCommand) => StartAttempt | undefined

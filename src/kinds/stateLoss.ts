@@ -1,11 +1,9 @@
 /** Decides what is left of a state when the memory of its instance is gone, and reports the loss. */
 import type { Core } from "../node/core.ts"
 import { packSavepoint, savepointOf } from "../process/image/formats.ts"
-import { haveSameState, type PackedState } from "../process/image/packedState.ts"
+import type { PackedState } from "../process/image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import type { SectionId } from "../protocol/rules/ids.ts"
 import type { ProcessRef } from "../SwormError.ts"
-import { mayReturn } from "./formerHolders.ts"
 
 /**
  * How much of a state survives its instance. `"complete"` also covers an instance with nothing to lose, and `"earlier"`

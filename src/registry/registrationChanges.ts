@@ -244,8 +244,9 @@ export class RegistrationChanges {
   }
 
   /**
-   * True if an operation has locked the name, the process is arriving by a move, or the store has rejected the instance.
-   * A move may still be rolled back, and a change made here would be lost with it, or with the rejected instance.
+   * True if an operation has locked the name, the process is arriving by a move, or the store has rejected the
+   * instance. A move may still be rolled back, and a change made here would be lost with it, or with the rejected
+   * instance.
    */
   #defersChanges(sworm: string, name: string): boolean {
     const { names, nameLocks, parts: { processes } } = this.#core

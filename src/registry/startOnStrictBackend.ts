@@ -38,7 +38,7 @@ export const startOnStrictBackend = (core: Core, authority: Authority): StartBac
     release: (sworm, name) => authority.release(sworm, name),
     lacksLease: () => !authority.holds(),
     // The first commit would otherwise add the `replicas` field, at the cost of one more write to the registry and to the
-    // name store. A failover learns from the empty row in the snapshot store that nothing is stored.
+    // record. A failover learns from the empty row that nothing is stored.
     firstClaimOfLife: (claim) => withExtras(claim, { replicas: { ...LOST_REPLICAS, epoch: claim.epoch } }),
     awaitAcceptance: (started) =>
       Effect.flatMapEager(

@@ -1,12 +1,12 @@
 /**
  * Owns the states that instances in memory leave behind when they close (`kinds/exits.ts`).
  *
- * The state of a process that has moved away is retained among the replicas that this node holds (`heldReplicas.ts`). Any
- * other final state stays on this node until the registry shows what became of it, and is then removed exactly once: the
- * next instance has continued from the state, or the process was deleted, or the state is reported as lost. The state
- * of an instance that had to stop without a lease or a quorum is _parked_: the next node that starts the process can
- * fetch the state (`snapshotCollector.ts`). A network partition or an outage therefore loses no state unless another
- * node has taken the process over.
+ * The state of a process that has moved away is retained among the replicas that this node holds (`heldReplicas.ts`).
+ * Any other final state stays on this node until the registry shows what became of it, and is then removed exactly
+ * once: the next instance has continued from the state, or the process was deleted, or the state is reported as lost.
+ * The state of an instance that had to stop without a lease or a quorum is _parked_: the next node that starts the
+ * process can fetch the state (`snapshotCollector.ts`). A network partition or an outage therefore loses no state
+ * unless another node has taken the process over.
  */
 import { Effect } from "effect"
 import type { ClosePolicy } from "../kinds/closePolicies.ts"
@@ -93,8 +93,8 @@ export class FinalStates implements FinalStateKeeper {
     const { epoch, isAtomic, name, snapshots, sworm } = process
     const [stored, replicas] = [snapshots?.packed, names.extras(sworm, name)?.replicas]
     const isHandedToReplicas = (replicas?.epoch ?? 0) > epoch
-    // Nothing is lost if the instance has no state of its own, or has handed its final state to replicas. The same holds
-    // for an `"eachCall"` process before its first snapshot, because it has acknowledged nothing.
+    // Nothing is lost if the instance has no state of its own, or has handed its final state to replicas. The same
+    // holds for an `"eachCall"` process before its first snapshot, because it has acknowledged nothing.
     if (!(packed ?? holdsState(process)) || isHandedToReplicas || (isAtomic && stored === undefined)) return "complete"
     const isReachableReplica = (replica: SectionId): boolean =>
       replica !== node.section &&

@@ -3,12 +3,12 @@
  * option `snapshot`, other nodes hold replicas of its state. Nothing here uses a store.
  */
 import { Exit } from "effect"
-import { Exits } from "../kinds/exits.ts"
+import type { Exits } from "../kinds/exits.ts"
 import type { Kind } from "../kinds/kind.ts"
-import { Core } from "../node/core.ts"
+import type { Core } from "../node/core.ts"
 import { onlyInMemory } from "../node/placement/durableHosts.ts"
 import { tryAgain } from "../node/retries.ts"
-import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
+import type { SnapshotQueue } from "../process/state/snapshotQueue.ts"
 import { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { Unavailable } from "../SwormError.ts"
 import { FinalStates } from "./finalStates.ts"
@@ -39,7 +39,8 @@ export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQu
 
   const begin: Kind["begin"] = (command, steps) => {
     const { name, sworm } = command.registration
-    // Once the sworm has had a durable host, the name may belong to a sleeping process, which only such a host can find.
+    // Once the sworm has had a durable host, the name may belong to a sleeping process, which only such a host can
+    // find.
     if (directory.isStored(sworm)) {
       const error = new Unavailable({ operation: `register "${name}"`, detail: onlyInMemory(sworm) })
       return directory.hasDurableHost(sworm) ? tryAgain : Exit.fail(error)

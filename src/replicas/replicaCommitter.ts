@@ -1,14 +1,14 @@
 /** Commits the snapshots of processes in memory: first to their replicas, and then as a list of those in the claim. */
 import * as Fiberless from "../util/effect/fiberless.ts"
-import { Effect, Exit } from "effect"
+import { type Effect, Exit } from "effect"
 import { listSnapshot, snapshotOfCommit } from "../kinds/snapshots.ts"
-import { Core } from "../node/core.ts"
-import { LocalProcess } from "../process/localProcess.ts"
-import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
+import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import type { SnapshotQueue } from "../process/state/snapshotQueue.ts"
 import { type CommitOutcome, type Committer, FAILED, STORED, type TakenSnapshot } from "../process/state/storage.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
-import { SnapshotReplication } from "./replication.ts"
+import type { SnapshotReplication } from "./replication.ts"
 
 const storedExit = Exit.succeed(STORED)
 const failedExit = Exit.succeed(FAILED)

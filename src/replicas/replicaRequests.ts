@@ -1,6 +1,7 @@
 /**
  * Asks the members for their snapshots of a name. A node that may have the newest snapshot is asked until it responds,
- * is gone, or reaches the backstop. The result lists the nodes that were still silent, so that a failover can report them.
+ * is gone, or reaches the backstop. The result lists the nodes that were still silent, so that a failover can report
+ * them.
  */
 import { Effect } from "effect"
 import { withProgressTimeout } from "../membership/strict/progressTimeout.ts"

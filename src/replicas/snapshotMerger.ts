@@ -1,6 +1,6 @@
 /** Merges the snapshots of a duplicate instance that died before its conflict was resolved into the running process. */
 import { Effect } from "effect"
-import { Exits } from "../kinds/exits.ts"
+import type { Exits } from "../kinds/exits.ts"
 import { hasHolderStopped } from "../kinds/formerHolders.ts"
 import {
   decodeInstanceImage,

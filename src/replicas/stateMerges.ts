@@ -1,24 +1,24 @@
 /**
- * Merges the state of an instance that has lost a conflict into the survivor. `supervisor/conflictResolver.ts` describes
- * the exchange between the two nodes.
+ * Merges the state of an instance that has lost a conflict into the survivor. `supervisor/conflictResolver.ts`
+ * describes the exchange between the two nodes.
  */
 import { describe } from "../util/describe.ts"
 import { Effect, Exit } from "effect"
 import { unmergedClaims } from "../kinds/formerHolders.ts"
 import type { Conflicts, Loser, Merge } from "../kinds/kind.ts"
 import { type MergeReply, RETRY_MERGE } from "../messaging/requests/messages/images.ts"
-import { Core } from "../node/core.ts"
-import { NameSlot } from "../node/directory/nameSlot.ts"
+import type { Core } from "../node/core.ts"
+import type { NameSlot } from "../node/directory/nameSlot.ts"
 import { decodeImage } from "../process/image/formats.ts"
 import { winsByDefault } from "../process/image/merge.ts"
-import { LocalProcess } from "../process/localProcess.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Claim, Held } from "../protocol/rules/claims.ts"
 import { type ClaimId, claimId, nodeOf } from "../protocol/rules/ids.ts"
 import { includesState, withMergedInstance } from "../protocol/rules/snapshots.ts"
 import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
 import { mergeInstance } from "./mergeInstance.ts"
-import { SnapshotMerger } from "./snapshotMerger.ts"
+import type { SnapshotMerger } from "./snapshotMerger.ts"
 
 /** The maximum number of losers for which a survivor remembers the search for their snapshots. */
 const MAX_SEARCHES = 64

@@ -11,7 +11,7 @@ import { hash32, score } from "../protocol/rules/hash.ts"
 import { claimId, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { finalSnapshot } from "../kinds/snapshots.ts"
-import { SnapshotSender } from "./snapshotSender.ts"
+import type { SnapshotSender } from "./snapshotSender.ts"
 
 /** Replicates the state of a process to other nodes, and lists those nodes in the process's claim. */
 export const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {

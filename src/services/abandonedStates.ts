@@ -1,6 +1,6 @@
 /**
- * Keeps a node from hosting a sworm in memory, and so from starting its processes afresh, while the store has them. Once
- * they have been dropped, their claims are deleted, and the sworm no longer counts as durable.
+ * Keeps a node from hosting a sworm in memory, and so from starting its processes afresh, while the store has them.
+ * Once they have been dropped, their claims are deleted, and the sworm no longer counts as durable.
  */
 import { Effect, Option, Stream } from "effect"
 import { undeletedNames } from "../durable/storedProcesses.ts"
@@ -15,15 +15,17 @@ import { polling } from "../util/time/pollingLoops.ts"
 
 /** How long the check waits for the store. A sworm in memory must be able to start during an outage. */
 const TIMEOUT_MS = 5000
-/** How often a host in memory checks whether the stored processes of a sworm without a durable host have been dropped. */
+/**
+ * How often a host in memory checks whether the stored processes of a sworm without a durable host have been dropped.
+ */
 const POLL_MS = 5000
 
 const firstUndeletedName = (store: SnapshotStore, id: string) =>
   Effect.timeout(Stream.runHead(undeletedNames(store, id)), TIMEOUT_MS)
 
 /**
- * Dies if the store has an undeleted process of a sworm in memory. While a cluster gets a database, another member hosts
- * the sworm with `durable: true`, and those processes are in its care.
+ * Dies if the store has an undeleted process of a sworm in memory. While a cluster gets a database, another member
+ * hosts the sworm with `durable: true`, and those processes are in its care.
  */
 export const requireNoAbandonedStates = Effect.fnUntraced(function* (
   { hosts, initialSync, parts: { directory } }: Core,

@@ -1,8 +1,10 @@
-/** Checks that a node can give a sworm the kind that the sworm has declared, and that it has declared one if it matters. */
+/**
+ * Checks that a node can give a sworm the kind that the sworm has declared, and that it has declared one if it matters.
+ */
 import { Context } from "effect"
 import type { Hosted, HostedType } from "../model/hosted/hostedSworm.ts"
 import { hasImage } from "../process/definition/unusedOptions.ts"
-import { SnapshotStore } from "../SnapshotStore.ts"
+import type { SnapshotStore } from "../SnapshotStore.ts"
 
 const SQL_STORE_EXAMPLE = "Sql.layerSqlite({ file }) or Sql.layer() of @sworm/sworm/sql"
 const SETUP_EXAMPLE = 'Setup.layer({ database: "app.db" }) of @sworm/sworm/setup'
@@ -29,7 +31,9 @@ export interface NodeSetup {
 
 export const takesSnapshots = (type: HostedType): boolean => type.options.snapshot !== undefined && hasImage(type)
 
-/** Returns why a sworm can't run on this node. `isStoreMisplaced` means that only the sworm's layer was given a store. */
+/**
+ * Returns why a sworm can't run on this node. `isStoreMisplaced` means that only the sworm's layer was given a store.
+ */
 export const whyKindIsUnmet = (
   { durable }: Hosted,
   setup: NodeSetup,

@@ -3,10 +3,10 @@ import { type DurableParts, makeDurable } from "../durable/durable.ts"
 import { Exits } from "../kinds/exits.ts"
 import type { Kind, Kinds } from "../kinds/kind.ts"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
-import { Core } from "../node/core.ts"
-import { SnapshotQueue } from "../process/state/snapshotQueue.ts"
+import type { Core } from "../node/core.ts"
+import type { SnapshotQueue } from "../process/state/snapshotQueue.ts"
 import { type InMemoryParts, makeInMemory } from "../replicas/inMemory.ts"
-import { SnapshotStore } from "../SnapshotStore.ts"
+import type { SnapshotStore } from "../SnapshotStore.ts"
 
 export interface KindParts extends Omit<InMemoryParts, "kind">, Omit<DurableParts, "kind"> {
   readonly kinds: Kinds

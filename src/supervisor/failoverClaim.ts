@@ -1,12 +1,12 @@
 /** The last step of a failover (`takeover.ts`): the claim of the new instance, and the events that report its state. */
 import type { FoundState, RestoreRequest } from "../kinds/kind.ts"
 import { applyRestored, isUndecodable, type RestoredState } from "../kinds/restoredState.ts"
-import { Core } from "../node/core.ts"
-import { LocalProcess } from "../process/localProcess.ts"
+import type { Core } from "../node/core.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { Decision } from "../protocol/rules/decide.ts"
-import { ProcessRef } from "../SwormError.ts"
+import type { ProcessRef } from "../SwormError.ts"
 import { countTakeover } from "./probations.ts"
 
 export type TakeOver = Decision & { readonly _tag: "TakeOver" }

@@ -8,7 +8,7 @@
  * cluster to return to, so it preserves all names that it knew, regardless of `onReturn`.
  */
 import { Effect } from "effect"
-import { Exits } from "../kinds/exits.ts"
+import type { Exits } from "../kinds/exits.ts"
 import type { Convergence } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"

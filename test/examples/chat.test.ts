@@ -7,7 +7,7 @@ import { Chats, Conversation } from "../../examples/chat/conversation.ts"
 import { erase, invoicesOf, latestConversations } from "../../examples/chat/office.ts"
 import { Outside, Pretended } from "../../examples/chat/outside.ts"
 import { waitUntil } from "../cluster/wait.ts"
-import { itemKeys } from "../engine/storage/data/shelves.ts"
+import { itemKeys } from "../engine/durable/data/shelves.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 
 const same = assert.deepStrictEqual

@@ -179,20 +179,20 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "spilled answers are dropped by the rememberKeys of the program that wrote them",
     rule: "H21",
     edits: edit("src/durable/commit/rowItems.ts", " - process.type.options.rememberKeysMs", ""),
-    test: ["test/engine/storage/data/deploys.test.ts", "responses that are only in the store"]
+    test: ["test/engine/durable/data/deploys.test.ts", "responses that are only in the store"]
   },
   {
     id: "answers-swept-early",
     what: "the sweeper drops answers when their task is due, although a deploy has raised rememberKeys",
     rule: "H21",
     edits: edit("src/durable/store/expiredResponses.ts", "ageMs < rememberMs", "false"),
-    test: ["test/engine/storage/data/expiry.test.ts", "later deploy has raised rememberKeys"]
+    test: ["test/engine/durable/data/expiry.test.ts", "later deploy has raised rememberKeys"]
   },
   {
     id: "callers-forgotten-in-failover",
     what: "a wrong wall clock drops the responses of a node that has just died",
     rule: "H21",
     edits: edit("src/kinds/dedupPruner.ts", ' || statusOf(holder) === "dead"', ""),
-    test: ["test/engine/storage/data/expiry.test.ts", "clock in a failover or a partition"]
+    test: ["test/engine/durable/data/expiry.test.ts", "clock in a failover or a partition"]
   }
 ]

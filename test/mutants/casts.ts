@@ -140,7 +140,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     what: "a cast whose process is not found in time is neither logged nor counted",
     rule: "H22",
     edits: edit("src/messaging/calls/castSender.ts", "drops.add(sworm, name, message.tag, why)", ""),
-    test: ["test/engine/storage/names/groups.test.ts", "is logged and counted if the name can't be woken in time"]
+    test: ["test/engine/durable/names/groups.test.ts", "is logged and counted if the name can't be woken in time"]
   },
   {
     id: "late-cast-wakes-nothing",
@@ -152,7 +152,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
       "mayBeAsleep: () => false"
     ),
     test: [
-      "test/engine/storage/names/groups.test.ts",
+      "test/engine/durable/names/groups.test.ts",
       "wakes a process that has fallen asleep while the cast was on its way"
     ]
   }

@@ -325,7 +325,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a durable name leaves memory while a member has an older claim of it in a dead section",
     rule: "R9",
     edits: edit("src/durable/names/sleep.ts", "sinceMs <= passiveBeforeMs && ", ""),
-    test: ["test/engine/storage/names/replacedNodes.long.test.ts", "stays in memory until every member has dropped"]
+    test: ["test/engine/durable/names/replacedNodes.long.test.ts", "stays in memory until every member has dropped"]
   },
   {
     id: "superseded-claim-kept",
@@ -336,7 +336,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "convergence?.isSuperseded(section) === true",
       "convergence === undefined"
     ),
-    test: ["test/engine/storage/names/replacedNodes.long.test.ts", "all nodes even if it falls asleep too early"]
+    test: ["test/engine/durable/names/replacedNodes.long.test.ts", "all nodes even if it falls asleep too early"]
   },
   {
     id: "long-wait-silent",

@@ -1,8 +1,8 @@
 /** Faults in changes and deletions that overlap a start, a move or the next registration of their name. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const lateEnds = "test/engine/storage/lives/lateDeletions.long.test.ts"
-const lateErasures = "test/engine/storage/lives/lateErasures.test.ts"
+const lateEnds = "test/engine/durable/lives/lateDeletions.long.test.ts"
+const lateErasures = "test/engine/durable/lives/lateErasures.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
   {
@@ -10,7 +10,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "any caller's change of a starting process is acknowledged at once",
     rule: "H28",
     edits: edit("src/registry/registrationChanges.ts", " && fiber.getRef(CurrentProcess) === process", ""),
-    test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "acknowledges no change"]
+    test: ["test/engine/durable/lives/unfinishedStarts.test.ts", "acknowledges no change"]
   },
   {
     id: "own-change-waits-for-move",
@@ -45,7 +45,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a renewal that waits for a move doesn't count",
     rule: "H28",
     edits: edit("src/registry/registrationChanges.ts", "this.#leases.prolong(sworm, name)", "void 0"),
-    test: ["test/engine/storage/lives/leases.test.ts", "were queued during a failed move"]
+    test: ["test/engine/durable/lives/leases.test.ts", "were queued during a failed move"]
   },
   {
     id: "lease-outlives-claim",
@@ -59,14 +59,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a registrar that was frozen gives an alias to the name's next life",
     rule: "H28",
     edits: edit("src/registry/registrar.ts", "request.maxLife", "undefined"),
-    test: ["test/engine/storage/lives/lateChanges.test.ts", "coordinating node that was suspended"]
+    test: ["test/engine/durable/lives/lateChanges.test.ts", "coordinating node that was suspended"]
   },
   {
     id: "start-outlives-lease",
     what: "a process that waits to serve stays open after the end of its node's lease",
     rule: "R1",
     edits: edit("src/membership/strict/authority.ts", 'process.status === "starting"', "false"),
-    test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "loses its lease"]
+    test: ["test/engine/durable/lives/unfinishedStarts.test.ts", "loses its lease"]
   },
   {
     id: "state-outlives-entries",
@@ -86,7 +86,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     ),
     lives: true,
     seeds: [70],
-    test: ["test/engine/storage/lives/rules.test.ts", "is deleted in one transaction"]
+    test: ["test/engine/durable/lives/rules.test.ts", "is deleted in one transaction"]
   },
   {
     id: "expiry-ends-all",
@@ -108,7 +108,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       'if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")',
       ""
     ),
-    test: ["test/engine/storage/lives/callsDuringDeletion.test.ts", "fails without running"]
+    test: ["test/engine/durable/lives/callsDuringDeletion.test.ts", "fails without running"]
   },
   {
     id: "renewal-judged-by-other-name",
@@ -126,6 +126,6 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "spec !== undefined || !this.#core.parts.directory.isStored(sworm)",
       "true"
     ),
-    test: ["test/engine/storage/names/asleepOrAwake.test.ts", "keeps its alias"]
+    test: ["test/engine/durable/names/asleepOrAwake.test.ts", "keeps its alias"]
   }
 ]

@@ -325,7 +325,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "within one lineage, a copy that has changed nothing replaces one with acknowledged changes",
     rule: "R7",
     edits: edit("src/process/image/merge.ts", "mine.continuity ? isBehind :", "mine.continuity ? false :"),
-    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "if the other side has only read it"]
+    test: ["test/engine/kinds/snapshots/fastForward.long.test.ts", "if the other side has only read it"]
   },
   {
     id: "fast-forward-over-changes",
@@ -336,7 +336,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId",
       ""
     ),
-    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "made on the side that took it over"]
+    test: ["test/engine/kinds/snapshots/fastForward.long.test.ts", "made on the side that took it over"]
   },
   {
     id: "groups-not-merged",

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const registrar = "src/registry/registrar.ts"
-const firstCalls = "test/engine/storage/names/firstCalls.long.test.ts"
+const firstCalls = "test/engine/durable/names/firstCalls.long.test.ts"
 
 export const registrationMutants: ReadonlyArray<Mutant> = [
   {

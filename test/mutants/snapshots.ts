@@ -5,9 +5,9 @@ const table = "src/protocol/rules/snapshots.ts"
 const when = "src/process/state/processSnapshots.ts"
 const where = "src/replicas/replication.ts"
 const recall = "src/replicas/stateRestorer.ts"
-const catchUp = "test/engine/storage/snapshots/outdatedState.long.test.ts"
-const ancestry = "test/engine/storage/snapshots/stateAncestry.long.test.ts"
-const tests = "test/engine/storage/snapshots/snapshots.long.test.ts"
+const catchUp = "test/engine/kinds/snapshots/outdatedState.long.test.ts"
+const ancestry = "test/engine/kinds/snapshots/stateAncestry.long.test.ts"
+const tests = "test/engine/kinds/snapshots/snapshots.long.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
   {
@@ -33,7 +33,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "Math.max(MIN_SILENCE_MS, this.#core.parts.members.backstopMs)",
       "1000"
     ),
-    test: ["test/engine/storage/snapshots/unlistedReplica.test.ts", "waits for a stalled replica"]
+    test: ["test/engine/kinds/snapshots/unlistedReplica.test.ts", "waits for a stalled replica"]
   },
   {
     id: "snapshot-newest-only",
@@ -70,7 +70,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       ""
     ),
     test: [
-      "test/engine/storage/snapshots/promises.long.test.ts",
+      "test/engine/kinds/snapshots/promises.long.test.ts",
       "has one instance, with its state, after the partition heals"
     ]
   },
@@ -119,7 +119,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       { file: "src/supervisor/reconciler.ts", find: "      else this.#catchUp(slot)\n", replace: "" },
       { file: "src/replicas/heldReplicas.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
     ],
-    test: ["test/engine/storage/snapshots/faults.long.test.ts", "supplies"]
+    test: ["test/engine/kinds/snapshots/faults.long.test.ts", "supplies"]
   },
   {
     id: "orphans-not-copied",
@@ -130,14 +130,14 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "if (isOrphan) this.#orphaned.add",
       "if (false) this.#orphaned.add"
     ),
-    test: ["test/engine/storage/snapshots/orphanedSnapshots.long.test.ts", "survives the loss of all nodes"]
+    test: ["test/engine/kinds/snapshots/orphanedSnapshots.long.test.ts", "survives the loss of all nodes"]
   },
   {
     id: "spare-copy-stays",
     what: "a spare copy stays, and becomes outdated, after the process's node has returned",
     rule: "H23",
     edits: edit("src/replicas/heldReplicas.ts", "this.table.isSpare(heldSnapshot)", "false"),
-    test: ["test/engine/storage/snapshots/orphanedSnapshots.long.test.ts", "The spare copies are dropped"]
+    test: ["test/engine/kinds/snapshots/orphanedSnapshots.long.test.ts", "The spare copies are dropped"]
   },
   {
     id: "nothing-found-is-all",
@@ -156,7 +156,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "? Effect.void"
     ),
     test: [
-      "test/engine/storage/snapshots/faults.long.test.ts",
+      "test/engine/kinds/snapshots/faults.long.test.ts",
       "for a failover even if it was declared dead when the state was requested"
     ]
   },
@@ -180,7 +180,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "version, isReset }",
       'version, isReset: isReset || snapshots!.row!.status === "unread" }'
     ),
-    test: ["test/engine/storage/commit/rejections.test.ts", "that its source has missed"]
+    test: ["test/engine/durable/commit/rejections.test.ts", "that its source has missed"]
   },
   {
     id: "moved-on-before-stored",
@@ -212,6 +212,6 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "includesResponses: included.includes(snapshot)",
       "includesResponses: true"
     ),
-    test: ["test/engine/storage/snapshots/restoredState.test.ts", "only the responses"]
+    test: ["test/engine/kinds/snapshots/restoredState.test.ts", "only the responses"]
   }
 ]

@@ -13,7 +13,7 @@ import { ITEMS } from "../../src/model/rows/transactions.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import { usedBytes } from "../support/heap.ts"
 import { needing, onNode } from "../support/needs.ts"
-import { upTo } from "../engine/storage/data/shelves.ts"
+import { upTo } from "../engine/durable/data/shelves.ts"
 
 const DAY_MS = 86_400_000
 const SIMULATED_MS = 15 * 60_000

@@ -3,13 +3,19 @@ import type { Effect, Stream } from "effect"
 import type { NameQuery, StoredName } from "../../../src/model/rows/nameRecords.ts"
 import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 
-/** A store whose states are to move into a SQL store. `@sworm/sworm/snapshots` has those for folders and key-value stores. */
+/**
+ * A store whose states are to move into a SQL store. `@sworm/sworm/snapshots` has those for folders and key-value
+ * stores.
+ */
 export interface OldSnapshotStore {
   /** Reads a value. An error with `isDamaged` concerns only that value, and any other error means an outage. */
   readonly get: (sworm: string, name: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
   /** Removes a value durably. Does nothing if there is none. */
   readonly remove: (sworm: string, name: string) => Effect.Effect<void, SnapshotStoreError>
-  /** Lists the values, so that all of them move before the node starts. Otherwise, each state moves when it is first read. */
+  /**
+   * Lists the values, so that all of them move before the node starts. Otherwise, each state moves when it is first
+   * read.
+   */
   readonly keys?: Stream.Stream<readonly [sworm: string, name: string], SnapshotStoreError> | undefined
 }
 

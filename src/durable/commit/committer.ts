@@ -1,6 +1,7 @@
 /**
- * Defines the order of a durable commit: what is written before a snapshot counts as stored. Usually only the row has to
- * be written, and the other steps return immediately, so that the commit needs no fiber (`util/effect/fiberless.ts`).
+ * Defines the order of a durable commit: what is written before a snapshot counts as stored. Usually only the row has
+ * to be written, and the other steps return immediately, so that the commit needs no fiber
+ * (`util/effect/fiberless.ts`).
  */
 import { Effect, Exit } from "effect"
 import { listSnapshot, snapshotOfCommit } from "../../kinds/snapshots.ts"
@@ -22,15 +23,15 @@ import type { Claim } from "../../protocol/rules/claims.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import type { TimerList } from "../../protocol/rules/timers.ts"
-import { LateBound } from "../../util/lateBound.ts"
-import { DurableNames } from "../names/durableNames.ts"
-import { Lives } from "../names/lives.ts"
+import type { LateBound } from "../../util/lateBound.ts"
+import type { DurableNames } from "../names/durableNames.ts"
+import type { Lives } from "../names/lives.ts"
 import { isInUse } from "../sends/rules.ts"
-import { RowStore } from "../store/rowStore.ts"
-import { RecordWriter } from "./recordWriter.ts"
+import type { RowStore } from "../store/rowStore.ts"
+import type { RecordWriter } from "./recordWriter.ts"
 import { logPartsOfStore } from "./rowItems.ts"
 import { changesRecordDueTime, storesTimersInRow } from "./rowTimers.ts"
-import { type RowOutcome, RowWriter } from "./rowWriter.ts"
+import type { RowOutcome, RowWriter } from "./rowWriter.ts"
 import * as Fiberless from "../../util/effect/fiberless.ts"
 
 export interface CommitterParts {

@@ -2,14 +2,14 @@
  * The one answer to a rejected write: the instance closes, and the process restarts from its row as in a failover. The
  * calls whose changes were waiting for the write fail with `OutcomeUnknown`, and queued calls go to the next instance.
  *
- * The store rejects a write if another instance has written the row or the record first. That instance runs on the other
- * side of a network partition, or has been lost with a write on its way. `restore/contestedRows.ts` keeps two sides from
- * taking the process from each other with every call.
+ * The store rejects a write if another instance has written the row or the record first. That instance runs on the
+ * other side of a network partition, or has been lost with a write on its way. `restore/contestedRows.ts` keeps two
+ * sides from taking the process from each other with every call.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { Exits } from "../../kinds/exits.ts"
-import { Core } from "../../node/core.ts"
-import { LocalProcess } from "../../process/localProcess.ts"
+import type { Exits } from "../../kinds/exits.ts"
+import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
 import { union } from "../../protocol/rules/claims.ts"
 import {
   claimToWake,
@@ -18,15 +18,17 @@ import {
   type WriteOutcome
 } from "../../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { LateBound } from "../../util/lateBound.ts"
-import { RowStore } from "../store/rowStore.ts"
+import type { LateBound } from "../../util/lateBound.ts"
+import type { RowStore } from "../store/rowStore.ts"
 import type { NamedProcess } from "../store/storedResponses.ts"
 import { isStandalone, SECOND_PROGRAM_ADVICE } from "../store/storeGuard.ts"
 import { amendRow } from "./amendments.ts"
 
 /** The pause between attempts to close an instance whose process has been deleted elsewhere. */
 const CLOSE_RETRY_MS = 100
-/** The pause before a process restarts whose record was rejected. A rejected record is not known to be a passing race. */
+/**
+ * The pause before a process restarts whose record was rejected. A rejected record is not known to be a passing race.
+ */
 const RECORD_PAUSE_MS = 1000
 
 const notStored = (reason: string): string => `its change may not be stored: ${reason}`

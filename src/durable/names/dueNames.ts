@@ -4,7 +4,7 @@
  * host also wakes the overdue names for which it is the waker (`Waker.wakingHostOfName`) or the home. The two differ
  * if the sworm has a placement of its own, and a home that can run a process must not depend on another host.
  *
- * A cursor goes through the records of the name store in the order of their due times, as fast as `wakeLimiter.ts`
+ * A cursor goes through the records of the store in the order of their due times, as fast as `wakeLimiter.ts`
  * admits their names. A name is done once the registry has it: from then on its home starts the process, and retries if
  * that fails. Until then the name is pending, and is retried independently of the cursor.
  */
@@ -129,7 +129,7 @@ const rewindIfDue = (search: DueSearch, nowMs: number): void => {
   } else if (search.cursor.dueMs > RESUME_DUE_MS) search.cursor = AFTER_RESUMING
 }
 
-/** Searches the name store for sleeping processes that are due, and wakes them. */
+/** Searches the store for sleeping processes that are due, and wakes them. */
 export class DueNames {
   readonly #core: Core
   readonly #durable: DurableNames

@@ -16,7 +16,7 @@ import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { earliestMs, withoutWakeTimer } from "../../protocol/rules/timers.ts"
 import { storeKey } from "../../protocol/wire/wire.ts"
-import { SnapshotStore } from "../../SnapshotStore.ts"
+import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { LateBound } from "../../util/lateBound.ts"
 import { Alarms, later } from "../../util/time/alarms.ts"
@@ -33,14 +33,14 @@ export const STORE_WAIT_MS = 8000
 
 const NONE: ReadonlyArray<never> = []
 
-/** A name's record in the name store that a transaction is about to replace. */
+/** A name's record in the store that a transaction is about to replace. */
 export interface RecordDraft {
   /** The record as this node knows it. If the store has a different record, the store rejects the transaction. */
   readonly known: Rules.DurableName | undefined
   readonly after: (change: Pick<Rules.NameWrite, "claim" | "ended" | "deletedEpoch">) => WrittenName
 }
 
-/** This node's access to the name store: writes the records of its durable names, and reads the records of any name. */
+/** This node's access to the store: writes the records of its durable names, and reads the records of any name. */
 export class DurableNames {
   readonly #core: Core
   readonly #store: SnapshotStore | undefined
@@ -62,7 +62,7 @@ export class DurableNames {
    * store.
    */
   #processWithoutWrites: NamedProcess | undefined
-  /** Is called for each claim that the name store has rejected. */
+  /** Is called for each claim that the store has rejected. */
   readonly onRefusal: LateBound<NameWriterParts["refused"]> = new LateBound()
 
   /**
@@ -134,7 +134,7 @@ export class DurableNames {
     return this.#sworms
   }
 
-  /** Whether this node stores the names of a sworm in its name store. */
+  /** Whether this node stores the names of a sworm in its store. */
   storesNamesOf(sworm: string): boolean {
     return this.#sworms.size > 0 && this.#sworms.has(sworm)
   }
@@ -165,7 +165,7 @@ export class DurableNames {
   }
 
   /**
-   * Queues a write of this node's claim to the name store.
+   * Queues a write of this node's claim to the store.
    */
   claimed(sworm: string, name: string, claim: Claim | undefined): void {
     this.#putClaim(sworm, name, claim, false)
@@ -203,7 +203,7 @@ export class DurableNames {
   }
 
   /**
-   * Runs `change` without writing to the name store. `change` must only update the process's claim to match the stored
+   * Runs `change` without writing to the store. `change` must only update the process's claim to match the stored
    * record.
    */
   runWithoutRecordWrites<A>(process: NamedProcess, change: () => A): A {
@@ -251,13 +251,13 @@ export class DurableNames {
     }
   }
 
-  /** Queues a write to the name store that marks these registrations of a name as deleted. */
+  /** Queues a write to the store that marks these registrations of a name as deleted. */
   ended(sworm: string, name: string, ended: ReadonlyArray<string>, epoch: number): void {
     if (ended.length > 0) this.#put(sworm, name, { ended, deletedEpoch: epoch })
   }
 
   /**
-   * Writes to the name store that a process is about to forget which sends it has received, and waits for that write.
+   * Writes to the store that a process is about to forget which sends it has received, and waits for that write.
    */
   dropSenders(sworm: string, name: string): Effect.Effect<unknown, string> {
     this.#put(sworm, name, { dropsSenders: true })
@@ -313,7 +313,7 @@ export class DurableNames {
   }
 
   /**
-   * Looks up a name in the name store (see `NameReader.find`), after waiting for this node's earlier writes of that
+   * Looks up a name in the store (see `NameReader.find`), after waiting for this node's earlier writes of that
    * name.
    */
   readonly find: NameReader["find"] = (sworm, name, lookUp, withRow) =>

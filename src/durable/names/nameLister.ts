@@ -2,10 +2,10 @@
  * Lists durable names page by page, in the order of their UTF-8 bytes. A node that has no store for a sworm sends a
  * request to a host that has one.
  *
- * On gossip, the store has all names. A strict backend stores the claims of the processes in memory itself, and they may
- * be newer than their records, so the registry and the store are merged. The registry is read before the store, so a
- * process that falls asleep in between is not missed. A list of all registered names always merges the two, since only
- * the registry has the names of a sworm in memory.
+ * On gossip, the store has all names. A strict backend stores the claims of the processes in memory itself, and they
+ * may be newer than their records, so the registry and the store are merged. The registry is read before the store, so
+ * a process that falls asleep in between is not missed. A list of all registered names always merges the two, since
+ * only the registry has the names of a sworm in memory.
  */
 import { Effect, Option, Schedule, Stream } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
@@ -42,7 +42,7 @@ export type ListedNames = "stored" | "registered"
 
 type ReadPart = (after: string | undefined) => Effect.Effect<ListPart, string>
 
-/** Lists the names of a sworm and the members of its groups, from the registry and the name store. */
+/** Lists the names of a sworm and the members of its groups, from the registry and the store. */
 export class NameLister {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -150,7 +150,7 @@ export class NameLister {
   }
 
   /**
-   * Returns the groups of a process from the registry, if the registry is more current than the name store. On gossip,
+   * Returns the groups of a process from the registry, if the registry is more current than the store. On gossip,
    * a claim without a running instance doesn't count, since that claim may be older than the stored record.
    */
   #newerGroups(sworm: string, name: string): ReadonlyArray<string> | undefined {
@@ -264,7 +264,7 @@ export class NameLister {
   }
 
   /**
-   * Whether the registry shows that the process with this stored claim has been deleted. The name store is about to get
+   * Whether the registry shows that the process with this stored claim has been deleted. The store is about to get
    * that deletion, or has lost it.
    */
   #isDeleted(sworm: string, name: string, claim: Claim | undefined): boolean {

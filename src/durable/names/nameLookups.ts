@@ -1,5 +1,5 @@
 /**
- * Looks up names that no node knows in the name store. A wake or a registration usually follows a lookup, so the result
+ * Looks up names that no node knows in the store. A wake or a registration usually follows a lookup, so the result
  * and the process's row are kept for that step.
  */
 import type { SnapshotStore } from "../../SnapshotStore.ts"
@@ -13,7 +13,7 @@ import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { PendingSet } from "../../util/concurrency/pendingSet.ts"
 import { ReadAhead } from "../../util/concurrency/readAhead.ts"
 import { SharedResult } from "../../util/concurrency/sharedResult.ts"
-import { RowPrefetch } from "./rowPrefetch.ts"
+import type { RowPrefetch } from "./rowPrefetch.ts"
 import type { RowStore } from "../store/rowStore.ts"
 import type { DurableNames } from "./durableNames.ts"
 import * as Fiberless from "../../util/effect/fiberless.ts"

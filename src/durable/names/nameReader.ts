@@ -13,7 +13,7 @@ const MAX_BATCH = 1000
 
 type PendingRecord = Deferred.Deferred<StoredName | undefined, string>
 
-/** Reads records from the name store, and combines concurrent reads into batches. */
+/** Reads records from the store, and combines concurrent reads into batches. */
 export class NameReader {
   readonly #access: StoreAccess
   readonly #recentRecords: RecentRecords
@@ -27,7 +27,7 @@ export class NameReader {
     this.#fork = fork
   }
 
-  /** Reads the record of one name from the name store. The error is a string that says what has failed. */
+  /** Reads the record of one name from the store. The error is a string that says what has failed. */
   read(sworm: string, name: string): Effect.Effect<StoredName | undefined, string> {
     return Effect.suspend(() => {
       if (this.#queuedReads.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
@@ -37,8 +37,8 @@ export class NameReader {
   }
 
   /**
-   * Reads the record that has `name` as its name, and the record that has `name` as an alias. With `lookUp`, one request
-   * reads both, and also the process's row if `withRow` is set.
+   * Reads the record that has `name` as its name, and the record that has `name` as an alias. With `lookUp`, one
+   * request reads both, and also the process's row if `withRow` is set.
    */
   find(
     sworm: string,

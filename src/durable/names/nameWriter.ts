@@ -34,7 +34,7 @@ export interface LentRecord {
   readonly giveBack: (isWritten: boolean) => void
 }
 
-/** A queued change of one name's record that has not been written to the name store yet. */
+/** A queued change of one name's record that has not been written to the store yet. */
 interface UnwrittenName {
   readonly sworm: string
   readonly name: string
@@ -65,7 +65,7 @@ export interface NameWriterParts {
   readonly recent: RecentRecords
   readonly fork: (effect: Effect.Effect<unknown>) => void
   /**
-   * Is called if the name store rejects this node's write, because another instance owns the record or the process was
+   * Is called if the store rejects this node's write, because another instance owns the record or the process was
    * deleted.
    */
   readonly refused: (
@@ -76,7 +76,7 @@ export interface NameWriterParts {
   ) => void
 }
 
-/** Queues this node's writes to the name store, writes them in batches, and retries them until they succeed. */
+/** Queues this node's writes to the store, writes them in batches, and retries them until they succeed. */
 export class NameWriter {
   readonly #parts: NameWriterParts
   readonly #queuedWrites = new Map<string, UnwrittenName>()
@@ -319,7 +319,7 @@ const completeWrite = ({ outcomes }: UnwrittenName, outcome: Rules.WriteOutcome)
 
 const NONE: ReadonlyArray<string> = []
 
-/** Builds the record to write to the name store, with its indexed fields. */
+/** Builds the record to write to the store, with its indexed fields. */
 export const recordOf = (
   { name, sworm, write: { atMs } }: Pick<UnwrittenName, "name" | "sworm" | "write">,
   after: Rules.DurableName,

@@ -1,8 +1,9 @@
 /**
- * Compares the processes of this node with their records in the name store, on a gossip backend. An instance learns
+ * Compares the processes of this node with their records in the store, on a gossip backend. An instance learns
  * that it is outdated only when a store rejects its write, and an idle instance writes nothing. If the other side of a
  * network partition was lost, an idle instance would hide that side's stored states, timers and sends forever. The
- * audit therefore writes the record again, and the rejection is handled as usual (`durable/commit/rejectedInstances.ts`).
+ * audit therefore writes the record again, and the rejection is handled as usual
+ * (`durable/commit/rejectedInstances.ts`).
  *
  * While the other instance may still run, the claim is written again only if the process is in use, or the record is
  * overdue. Otherwise, two idle instances would keep overtaking each other.

@@ -14,12 +14,12 @@ const MAX_RECORDS = 4096
 const MAX_RECORD_BYTES = 4096
 
 export interface RecentRecord {
-  /** The name's record in the name store, or `undefined` if the store had no record of the name. */
+  /** The name's record in the store, or `undefined` if the store had no record of the name. */
   readonly stored: StoredName | undefined
   readonly atMs: number
 }
 
-/** A bounded cache of the records that this node has recently read from the name store, or written to it. */
+/** A bounded cache of the records that this node has recently read from the store, or written to it. */
 export class RecentRecords {
   readonly #nowMs: () => number
   #newerGeneration = new Map<string, RecentRecord>()

@@ -1,9 +1,9 @@
 /** Reads the row of a process that is about to start, while the name's record is still being read. */
-import { Deferred, Effect } from "effect"
-import { Core } from "../../node/core.ts"
+import { Deferred, type Effect } from "effect"
+import type { Core } from "../../node/core.ts"
 import { awaitShared } from "../../util/concurrency/awaitShared.ts"
 import { ReadAhead } from "../../util/concurrency/readAhead.ts"
-import { type LoadedRow, RowStore } from "../store/rowStore.ts"
+import type { LoadedRow, RowStore } from "../store/rowStore.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
 
 /**

@@ -13,7 +13,7 @@
  * - until it has been idle for a second, so that a node which has woken it still finds it.
  */
 import { Effect, Exit, Iterable } from "effect"
-import { Exits } from "../../kinds/exits.ts"
+import type { Exits } from "../../kinds/exits.ts"
 import { isClusterWhole } from "../../kinds/formerHolders.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"

@@ -1,6 +1,6 @@
 /**
  * Handles stale claims in a strict backend. The backend still has the claims of a cluster that has stopped, and the
- * cluster may have run on another backend since. Only the name store has seen those changes, so a failover compares the
+ * cluster may have run on another backend since. Only the store has seen those changes, so a failover compares the
  * claim of a lost node with the name's record in that store.
  */
 import { Effect, Exit } from "effect"
@@ -12,7 +12,7 @@ import type { Core } from "../../node/core.ts"
 import type { DurableNames } from "./durableNames.ts"
 
 /**
- * Checks whether the claims of a name are older than its record in the name store. If so, replaces them by the record's
+ * Checks whether the claims of a name are older than its record in the store. If so, replaces them by the record's
  * claim or marks them as deleted, and returns `true`. Fails if the record can't be read, or if the previous instance is
  * still on this node. This node must own the name.
  */

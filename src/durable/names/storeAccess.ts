@@ -1,5 +1,5 @@
 /**
- * Runs operations of the name store with a time limit. Their errors say what failed, and are logged with a rate limit.
+ * Runs operations of the store with a time limit. Their errors say what failed, and are logged with a rate limit.
  */
 import { type Cause, type Effect, Exit } from "effect"
 import type { CountQuery, NameCount, NameRecords, StoredName } from "../../model/rows/nameRecords.ts"
@@ -17,7 +17,7 @@ const TIMEOUT_MS = 5000
 export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
   "release that has written it, or restore the record from a backup"
 
-/** Wraps the name store, so that each operation has a time limit, and failures are logged. */
+/** Wraps the store, so that each operation has a time limit, and failures are logged. */
 export class StoreAccess {
   readonly #store: NameRecords
   readonly #reports: EventReporter

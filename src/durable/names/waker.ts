@@ -53,10 +53,10 @@ const MAX_UNREADABLE_NAMES = 10_000
 
 const noHostReason = (sworm: string): string => `no node that hosts "${sworm}" is there`
 
-/** What the name store had for a name: a process, which has now been woken, a deletion, or nothing. */
+/** What the store had for a name: a process, which has now been woken, a deletion, or nothing. */
 type StoredOutcome = "woken" | RowDeletion | undefined
 
-/** Looks up unknown names in the name store, and wakes the sleeping processes that it finds. */
+/** Looks up unknown names in the store, and wakes the sleeping processes that it finds. */
 export class Waker implements SleepingNames {
   readonly #core: Core
   readonly #backend: WakeBackend
@@ -65,7 +65,7 @@ export class Waker implements SleepingNames {
   readonly #runningLookUps = new Map<string, SharedResult<WakeResult>>()
   /** Sworms whose names are durable, as programs on this node have declared them. */
   readonly #declaredSworms = new Set<string>()
-  /** For each sworm, the reason why its last lookup in the name store failed. */
+  /** For each sworm, the reason why its last lookup in the store failed. */
   readonly #lastFailures = new Map<string, string>()
   /** The names whose last lookup found an unreadable record. */
   readonly #unreadableNames = new Set<string>()
@@ -124,7 +124,7 @@ export class Waker implements SleepingNames {
     return this.#unreadableNames.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#lastFailures.get(sworm)
   }
 
-  /** Returns the host that looks this name up in the name store on behalf of all nodes. */
+  /** Returns the host that looks this name up in the store on behalf of all nodes. */
   wakingHostOfName(sworm: string, name: string): Host | undefined {
     return rendezvous(hash32(name), this.#durable.storeHostsOf(sworm))
   }
@@ -199,7 +199,7 @@ export class Waker implements SleepingNames {
   }
 
   /**
-   * Looks a name up in this node's name store, and wakes its process. Concurrent callers share one lookup. `hasWaited`
+   * Looks a name up in this node's store, and wakes its process. Concurrent callers share one lookup. `hasWaited`
    * means that any running lookup has begun after this call, so that its result is fresh.
    */
   #wakeHere(
@@ -258,7 +258,7 @@ export class Waker implements SleepingNames {
   }
 
   /**
-   * Checks the name store before a registration starts a process. If a stored process has the name or alias, that
+   * Checks the store before a registration starts a process. If a stored process has the name or alias, that
    * process is woken. Otherwise, the result is the name's stored deletion, or `undefined` if the name was never
    * registered. The store rejects the registration if the record has changed, so an earlier lookup is good enough.
    */

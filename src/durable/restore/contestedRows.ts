@@ -7,8 +7,8 @@
  */
 import { isClusterWhole, isUnknownBoot, mayReturn } from "../../kinds/formerHolders.ts"
 import type { Members } from "../../membership/backend.ts"
-import { Core } from "../../node/core.ts"
-import { NameSlot } from "../../node/directory/nameSlot.ts"
+import type { Core } from "../../node/core.ts"
+import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 

@@ -1,10 +1,10 @@
 /**
- * Restores a durable process from its row, after a failover, a wake or a rejected commit. The row has every acknowledged
- * change, so no other node is asked. The exception is a process that was in memory until its sworm got a database, and
- * has no row yet.
+ * Restores a durable process from its row, after a failover, a wake or a rejected commit. The row has every
+ * acknowledged change, so no other node is asked. The exception is a process that was in memory until its sworm got a
+ * database, and has no row yet.
  */
 import { Effect, Exit } from "effect"
-import { DedupPruner } from "../../kinds/dedupPruner.ts"
+import type { DedupPruner } from "../../kinds/dedupPruner.ts"
 import { type FoundState, NOTHING_FOUND, type Recovery, type Restorer, type RestoreRequest } from "../../kinds/kind.ts"
 import {
   decodeInstanceImage,
@@ -16,8 +16,8 @@ import {
 } from "../../kinds/restoredState.ts"
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
-import { Core } from "../../node/core.ts"
-import { NameSlot } from "../../node/directory/nameSlot.ts"
+import type { Core } from "../../node/core.ts"
+import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import { hasFinalStop } from "../../process/image/formats.ts"
 import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import { type Claim, type Held, registrationsOf, union } from "../../protocol/rules/claims.ts"
@@ -40,13 +40,13 @@ import { withMergedStates } from "../../protocol/rules/snapshots.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import { NO_GENERATIONS } from "../collections/rules.ts"
 import { withTimersOfRow } from "../commit/rowTimers.ts"
-import { DurableNames } from "../names/durableNames.ts"
+import type { DurableNames } from "../names/durableNames.ts"
 import { replaceStale } from "../names/staleClaims.ts"
 import { backUpUndecodable } from "../store/backUpUndecodable.ts"
-import { type LoadedRow, RowStore } from "../store/rowStore.ts"
+import type { LoadedRow, RowStore } from "../store/rowStore.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
 import { contestOver } from "./contestedRows.ts"
-import { type RowLoad, RowPrefetch } from "../names/rowPrefetch.ts"
+import type { RowLoad, RowPrefetch } from "../names/rowPrefetch.ts"
 
 export interface RowRestorerParts {
   readonly core: Core
@@ -174,7 +174,9 @@ export class RowRestorer implements Restorer {
     return type && this.#isUsable(request, row) ? stateOfRow(core, pruner, type, row, slot.view.claims) : undefined
   }
 
-  /** Completes the result of a search. A state that `reset` is about to discard as undecodable is copied aside first. */
+  /**
+   * Completes the result of a search. A state that `reset` is about to discard as undecodable is copied aside first.
+   */
   #found(
     request: RestoreRequest,
     read: ReadRow,

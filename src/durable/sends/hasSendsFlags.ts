@@ -16,7 +16,7 @@ export class HasSendsFlags {
   readonly #durable: Pick<DurableNames, "claimed" | "settled" | "storesNamesOf">
   /** The processes whose `hasSends` flag is known to have reached the backend. */
   readonly #processesWithConfirmedFlag = new WeakSet<LocalProcess>()
-  /** For each process, the epoch in which it has removed the `hasSends` flag from its record in the name store. */
+  /** For each process, the epoch in which it has removed the `hasSends` flag from its record in the store. */
   readonly #flagRemovalEpochs = new WeakMap<LocalProcess, number>()
 
   constructor(core: Core, durable: Pick<DurableNames, "claimed" | "settled" | "storesNamesOf">) {
@@ -29,7 +29,7 @@ export class HasSendsFlags {
   }
 
   /**
-   * Whether the process's record in the name store may still have the `hasSends` flag although its claim doesn't. That
+   * Whether the process's record in the store may still have the `hasSends` flag although its claim doesn't. That
    * happens if an earlier instance moved or died while it was removing the flag. A deletion would then count as forced,
    * and senders couldn't know the outcome of their sends.
    */
@@ -50,7 +50,7 @@ export class HasSendsFlags {
   }
 
   /**
-   * Removes the `hasSends` flag from the process's claim. Returns whether its record in the name store has been
+   * Removes the `hasSends` flag from the process's claim. Returns whether its record in the store has been
    * updated, too.
    */
   remove(process: LocalProcess): Effect.Effect<boolean> {

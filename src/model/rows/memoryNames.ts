@@ -1,4 +1,4 @@
-/** Implements the in-memory name store. */
+/** Implements the records of names in memory. */
 import { Effect } from "effect"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"

@@ -1,4 +1,4 @@
-/** The records of a name store, and the queries that select them. */
+/** The records of a store, and the queries that select them. */
 import type { Effect } from "effect"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 

@@ -1,12 +1,12 @@
 /**
- * While a running cluster gets a database, some hosts of a sworm keep it in memory, and the others are durable. Processes
- * then move in one direction only: a process that may have a row runs only on a durable host, and so does a new process,
- * since its name may belong to one that sleeps.
+ * While a running cluster gets a database, some hosts of a sworm keep it in memory, and the others are durable.
+ * Processes then move in one direction only: a process that may have a row runs only on a durable host, and so does a
+ * new process, since its name may belong to one that sleeps.
  */
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
-import { Directory } from "../directory/directory.ts"
-import { Hosts } from "./hosts.ts"
+import type { Directory } from "../directory/directory.ts"
+import type { Hosts } from "./hosts.ts"
 
 type StoreIds = Pick<Directory, "isStored" | "storeOf" | "view">
 
@@ -36,7 +36,9 @@ export const onlyInMemory = (sworm: string): string =>
   `"${sworm}" has been durable, and its present hosts keep it in memory. Start a node that hosts it with durable: true. ` +
   "To give up its stored processes instead, run sworm drop, and start a host with that database and durable: false"
 
-/** Returns the reason if there are hosts other than `excludedId`, but none can take a process, because none is durable. */
+/**
+ * Returns the reason if there are hosts other than `excludedId`, but none can take a process, because none is durable.
+ */
 export const whyNoHostIsDurable = (
   hosts: Hosts,
   directory: StoreIds,

@@ -66,8 +66,8 @@ const decodeHead = (u: unknown): RowHead => {
 }
 
 /**
- * Decodes a process's row as it is stored, which may be an old form (`durable/migrations/upgradeRow.ts`). Throws `BadFrame`
- * if the bytes are not a valid row.
+ * Decodes a process's row as it is stored, which may be an old form (`durable/migrations/upgradeRow.ts`). Throws
+ * `BadFrame` if the bytes are not a valid row.
  */
 export const decodeRow = (bytes: Uint8Array): ProcessRow => {
   const snapshot = decodeSnapshot(msgpack.decode(bytes))

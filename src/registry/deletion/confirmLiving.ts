@@ -169,7 +169,10 @@ export class NotDeletedChecks {
     return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, ownClaim!), () => isClusterWhole(members))
   }
 
-  /** Checks the store, where a lost node or the other side of a network partition may have stored a deletion or a `stop`. */
+  /**
+   * Checks the store, where a lost node or the other side of a network partition may have stored a deletion or a
+   * `stop`.
+   */
   #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, unknown> {
     return this.#kinds.ofSworm(sworm).end?.isLiving(sworm, name, claim) ?? Exit.succeed(true)
   }

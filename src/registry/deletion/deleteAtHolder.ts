@@ -114,8 +114,8 @@ export class Deletions {
   }
 
   /**
-   * Removes this node's instance of a process that the store shows as deleted. The claims of other nodes stay, since they
-   * may belong to a new process with the same name.
+   * Removes this node's instance of a process that the store shows as deleted. The claims of other nodes stay, since
+   * they may belong to a new process with the same name.
    */
   removeLocalInstance(sworm: string, name: string): Effect.Effect<void> {
     return Effect.suspend(() => {

@@ -7,8 +7,8 @@
  * 3. The tombstone replaces the claim.
  * 4. The instance is removed from the process table, and closed.
  *
- * The response to a `stop` of a durable process waits until the tombstone is published, so that its caller finds the name
- * free on every node.
+ * The response to a `stop` of a durable process waits until the tombstone is published, so that its caller finds the
+ * name free on every node.
  */
 import { Deferred, Effect, Exit } from "effect"
 import type { Core } from "../../node/core.ts"

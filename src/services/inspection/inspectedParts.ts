@@ -11,7 +11,7 @@ import type { Takeovers } from "../../supervisor/takeover.ts"
 import type { MetricsRecorder } from "./metricsRecorder.ts"
 import type { ProcessReportCollector } from "./processReports.ts"
 
-export interface InspectedParts extends Pick<DurableParts, "durable" | "nameLookups" | "rows" | "sleepScheduler"> {
+export interface InspectedParts extends Pick<DurableParts, "durable" | "nameLookups" | "rows"> {
   readonly kinds: Kinds
   readonly core: Core
   readonly names: DurableSworms

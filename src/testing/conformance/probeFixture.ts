@@ -2,7 +2,7 @@
  * Defines probes, which are processes that record what happens to them. Each case hosts its own sworm of probes on the
  * nodes that it chooses.
  */
-import { Context, Deferred, Effect, Layer, Ref, Schema, Scope } from "effect"
+import { Context, Deferred, Effect, Layer, Ref, Schema, type Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Node from "../../Node.ts"
 import * as Placement from "../../Placement.ts"

@@ -1,5 +1,5 @@
 /** Cases about `list` on durable names. */
-import { Effect, Stream } from "effect"
+import { type Effect, Stream } from "effect"
 import type { StoredQuery } from "../../Registry.ts"
 import { equal, eventuallyEqual } from "./assertions.ts"
 import type { ConformanceCase } from "./Harness.ts"

@@ -2,7 +2,7 @@
  * Defines `Workers` and `Settled`, the sworms that most conformance cases use. Their process types include counters
  * with different options, a journal of messages, and types whose `init` fails or is slow.
  */
-import { Context, Effect, Layer, Ref, Schema } from "effect"
+import { type Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Placement from "../../Placement.ts"
 import * as Process from "../../Process.ts"

@@ -13,7 +13,7 @@
  * when the store keeps up without rejections.
  */
 
-/** The two stores whose requests are counted as one queue: the snapshot store and the name store. */
+/** The two stores whose requests are counted as one queue: the snapshot store and the store. */
 export type StoreName = "snapshots" | "names"
 
 /** A response that is quicker than this has not waited in a queue. */

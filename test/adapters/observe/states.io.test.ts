@@ -1,4 +1,4 @@
-// `sworm state`, `export` and `reset` against real nodes. `test/engine/storage/data/stateCorrections.long.test.ts` has
+// `sworm state`, `export` and `reset` against real nodes. `test/engine/durable/data/stateCorrections.long.test.ts` has
 // the races.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, Schema } from "effect"
@@ -14,7 +14,7 @@ import * as Observe from "@sworm/sworm/observe"
 import * as Sql from "@sworm/sworm/sql"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import { waitUntil } from "../../cluster/wait.ts"
-import { ONE, plainProgram, programOf, upTo } from "../../engine/storage/data/shelves.ts"
+import { ONE, plainProgram, programOf, upTo } from "../../engine/durable/data/shelves.ts"
 import { loggingTo, newFile } from "../setup/support.ts"
 import { skippingPauses } from "../../support/skippedPauses.ts"
 import { TOKEN } from "../../support/secrets.ts"

@@ -7,7 +7,7 @@ import { Activity, Workflow } from "effect/workflow"
 import * as Observe from "@sworm/sworm/observe"
 import * as Setup from "@sworm/sworm/setup"
 import * as Workflows from "@sworm/sworm/workflow"
-import { ONE, programOf, upTo } from "../../engine/storage/data/shelves.ts"
+import { ONE, programOf, upTo } from "../../engine/durable/data/shelves.ts"
 import { TOKEN } from "../../support/secrets.ts"
 import { piped, sworm } from "./command.ts"
 

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { encodeMarker, projectionPrefix } from "../../../src/durable/projections/rules.ts"
-import { putItems, upTo } from "../../engine/storage/data/shelves.ts"
+import { putItems, upTo } from "../../engine/durable/data/shelves.ts"
 import { MemoryTable, namesOf } from "./billing.ts"
 import { open, REPORT } from "./cluster.ts"
 import { add, caughtUp, writingTo } from "./clusterFixtures.ts"

@@ -4,7 +4,7 @@ import { readdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Memory } from "@sworm/sworm"
 import * as Sql from "@sworm/sworm/sql"
-import { bankOf } from "../../engine/storage/names/accounts.ts"
+import { bankOf } from "../../engine/durable/names/accounts.ts"
 import { temporary } from "./suite.ts"
 import { backup } from "../../../adapters/sql/backup.ts"
 

@@ -4,7 +4,7 @@ import { Effect, Layer } from "effect"
 import * as Setup from "@sworm/sworm/setup"
 import { usedBytes } from "../../support/heap.ts"
 import { needing, onNode } from "../../support/needs.ts"
-import { GROUPED, itemKeys, plainProgram, upTo } from "../../engine/storage/data/shelves.ts"
+import { GROUPED, itemKeys, plainProgram, upTo } from "../../engine/durable/data/shelves.ts"
 import { newFile } from "../setup/support.ts"
 
 // without expiry, so that the speed of the machine doesn't matter

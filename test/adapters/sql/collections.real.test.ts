@@ -11,8 +11,8 @@ import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
-import { agreesWithMap, RESTARTING } from "../../engine/storage/data/model.ts"
-import { GROUPED, itemKeys, ONE, plainProgram, upTo } from "../../engine/storage/data/shelves.ts"
+import { agreesWithMap, RESTARTING } from "../../engine/durable/data/model.ts"
+import { GROUPED, itemKeys, ONE, plainProgram, upTo } from "../../engine/durable/data/shelves.ts"
 import { newFile } from "../setup/support.ts"
 
 const same = assert.deepStrictEqual

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { Memory } from "@sworm/sworm"
 import * as Sql from "@sworm/sworm/sql"
-import { bankOf } from "../../engine/storage/names/accounts.ts"
+import { bankOf } from "../../engine/durable/names/accounts.ts"
 
 it("SQLite's files have no trace of a deleted process's state after a clean stop", async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), "sworm-erased-"))

@@ -1,6 +1,6 @@
 // A node that stalls while it starts has had no chance to hear from its seeds.
 import { assert, it } from "@effect/vitest"
-import { openCarts } from "../storage/lives/carts.ts"
+import { openCarts } from "../durable/lives/carts.ts"
 
 it.each([1, 15, 30])("a stall %i ms into a join doesn't make a node form a cluster of its own", async (afterMs) => {
   const { cluster, network } = await openCarts({ backend: "gossip", ids: ["b"] })

@@ -1,8 +1,8 @@
 // A slow call holds back no response but its own.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { Desk, openDesks } from "../storage/names/desks.ts"
-import { Stores } from "../storage/names/rooms.ts"
+import { Desk, openDesks } from "../durable/names/desks.ts"
+import { Stores } from "../durable/names/rooms.ts"
 
 const open = async (slow: string) => {
   const stores = new Stores()

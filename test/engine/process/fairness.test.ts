@@ -4,7 +4,7 @@ import { Effect, Exit, Layer } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { variants } from "../../support/variants.ts"
-import * as Tellers from "../storage/sends/tellers.ts"
+import * as Tellers from "../durable/sends/tellers.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { Account, AccountCluster, Plain } from "./turns/accounts.ts"
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
-import { Account, ADA, type Bank, BO, openAlone } from "../storage/sends/tellers.ts"
+import { Account, ADA, type Bank, BO, openAlone } from "../durable/sends/tellers.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
 import { loseFrames } from "./lostFrames.ts"
 

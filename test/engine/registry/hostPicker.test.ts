@@ -16,5 +16,5 @@ it.each([
       parts: { requests: { answer: () => {} }, processes: { hosted: () => ({ placement: { quorum: 2 } }) } }
     })
   )
-  expect(picker.whyNoHost("s", type)).toContain(reason)
+  expect(picker.whyNoHost("s", "one", type)).toContain(reason)
 })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
-import { Account, ADA, type Bank, BO, Tellers } from "../storage/sends/tellers.ts"
+import { Account, ADA, type Bank, BO, Tellers } from "../durable/sends/tellers.ts"
 import { Stage, Thing, type Things, thingsOf, type ThingsOptions } from "../support.ts"
 
 const NAME = "one@a"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Handoff } from "@sworm/sworm"
-import { Count, Desk, type Desks, openDesksOn } from "../storage/names/desks.ts"
+import { Count, Desk, type Desks, openDesksOn } from "../durable/names/desks.ts"
 
 /** The alias "card" leads to "ada@a", whose count is 1. That of "bo@b" is 0. */
 const open = async (backend: string) => {

@@ -3,7 +3,7 @@ import { Effect, type Exit, Layer, Ref, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { clusterOptions, Stores } from "../../storage/names/rooms.ts"
+import { clusterOptions, Stores } from "../../durable/names/rooms.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
 

@@ -1,6 +1,5 @@
 /** The rules for how often, and in which order, calls and casts are executed. */
 import { isTurn, type Run, type Step } from "../history.ts"
-import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import { REQUESTS } from "./errors.ts"
 import type { Facts } from "./facts.ts"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TIMEOUT_MS } from "../../support.ts"
-import { backends, BO, openBank } from "../sends/tellers.ts"
+import { backends, BO, openBank } from "../../durable/sends/tellers.ts"
 
 const WRITE_MS = 100
 
