@@ -49,7 +49,7 @@ class Draft extends History {
   }
 }
 
-const REPLICATED = { options: { snapshot: { every: "call", replicas: 1 } } } as const
+const REPLICATED = { durable: false, options: { snapshot: { every: "call", replicas: 1 } } } as const
 
 describe("the model of generated programs", () => {
   it.each<[FaultKind, Span["outcome"], string, boolean]>([
@@ -115,27 +115,10 @@ describe("the model of generated programs", () => {
     expect(draft.facts.faults.lacksRoomForReplica("a", seconds(20))).toBe(false)
   })
 
-  it.each([true, false])(
-    "lets a leaving node wait for a full replica only without a store (durable: %s)",
-    (durable) => {
-      const draft = new Draft({ ...REPLICATED, durable }).fault("fullNode", "b", 10, 50).fault(
-        "restartNode",
-        "a",
-        20,
-        40
-      )
-      draft.run("init", 0)
-      expect([15, 25].map((at) => draft.facts.faults.waitsForRoom("x", seconds(at)))).toEqual([true, !durable])
-    }
-  )
-
-  it.each(["fullNode", "partition"] as const)("expects a leaving node to store a change despite %s", (kind) => {
-    const isExcused = (crashedAt: number): boolean => {
-      const draft = new Draft(REPLICATED).fault(kind, "b", 10, 50).fault("restartNode", "a", 20, 40)
-      const mark = draft.step(draft.run("run", 0, { outcome: "died", ...seconds(0, crashedAt) }), { kind: "mark" }, 11)
-      return draft.excuses("loose-change-lost", "crash", mark)
-    }
-    expect([19, 29].map(isExcused)).toEqual([true, false])
+  it("lets a leaving node wait for a full replica", () => {
+    const draft = new Draft(REPLICATED).fault("fullNode", "b", 10, 50).fault("restartNode", "a", 20, 40)
+    draft.run("init", 0)
+    expect([5, 15, 25].map((at) => draft.facts.faults.waitsForRoom("x", seconds(at)))).toEqual([false, true, true])
   })
 
   it.each([

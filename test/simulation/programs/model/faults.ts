@@ -160,23 +160,11 @@ export class Faults {
   lacksRoomForReplica(holder: string, period: Period): boolean {
     return this.#hasReplicas && this.#turningPointsOf(period).some((moment) => {
       const { endMs, startMs } = moment
-      if (!this.#nodesAt(moment).includes(holder) || this.skipsReplicasMs({ node: holder, startMs }) < startMs) {
-        return false
-      }
+      if (!this.#nodesAt(moment).includes(holder)) return false
       const nodes = this.#nodesAt(moment).filter((node) => node !== holder)
       const withRoom = nodes.filter((node) => !this.isFull(node, { startMs: startMs - T.FULL_REPLICA_MS, endMs }))
       return withRoom.length < nodes.length && withRoom.every((node) => this.#isAbsent(node, moment))
     })
-  }
-
-  /** The time from which "any snapshot of a leaving node" is "written only to the store" if no replica takes it, or `Infinity`. */
-  skipsReplicasMs(run: Pick<Run, "node" | "startMs">): number {
-    const program = this.#program
-    const { endMs, leavingMs } = this.uptimeOf(run)
-    if (!program.durable || leavingMs === Infinity) return Infinity
-    // A sworm begins to leave only when the layers that depend on it have closed, and the history lacks that time.
-    const closesSecond = program.options.helpersClose === "first" && P.hasOperation(program, "relay")
-    return closesSecond ? endMs : leavingMs + T.promptMs(program)
   }
 
   /** Whether a process may have to wait for a node with room, or for the next attempt: to commit a turn, or to start. */

@@ -55,14 +55,10 @@ const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
   const shortages = facts.faults.lacksRoomForReplica(run.node, write)
     ? facts.faults.during(write, P.FULL_MEMORY).map((fault) => extended(fault, T.FULL_REPLICA_MS))
     : []
-  // A leaving node skips full replicas. On a strict backend it also skips silent ones, after one timeout for each.
-  const skipsFullMs = Math.max(write.endMs, facts.faults.skipsReplicasMs(run))
-  const { backend, nodes } = facts.program
-  const skipsSilentMs = backend === "strict" ? skipsFullMs + (nodes - 1) * T.REPLICA_TIMEOUT_MS : Infinity
   const storableMs = Math.max(
     facts.faults.storableMs(run.node, write),
-    Math.min(replicableMs(run.node, write, facts), unblockedMsOf(change, skipsSilentMs, facts)),
-    ...shortages.map(({ endMs }) => Math.min(endMs, unblockedMsOf(change, skipsFullMs, facts)))
+    replicableMs(run.node, write, facts),
+    ...shortages.map(({ endMs }) => endMs)
   )
   return { startMs, endMs: storableMs > dueMs + writeMs ? storableMs + writeMs : storableMs }
 }
