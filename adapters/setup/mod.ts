@@ -43,6 +43,6 @@ export {
 } from "./layers.ts"
 export { config, configWithoutDatabase } from "./config.ts"
 export type { ClusterOptions, ClusterStartOptions, SetupOptions, SetupStartOptions } from "./options.ts"
-export type { PromisedProcess, PromisedSworm } from "./promiseTypes.ts"
+export type { PromisedDurableSworm, PromisedProcess, PromisedSworm } from "./promiseTypes.ts"
 export { runMain } from "./runMain.ts"
 export { type SetupNode, start, startWithoutDatabase } from "./start.ts"
