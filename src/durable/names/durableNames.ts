@@ -287,7 +287,7 @@ export class DurableNames {
   #awaitPendingWrites(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
-    const failAsLate = Effect.failSync(() => this.#access?.lastFailure ?? "the store of names has not answered yet")
+    const failAsLate = Effect.failSync(() => this.#access?.lastFailure ?? "the store has not responded yet")
     return within(
       this.#deadlines,
       Math.max(STORE_WAIT_MS, 1.5 * this.#access!.adaptiveTimeout.limitMs),

@@ -14,7 +14,7 @@ import * as Fiberless from "../../util/effect/fiberless.ts"
 const TIMEOUT_MS = 5000
 
 /** This string is part of the wire format: nodes respond to `wake` with it, and compare it. */
-export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
+export const UNREADABLE_RECORD = "its record in the store can't be read, and is kept as it is. Run the " +
   "release that has written it, or restore the record from a backup"
 
 /** Wraps the store, so that each operation has a time limit, and failures are logged. */
@@ -56,8 +56,8 @@ export class StoreAccess {
 
   #reportFailure(cause: Cause.Cause<unknown>, what: string): Exit.Exit<never, string> {
     const failure = `${what}: ${describe(Exit.failCause(cause))}`
-    this.#lastFailure = `the store of names failed to ${failure}`
-    this.#reports.storeFailures.report("names", `The store of names failed to ${failure}`, `names: ${what}`)
+    this.#lastFailure = `the store failed to ${failure}`
+    this.#reports.storeFailures.report("names", `The store failed to ${failure}`, `names: ${what}`)
     return Exit.fail(this.#lastFailure)
   }
 

@@ -13,7 +13,7 @@
  * when the store keeps up without rejections.
  */
 
-/** The two stores whose requests are counted as one queue: the snapshot store and the store. */
+/** The two sorts of requests to the store, which are counted as one queue: those for rows, and those for the records of names. */
 export type StoreName = "snapshots" | "names"
 
 /** A response that is quicker than this has not waited in a queue. */

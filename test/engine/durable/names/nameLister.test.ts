@@ -1,4 +1,4 @@
-// The merge of a strict backend's registry with a store of names, in which names sleep.
+// The merge of a strict backend's registry with the store, in which names sleep.
 import { assert, describe } from "@effect/vitest"
 import { Effect, FiberSet, Stream } from "effect"
 import { SnapshotStore } from "@sworm/sworm"

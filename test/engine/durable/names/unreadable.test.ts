@@ -60,7 +60,7 @@ describe("a durable process", { timeout: TIMEOUT_MS }, () => {
 
     const cluster = clusterOn(stores, { seed: 2 })
     await startLater(cluster, 3_600_000, "a", "b")
-    const reason = /its record in the store of names can't be read, and is kept/
+    const reason = /its record in the store can't be read, and is kept/
     // look-ups of other names succeed meanwhile
     cluster.begin("b", (rooms) => Effect.forever(Effect.delay(Effect.ignore(rooms.client(Room, "none").Lines()), 150)))
     const attempts: ReadonlyArray<(rooms: RoomsClient) => Effect.Effect<unknown, { readonly message: string }>> = [

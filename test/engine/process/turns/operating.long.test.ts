@@ -119,7 +119,7 @@ describe("a call to a sleeping process while the store is unavailable", () => {
       error instanceof SwormError.CallError && error.isRepeatable
     ]
     assert.deepStrictEqual([classesOf(plain), classesOf(keyed)], [[true, false], [true, true]])
-    assert.match(String(plain), /failed \(StoreUnavailable\): the store of names failed/)
+    assert.match(String(plain), /failed \(StoreUnavailable\): the store failed/)
     assert.match(textsOf(await doctor(books, "a"), "store"), /^The snapshot store failed to look for/)
     const paid = books.cluster.begin(
       "a",
