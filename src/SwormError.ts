@@ -130,21 +130,25 @@ const TooManyProcessesBase: ErrorClass<
     readonly node: Schema.String
     readonly max: Schema.Number
     readonly isOutOfMemory: Schema.optionalKey<Schema.Boolean>
+    readonly detail: Schema.optionalKey<Schema.String>
   }
 > = /* @__PURE__ */ TaggedError<TooManyProcesses>()("TooManyProcesses", {
   sworm: Schema.String,
   node: Schema.String,
   max: Schema.Number,
-  isOutOfMemory: /* @__PURE__ */ Schema.optionalKey(Schema.Boolean)
+  isOutOfMemory: /* @__PURE__ */ Schema.optionalKey(Schema.Boolean),
+  detail: /* @__PURE__ */ Schema.optionalKey(Schema.String)
 })
 
 /**
  * The process was not registered because every eligible node is full. A node is full if it already runs `maxChildren`
- * processes of the sworm, or if it is low on memory (`isOutOfMemory`). `node` is the placement's first choice.
+ * processes of the sworm, or if it is low on memory (`isOutOfMemory`). The latter includes that the other nodes have
+ * little room for the process's replicas, in which case `detail` names their limit. `node` is the placement's first choice.
  */
 export class TooManyProcesses extends TooManyProcessesBase {
   override get message(): string {
-    const { isOutOfMemory = false, max, node, sworm } = this
+    const { detail, isOutOfMemory = false, max, node, sworm } = this
+    if (detail !== undefined) return `"${node}" takes no more processes of "${sworm}", because ${detail}`
     if (isOutOfMemory) {
       return `"${node}" has little memory left for processes of "${sworm}", and no other node has room: add one, or more memory`
     }

@@ -99,7 +99,9 @@ export interface EngineOptions {
   /**
    * How many bytes of memory this node uses for other nodes' snapshots.
    *
-   * Above this limit, the node rejects snapshots, and they are sent to other nodes instead. Default 256 MiB.
+   * Above this limit, the node rejects snapshots that need more room, and they are sent to other nodes instead. If all
+   * other hosts use 60% of their limits, `register` fails with `TooManyProcesses`. Default: half of the memory at which
+   * the node is full (see `maxMemoryBytes`), or 256 MiB if the node knows no such limit.
    */
   readonly snapshotBytes?: number | undefined
   /**
@@ -159,7 +161,7 @@ export interface ResolvedOptions {
   readonly maxTombs: number
   readonly stopWithinMs: number
   readonly settleTimeoutMs: number
-  readonly snapshotBytes: number
+  readonly snapshotBytes: number | undefined
   readonly maxMemoryBytes: number | undefined
   readonly onReturn: "register" | "stop"
   /** The target size of replication frames. */
@@ -184,7 +186,7 @@ export const resolveOptions = (options: EngineOptions, maxFrameBytes: number): R
   onReturn: options.onReturn ?? "register",
   settleTimeoutMs: millis(options.settleTimeout, "60 seconds"),
   stopWithinMs: millis(options.stopWithin, "2 seconds"),
-  snapshotBytes: options.snapshotBytes ?? 256 * 1024 * 1024,
+  snapshotBytes: options.snapshotBytes,
   maxMemoryBytes: options.maxMemoryBytes,
   tombAgeMs: millis(options.tombAge, "5 minutes"),
   maxTombs: options.maxTombs ?? 100_000,

@@ -27,7 +27,7 @@ import { keyOf } from "../protocol/table/keyOf.ts"
 import { inSlices } from "../util/pacing/timeSlicing.ts"
 import { polling } from "../util/time/pollingLoops.ts"
 import { awaitReplicaHandoff } from "./awaitReplicaHandoff.ts"
-import { SnapshotSender } from "./snapshotSender.ts"
+import type { SnapshotSender } from "./snapshotSender.ts"
 import { replicateFinalState } from "./undecodableStates.ts"
 
 const CHECK_INTERVAL_MS = 1000
@@ -79,11 +79,11 @@ export class FinalStates implements FinalStateKeeper {
     () => inSlices(this.#states.values(), this.#removeIfFateIsKnown)
   )
 
-  constructor(core: Core, table: SnapshotTable) {
+  constructor(core: Core, table: SnapshotTable, sender: SnapshotSender) {
     this.#core = core
     this.#table = table
     const { requests } = core.parts
-    this.#sender = new SnapshotSender(requests)
+    this.#sender = sender
     requests.answer(Method.parked, ({ epoch, name, sworm }) => Effect.sync(() => this.take(sworm, name, epoch)))
   }
 

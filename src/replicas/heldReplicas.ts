@@ -15,7 +15,8 @@ import { PatchedBytes } from "../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../protocol/wire/patches.ts"
 import type { Peer } from "../Transport.ts"
 import { makeRescan } from "../util/pacing/timeSlicing.ts"
-import { OrphanedSnapshots } from "./orphanedSnapshots.ts"
+import type { OrphanedSnapshots } from "./orphanedSnapshots.ts"
+import type { ReplicaRoom } from "./replicaRoom.ts"
 
 /**
  * The delay before this replica tells a process's node about a snapshot that the process hasn't merged. The delay is
@@ -25,14 +26,24 @@ const NOTIFY_DELAY_MS = 500
 
 const NOTIFY_TIMEOUT_MS = 5000
 
+/** A state may grow by this much even while this node's memory is full, so that its process keeps responding. */
+const SMALL_GROWTH_BYTES = 4096
+
 /** Merges a snapshot that this node holds into its process, if the process runs on this node. */
 type MergeSnapshot = (sworm: string, name: string, unmerged: Snapshot) => Effect.Effect<unknown>
+
+interface HeldReplicasParts {
+  readonly table: SnapshotTable
+  readonly orphaned: OrphanedSnapshots
+  readonly room: ReplicaRoom
+}
 
 /** Holds snapshots as a replica for the processes of other nodes, and drops the snapshots that are no longer needed. */
 export class HeldReplicas {
   readonly #core: Core
   readonly table: SnapshotTable
   readonly #orphaned: OrphanedSnapshots
+  readonly #room: ReplicaRoom
   readonly #mergeSnapshot: MergeSnapshot
   /**
    * The names for which this node is telling the process's node about a snapshot that the process may not have merged.
@@ -41,11 +52,12 @@ export class HeldReplicas {
   /** Checks, after a change of members, whether each snapshot that this node holds is still needed. */
   readonly look: () => void
 
-  constructor(core: Core, table: SnapshotTable, mergeUnmerged: MergeSnapshot) {
+  constructor(core: Core, { orphaned, room, table }: HeldReplicasParts, mergeUnmerged: MergeSnapshot) {
     this.#core = core
     this.#mergeSnapshot = mergeUnmerged
     this.table = table
-    this.#orphaned = new OrphanedSnapshots(core, table)
+    this.#orphaned = orphaned
+    this.#room = room
     this.look = makeRescan(() => this.table.names(), (name) => this.#checkName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(Method.keep, (body, from) => this.#onKeep(body, from))
@@ -84,9 +96,13 @@ export class HeldReplicas {
     const isSuperseded = topClaim !== undefined && !directory.isGone(topClaim.section) &&
       topClaim.claim.epoch > snapshot.epoch && !(isFromReplica && awaitsFailover(directory, view))
     if (isSuperseded || snapshot.epoch <= deletedEpoch) return { outcome: "superseded", promised: 0 }
-    if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return { outcome: "full", promised: 0 }
     const key = keyOf(sworm, name)
-    const result = isFromReplica ? this.table.inherit(key, snapshot) : this.table.put(key, snapshot)
+    const result = this.#lacksMemory(key, snapshot)
+      ? "full"
+      : isFromReplica
+      ? this.table.inherit(key, snapshot)
+      : this.table.put(key, snapshot)
+    this.#room.check()
     if (result === "full") return { outcome: "full", promised: 0 }
     // No change of the registry may follow that would start the spare copies of this snapshot.
     if (isFromReplica && awaitsFailover(directory, view)) this.#orphaned.add(sworm, name)
@@ -94,6 +110,12 @@ export class HeldReplicas {
     return result === "stale" && promised > snapshot.epoch
       ? { outcome: "promised", promised }
       : { outcome: "kept", promised: 0 }
+  }
+
+  #lacksMemory(key: string, { holder, state }: Snapshot): boolean {
+    if (!this.#core.parts.memory.isFull(state.byteLength)) return false
+    const replaced = this.table.of(key).find((heldSnapshot) => heldSnapshot.holder === holder)
+    return replaced === undefined || state.byteLength > replaced.state.byteLength + SMALL_GROWTH_BYTES
   }
 
   /** Holds a spare copy, unless the process has an instance in this node's view. The sender then tries again later. */

@@ -13,10 +13,13 @@ import { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { Unavailable } from "../SwormError.ts"
 import { FinalStates } from "./finalStates.ts"
 import { HeldReplicas } from "./heldReplicas.ts"
+import { OrphanedSnapshots } from "./orphanedSnapshots.ts"
 import { ReplicaCommitter } from "./replicaCommitter.ts"
+import { ReplicaRoom, snapshotBytesOf } from "./replicaRoom.ts"
 import { SnapshotReplication } from "./replication.ts"
 import { SnapshotCollector } from "./snapshotCollector.ts"
 import { SnapshotMerger } from "./snapshotMerger.ts"
+import { SnapshotSender } from "./snapshotSender.ts"
 import { StateMerges } from "./stateMerges.ts"
 import { StateRestorer } from "./stateRestorer.ts"
 
@@ -26,16 +29,24 @@ export interface InMemoryParts {
   readonly collector: SnapshotCollector
   readonly heldReplicas: HeldReplicas
   readonly replication: SnapshotReplication
+  readonly replicaRoom: ReplicaRoom
 }
 
 export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQueue): InMemoryParts => {
-  const { nameLocks, parts: { directory, options } } = core
-  const table = new SnapshotTable(options.snapshotBytes)
-  const finalStates = new FinalStates(core, table)
+  const { nameLocks, parts: { directory, requests } } = core
+  const table = new SnapshotTable(snapshotBytesOf(core))
+  const sender = new SnapshotSender(requests)
+  const room = new ReplicaRoom(core, table)
+  const finalStates = new FinalStates(core, table, sender)
   const collector = new SnapshotCollector(core, table, finalStates)
   const merger = new SnapshotMerger(core, exits, collector)
-  const heldReplicas = new HeldReplicas(core, table, (...unmerged) => merger.mergeDeadDuplicate(...unmerged))
-  const replication = new SnapshotReplication(core)
+  const orphaned = new OrphanedSnapshots(core, table, sender)
+  const heldReplicas = new HeldReplicas(
+    core,
+    { table, orphaned, room },
+    (...unmerged) => merger.mergeDeadDuplicate(...unmerged)
+  )
+  const replication = new SnapshotReplication(core, sender, room)
 
   const begin: Kind["begin"] = (command, steps) => {
     const { name, sworm } = command.registration
@@ -46,7 +57,9 @@ export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQu
       return directory.hasDurableHost(sworm) ? tryAgain : Exit.fail(error)
     }
     const start = () =>
-      steps.awaitAcceptance(steps.refusal(command) ?? steps.initialize(command, undefined, steps.publish))
+      steps.awaitAcceptance(
+        steps.refusal(command) ?? room.refusal(command) ?? steps.initialize(command, undefined, steps.publish)
+      )
     return nameLocks.run(sworm, name, start) ?? tryAgain
   }
   const kind: Kind = {
@@ -57,5 +70,5 @@ export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQu
     exit: finalStates,
     end: undefined
   }
-  return { kind, collector, heldReplicas, replication }
+  return { kind, collector, heldReplicas, replication, replicaRoom: room }
 }

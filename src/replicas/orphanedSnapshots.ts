@@ -3,14 +3,15 @@
  * replaces a lost replica of such a process, so each node that holds one of its snapshots sends spare copies to other hosts.
  */
 import { Effect } from "effect"
+import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
-import type { SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot, SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { polling, repeatWhile } from "../util/time/pollingLoops.ts"
-import { SnapshotSender } from "./snapshotSender.ts"
+import type { SnapshotSender } from "./snapshotSender.ts"
 
 /** An ordinary failover ends within this time, even with the quorum's wait of `Setup`, and needs no spare copy. */
 const FIRST_COPY_DELAY_MS = 10_000
@@ -49,10 +50,10 @@ export class OrphanedSnapshots {
   readonly #rejections = new Map<SectionId, SizeLimit>()
   readonly #poll = polling(ROUND_MS, () => this.#pending.size > 0 || this.#table.hasSpares, () => this.#runRound())
 
-  constructor(core: Core, table: SnapshotTable) {
+  constructor(core: Core, table: SnapshotTable, sender: SnapshotSender) {
     this.#core = core
     this.#table = table
-    this.#sender = new SnapshotSender(core.parts.requests)
+    this.#sender = sender
   }
 
   /** Checks the copies of a process without an instance soon. Call it whenever the name or the members have changed. */
@@ -122,7 +123,8 @@ export class OrphanedSnapshots {
     )
     const section = rendezvous(hash32(name), receivers)?.section
     if (section === undefined) return Effect.succeed(false)
-    return Effect.flatMap(Effect.option(this.#sender.sendSpare(section, { sworm, name, snapshot })), (reply) => {
+    const sent = this.#sender.sendHeld(nodeOf(section), Method.spare, { sworm, name, snapshot })
+    return Effect.flatMap(Effect.option(sent), (reply) => {
       const outcome = reply._tag === "Some" ? reply.value.outcome : undefined
       if (outcome === "kept") copies.set(snapshot, [...holders, section])
       else if (outcome === "full") this.#rejections.set(section, { bytes, untilMs: nowMs() + FULL_HOST_PAUSE_MS })

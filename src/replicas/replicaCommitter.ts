@@ -17,6 +17,7 @@ interface SentSnapshot {
   readonly process: LocalProcess
   readonly snapshot: Snapshot
   readonly replicas: ReadonlyArray<SectionId>
+  readonly bytes: number
 }
 
 /** Sends each snapshot of a process to its replicas. */
@@ -36,15 +37,19 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
     const claim = this.#core.names.claimOf(process)
     if (claim === undefined || taken.isVoid() || !this.mayCommit(process)) return failedExit
     const snapshot = snapshotOfCommit(this.#core, process, claim, taken)
-    const replicas = this.#replication.replicasOf(process)
+    const bytes = taken.state.byteLength
+    const replicas = this.#replication.replicasOf(process, bytes)
     const replicated = this.#replication.replicate(process, replicas, snapshot, taken)
-    return Fiberless.andThen(replicated, this, this.#listReplicas, { process, snapshot, replicas })
+    return Fiberless.andThen(replicated, this, this.#listReplicas, { process, snapshot, replicas, bytes })
   }
 
-  #listReplicas(outcome: CommitOutcome, { process, replicas, snapshot }: SentSnapshot): Effect.Effect<CommitOutcome> {
+  #listReplicas(
+    outcome: CommitOutcome,
+    { bytes, process, replicas, snapshot }: SentSnapshot
+  ): Effect.Effect<CommitOutcome> {
     if (outcome !== STORED) return Exit.succeed(outcome)
     if (!listSnapshot(this.#core, process, snapshot, replicas)) return failedExit
-    this.#replication.resendIfReplicasChanged(process, replicas)
+    this.#replication.resendIfReplicasChanged(process, replicas, bytes)
     return storedExit
   }
 

@@ -16,7 +16,9 @@ import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { areSameItems } from "../util/areSameItems.ts"
 import { makeRescan } from "../util/pacing/timeSlicing.ts"
-import { prepareSending, REPLICA_TIMEOUT_MS, SnapshotSender, type SnapshotSending } from "./snapshotSender.ts"
+import { FullReplicas } from "./fullReplicas.ts"
+import { describeFullReplica, type ReplicaRoom } from "./replicaRoom.ts"
+import { prepareSending, REPLICA_TIMEOUT_MS, type SnapshotSender, type SnapshotSending } from "./snapshotSender.ts"
 
 const sentCounter = Metric.counter("sworm_snapshots_sent", {
   description: "Snapshots that this node has sent to other nodes"
@@ -31,20 +33,21 @@ export const notReplicated = Metric.counter("sworm_snapshots_not_kept", {
 })
 
 /**
- * A node that had no room for a snapshot, or didn't respond, is avoided for this long if other nodes are available. On a
- * strict backend, a silent node is probed at this interval instead, and is avoided until it responds.
+ * A node that didn't respond is avoided for this long if other nodes are available. On a strict backend, a silent node
+ * is probed at this interval instead, and is avoided until it responds.
  */
 export const SKIP_REPLICA_MS = 10_000
 
 interface AvoidedNode {
   readonly untilMs: number
-  readonly isFull: boolean
 }
 
 /** Selects the replicas of this node's processes, and sends the snapshots to them. */
 export class SnapshotReplication {
   readonly #core: Core
   readonly #avoidedNodes = new Map<string, AvoidedNode>()
+  readonly #fullReplicas: FullReplicas
+  readonly #room: ReplicaRoom
   readonly #sender: SnapshotSender
   /** The selected replicas of each process, with the list of hosts that they were selected from. */
   readonly #selectedReplicas = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
@@ -54,9 +57,11 @@ export class SnapshotReplication {
   /** Replicates the states that have too few replicas. */
   readonly #addMissingReplicas: () => void
 
-  constructor(core: Core) {
+  constructor(core: Core, sender: SnapshotSender, room: ReplicaRoom) {
     this.#core = core
-    this.#sender = new SnapshotSender(core.parts.requests)
+    this.#sender = sender
+    this.#room = room
+    this.#fullReplicas = new FullReplicas(core.parts.nowMs)
     const { fork, processes } = core.parts
     const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
     this.look = makeRescan(withSnapshots, (process) => this.#checkReplicas(process), fork)
@@ -81,32 +86,37 @@ export class SnapshotReplication {
     return Effect.flatMap(
       Effect.andThen(recordSentMetrics(replicas.length, taken.state.byteLength), sendToAll),
       (outcomes) => {
-        if (outcomes.every((outcome) => outcome === STORED)) return Exit.succeed(STORED)
+        if (outcomes.every((outcome) => outcome === STORED)) {
+          this.#room.noteReplicated(process)
+          return Exit.succeed(STORED)
+        }
         return Effect.as(Metric.update(notReplicated, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
       }
     )
   }
 
-  /** Returns the replicas for the next commit. */
-  replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
-    const selected = this.#select(process)
+  /** Returns the replicas for the next commit, whose state has this size. */
+  replicasOf(process: LocalProcess, bytes: number): ReadonlyArray<SectionId> {
+    const selected = this.#select(process, bytes)
     return selected.length < (process.snapshots?.plan.replicas ?? 0)
       ? this.#padWithCurrentReplicas(process, selected)
       : selected
   }
 
   /** Selects the replicas: the next nodes in placement order. */
-  #select(process: LocalProcess): ReadonlyArray<SectionId> {
+  #select(process: LocalProcess, bytes: number): ReadonlyArray<SectionId> {
     const { hosted, name, snapshots, type } = process
     const hosts = this.#core.hosts.of(hosted.id, type.name)
     const cachedSelection = this.#selectedReplicas.get(process)
-    if (cachedSelection?.[0] === hosts && this.#avoidedNodes.size === 0) return cachedSelection[1]
+    const hasRejections = this.#fullReplicas.hasRejections()
+    if (cachedSelection?.[0] === hosts && this.#avoidedNodes.size === 0 && !hasRejections) return cachedSelection[1]
     const { node, nowMs } = this.#core.parts
     for (const [id, { untilMs }] of this.#avoidedNodes) if (untilMs < nowMs()) this.#avoidedNodes.delete(id)
     const others = hosts.filter(({ id }) => id !== node.id)
     const chosenReplicas: Array<SectionId> = []
-    // If there are too few other nodes, cordoned nodes are used, and finally avoided nodes.
-    const penaltyOf = ({ id, isCordoned }: Host): number => (this.#avoidedNodes.has(id) ? 2 : 0) + (isCordoned ? 1 : 0)
+    // If there are too few other nodes, cordoned nodes are used, and finally silent and full nodes.
+    const penaltyOf = ({ id, isCordoned, section }: Host): number =>
+      (this.#avoidedNodes.has(id) || this.#lacksRoom(process, section, bytes) ? 2 : 0) + (isCordoned ? 1 : 0)
     for (let rank = 0; rank < 4; rank++) {
       let candidates = others.filter((other) => penaltyOf(other) === rank)
       while (chosenReplicas.length < (snapshots?.plan.replicas ?? 0) && candidates.length > 0) {
@@ -115,7 +125,7 @@ export class SnapshotReplication {
         candidates = candidates.filter((other) => other !== next)
       }
     }
-    if (this.#avoidedNodes.size === 0) this.#selectedReplicas.set(process, [hosts, chosenReplicas])
+    if (this.#avoidedNodes.size === 0 && !hasRejections) this.#selectedReplicas.set(process, [hosts, chosenReplicas])
     return chosenReplicas
   }
 
@@ -143,23 +153,38 @@ export class SnapshotReplication {
 
   #sendToReplica(process: LocalProcess, section: SectionId, sending: SnapshotSending): Effect.Effect<CommitOutcome> {
     const node = nodeOf(section)
-    if (this.#avoidedNodes.get(node)?.isFull === true) return Effect.succeed(FAILED)
+    if (this.#lacksRoom(process, section, sending.bytes)) {
+      this.#room.noteWaiting(process)
+      return Effect.succeed(FAILED)
+    }
     return Effect.map(this.#sender.send(section, sending), ({ outcome, promised }) => {
-      if (outcome === "full") this.#avoid(node, true)
+      if (outcome === "full") this.#noteFull(node, process, sending.bytes)
       if (outcome === "promised") return this.#raiseEpoch(process, promised) ? FAILED : SUPERSEDED
       return outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED
     }).pipe(Effect.catchCause(() => {
-      if (this.#core.parts.authority === undefined) this.#avoid(node, false)
+      if (this.#core.parts.authority === undefined) this.#avoid(node)
       else this.#avoidWhileSilent(section)
       return Effect.succeed(FAILED)
     }))
   }
 
-  #avoid(node: string, isFull: boolean): void {
-    this.#avoidedNodes.set(node, { untilMs: this.#core.parts.nowMs() + SKIP_REPLICA_MS, isFull })
-    if (isFull) {
-      this.#core.reports.warn(`"${node}" has no more room for snapshots of other nodes: raise its snapshotBytes`)
-    }
+  #avoid(node: string): void {
+    this.#avoidedNodes.set(node, { untilMs: this.#core.parts.nowMs() + SKIP_REPLICA_MS })
+  }
+
+  #noteFull(node: string, process: LocalProcess, bytes: number): void {
+    this.#fullReplicas.noteRejected(node, process, bytes)
+    this.#core.reports.warn(describeFullReplica(`"${node}" has no more room for snapshots of other nodes: it`))
+  }
+
+  #lacksRoom(process: LocalProcess, section: SectionId, bytes: number): boolean {
+    return this.#fullReplicas.hasRejections() &&
+      this.#fullReplicas.lacksRoom(
+        nodeOf(section),
+        process,
+        bytes,
+        this.#listedReplicas(process)?.includes(section) === true
+      )
   }
 
   /**
@@ -170,7 +195,7 @@ export class SnapshotReplication {
     const { fork, members, requests } = this.#core.parts
     const node = nodeOf(section)
     if (this.#avoidedNodes.get(node)?.untilMs === Infinity) return
-    const avoided: AvoidedNode = { untilMs: Infinity, isFull: false }
+    const avoided: AvoidedNode = { untilMs: Infinity }
     this.#avoidedNodes.set(node, avoided)
     const isCurrent = (): boolean => this.#avoidedNodes.get(node) === avoided
     fork(Effect.gen({ self: this }, function* () {
@@ -209,12 +234,14 @@ export class SnapshotReplication {
   #checkReplicas(process: LocalProcess): void {
     if (process.snapshots?.packed === undefined || process.snapshots.plan.replicas === 0) return
     const listedNodes = this.#listedReplicas(process)
-    if (listedNodes !== undefined) this.resendIfReplicasChanged(process, listedNodes)
+    if (listedNodes !== undefined) {
+      this.resendIfReplicasChanged(process, listedNodes, process.snapshots.packed.byteLength)
+    }
   }
 
   /** Schedules another snapshot if `nodes` are no longer the replicas that the process should have. */
-  resendIfReplicasChanged(process: LocalProcess, nodes: ReadonlyArray<SectionId>): void {
-    if (areSameItems(nodes, this.replicasOf(process))) return
+  resendIfReplicasChanged(process: LocalProcess, nodes: ReadonlyArray<SectionId>, bytes: number): void {
+    if (areSameItems(nodes, this.replicasOf(process, bytes))) return
     process.snapshots?.expire()
     process.snapshots?.schedule(0)
   }

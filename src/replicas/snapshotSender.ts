@@ -11,7 +11,8 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { TakenSnapshot } from "../process/state/storage.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
-import { KeyedSemaphore } from "../util/concurrency/keyedSemaphore.ts"
+import { estimateBytes } from "../protocol/wire/estimateBytes.ts"
+import { type Transfer, TransferWindow } from "./transferWindow.ts"
 
 const MIB = 1024 * 1024
 /** How long to wait for a replica's response. */
@@ -20,8 +21,12 @@ export const REPLICA_TIMEOUT_MS = 2000
  * How long to wait for a replica's response to a large state, which may have to wait for other states on a slow link.
  */
 const LARGE_TIMEOUT_MS = 20_000
-/** The maximum total size of large states in flight to one node. Further states wait in a queue. */
-const MAX_IN_FLIGHT_MIB = 16
+/**
+ * The most bytes in flight to one node, for large states and for the others. A small state never waits behind large
+ * ones, and the sum is far below the default of `maxBufferedBytes`, at which the transport closes the connection.
+ */
+const MAX_LARGE_BYTES_IN_FLIGHT = 16 * MIB
+const MAX_SMALL_BYTES_IN_FLIGHT = 4 * MIB
 /** States below this size are always sent to replicas whole, never as a patch. */
 const MIN_PATCHED_BYTES = 16 * 1024
 /**
@@ -55,18 +60,23 @@ export const prepareSending = (
   return { whole, changes: { sworm, name, snapshot: header, epoch: before.epoch, seq: before.seq, patch }, bytes }
 }
 
-/** Sends snapshots to replicas, as patches where possible, and limits the bytes in flight to each node. */
+/** Sends the snapshots of a node, as patches where possible, and limits the bytes in flight to each other node. */
 export class SnapshotSender {
   readonly #requests: Requests
-  readonly #inFlightPermits = new KeyedSemaphore(MAX_IN_FLIGHT_MIB)
+  readonly #small = new TransferWindow(MAX_SMALL_BYTES_IN_FLIGHT)
+  readonly #large = new TransferWindow(MAX_LARGE_BYTES_IN_FLIGHT)
 
   constructor(requests: Requests) {
     this.#requests = requests
   }
 
-  /** Number of nodes that large states are being sent to. */
+  /** Number of nodes that snapshots are being sent to. A node counts twice if it gets large and small states. */
   get size(): number {
-    return this.#inFlightPermits.size
+    return this.#small.size + this.#large.size
+  }
+
+  #transfer(transfer: Transfer): Effect.Effect<ReplicaReply, NoResponse> {
+    return (transfer.bytes < MIB ? this.#small : this.#large).send(transfer)
   }
 
   #sendWhole(
@@ -74,29 +84,35 @@ export class SnapshotSender {
     { bytes, whole }: Omit<SnapshotSending, "changes">,
     method = Method.keep
   ): Effect.Effect<ReplicaReply, NoResponse> {
-    if (bytes < MIB) return this.#requests.ask(node, method, whole(), REPLICA_TIMEOUT_MS)
-    const send = Effect.suspend(() => this.#requests.ask(node, method, whole(), LARGE_TIMEOUT_MS))
-    return this.#inFlightPermits.withPermits(node, Math.min(MAX_IN_FLIGHT_MIB, Math.ceil(bytes / MIB)), send)
+    return this.#transfer({ node, bytes, ask: () => this.#requests.ask(node, method, whole(), timeoutFor(bytes)) })
   }
 
-  sendSpare(section: SectionId, body: BodyOf<typeof Method.spare>): Effect.Effect<ReplicaReply, NoResponse> {
-    return this.#sendWhole(nodeOf(section), { bytes: body.snapshot.state.byteLength, whole: () => body }, Method.spare)
+  /** Sends a snapshot that no instance on this node has taken. `method` is `keep`, or `spare` for a spare copy. */
+  sendHeld(
+    node: string,
+    method: typeof Method.keep,
+    body: BodyOf<typeof Method.keep>
+  ): Effect.Effect<ReplicaReply, NoResponse> {
+    return this.#sendWhole(node, { bytes: body.snapshot.state.byteLength, whole: () => body }, method)
   }
 
   send(section: SectionId, sending: SnapshotSending): Effect.Effect<ReplicaReply, NoResponse> {
     const { changes } = sending
     const node = nodeOf(section)
-    const sendWhole = Effect.suspend(() => this.#sendWhole(node, sending))
+    const sendWhole = this.#sendWhole(node, sending)
     if (changes === undefined) return sendWhole
     const { patch } = changes
-    const timeoutMs = sending.bytes < MIB ? REPLICA_TIMEOUT_MS : LARGE_TIMEOUT_MS
-    const sendPatch = "at" in patch
-      ? this.#requests.ask(node, Method.patchParts, { ...changes, patch }, timeoutMs)
-      : this.#requests.ask(node, Method.patch, { ...changes, patch }, timeoutMs)
-    return Effect.matchEffect(sendPatch, {
+    const timeoutMs = timeoutFor(sending.bytes)
+    const ask = (): Effect.Effect<ReplicaReply, NoResponse> =>
+      "at" in patch
+        ? this.#requests.ask(node, Method.patchParts, { ...changes, patch }, timeoutMs)
+        : this.#requests.ask(node, Method.patch, { ...changes, patch }, timeoutMs)
+    return Effect.matchEffect(this.#transfer({ node, bytes: estimateBytes(patch), ask }), {
       // A replica that couldn't apply the patch gets the whole state, which doesn't depend on an earlier snapshot.
       onFailure: (error) => error.reason === "Died" ? sendWhole : Effect.fail(error),
       onSuccess: (reply) => reply.outcome === "no base" ? sendWhole : Effect.succeed(reply)
     })
   }
 }
+
+const timeoutFor = (stateBytes: number): number => stateBytes < MIB ? REPLICA_TIMEOUT_MS : LARGE_TIMEOUT_MS

@@ -6,6 +6,7 @@ import { nodeOf, type SectionId, sectionId } from "../../../../src/protocol/rule
 import { type Snapshot, SnapshotTable } from "../../../../src/protocol/rules/snapshots.ts"
 import { keyOf } from "../../../../src/protocol/table/keyOf.ts"
 import { OrphanedSnapshots } from "../../../../src/replicas/orphanedSnapshots.ts"
+import { SnapshotSender } from "../../../../src/replicas/snapshotSender.ts"
 import { stub, timeParts, times } from "../../../support/stubs.ts"
 
 /**
@@ -28,7 +29,6 @@ const replicaBeside = Effect.fnUntraced(function* (hostIds: ReadonlyArray<string
       ...yield* timeParts,
       node: hosts[0],
       memory: { usageRatio: () => 0 },
-      requests: { ask },
       directory: {
         isGone: (section: SectionId) => goneIds.has(nodeOf(section)),
         view: () => ({ claims: [{ section: holder, claim: {} }] })
@@ -36,7 +36,11 @@ const replicaBeside = Effect.fnUntraced(function* (hostIds: ReadonlyArray<string
     }
   })
   const table = new Map(sizes.map((size, at) => [keyOf("s", `${at}`), [{ holder, state: new Uint8Array(size) }]]))
-  const orphaned = new OrphanedSnapshots(core, stub({ of: (key: string) => table.get(key) }))
+  const orphaned = new OrphanedSnapshots(
+    core,
+    stub({ of: (key: string) => table.get(key) }),
+    new SnapshotSender(stub({ ask }))
+  )
   for (const at of sizes.keys()) orphaned.add("s", `${at}`)
   return { asked, goneIds, orphaned }
 })
@@ -82,7 +86,7 @@ it.effect("a node accepts spare copies only well below its memory limit, and dro
       directory: { view: () => ({ claims: [] }) }
     }
     const table = new SnapshotTable(1000)
-    const orphaned = new OrphanedSnapshots(stub<Core>({ hosts: { of: () => [] }, parts }), table)
+    const orphaned = new OrphanedSnapshots(stub<Core>({ hosts: { of: () => [] }, parts }), table, stub({}))
     const snapshot = () =>
       stub<Snapshot>({ holder: sectionId("dead", 1), epoch: 1, state: new Uint8Array(1), handled: [] })
     table.put(keyOf("s", "ordinary"), snapshot())

@@ -1,0 +1,98 @@
+/** Limits the bytes of the snapshots that are in flight to each node. */
+import { Cause, Effect, Exit } from "effect"
+import type { ReplicaReply } from "../messaging/requests/messages/images.ts"
+import type { NoResponse } from "../messaging/requests/requests.ts"
+import * as Fiberless from "../util/effect/fiberless.ts"
+
+/** A request that carries a snapshot. `ask` encodes the request, so a waiting transfer holds no further copy. */
+export interface Transfer {
+  readonly node: string
+  readonly bytes: number
+  readonly ask: () => Effect.Effect<ReplicaReply, NoResponse>
+}
+
+interface Entry {
+  readonly transfer: Transfer
+  readonly requester: Fiberless.Requester<ReplicaReply, NoResponse>
+  readonly lane: Lane
+  work: Fiberless.Interruptible | undefined
+}
+
+/** The transfers to one node. */
+interface Lane {
+  /** Invariant: the value exceeds the window's limit only while a single transfer is in flight. */
+  bytes: number
+  count: number
+  /** A process sends one snapshot at a time, so the number of processes bounds this queue. */
+  readonly waiting: Set<Entry>
+  isAdvancing: boolean
+}
+
+/** Runs the transfers to each node in order, as far as they fit into a window of bytes. */
+export class TransferWindow {
+  readonly #maxBytes: number
+  readonly #lanes = new Map<string, Lane>()
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
+  }
+
+  /** The number of nodes to which transfers are in flight. */
+  get size(): number {
+    return this.#lanes.size
+  }
+
+  send(transfer: Transfer): Effect.Effect<ReplicaReply, NoResponse> {
+    return Fiberless.request(this, this.#add, transfer)
+  }
+
+  #add(requester: Entry["requester"], transfer: Transfer): Fiberless.Interruptible {
+    let lane = this.#lanes.get(transfer.node)
+    if (lane === undefined) {
+      this.#lanes.set(transfer.node, lane = { bytes: 0, count: 0, waiting: new Set(), isAdvancing: false })
+    }
+    const entry: Entry = { transfer, requester, lane, work: undefined }
+    if (lane.waiting.size === 0 && this.#fits(entry)) this.#begin(entry)
+    else lane.waiting.add(entry)
+    return { interrupt: () => entry.lane.waiting.delete(entry) ? Effect.void : Fiberless.interrupt(entry.work) }
+  }
+
+  #fits({ lane, transfer }: Entry): boolean {
+    return lane.count === 0 || lane.bytes + transfer.bytes <= this.#maxBytes
+  }
+
+  #begin(entry: Entry): void {
+    const { lane, requester, transfer } = entry
+    lane.bytes += transfer.bytes
+    lane.count++
+    entry.work = Fiberless.start(requester.context, transfer.ask(), this, this.#onEnded, entry)
+  }
+
+  #onEnded(exit: Exit.Exit<ReplicaReply, NoResponse>, { lane, requester, transfer }: Entry): void {
+    lane.bytes -= transfer.bytes
+    lane.count--
+    // The waiting transfers fail with this one, since each window of them would otherwise wait for its own timeout.
+    const failed = lane.waiting.size > 0 && isUnreachable(exit) ? [...lane.waiting] : undefined
+    if (failed !== undefined) lane.waiting.clear()
+    this.#advance(transfer.node, lane)
+    requester.answer(exit)
+    failed?.forEach((waiting) => waiting.requester.answer(exit))
+  }
+
+  /** Begins the waiting transfers that fit. A transfer may end synchronously, which must not nest this loop. */
+  #advance(node: string, lane: Lane): void {
+    if (lane.isAdvancing) return
+    lane.isAdvancing = true
+    for (const entry of lane.waiting) {
+      if (!this.#fits(entry)) break
+      lane.waiting.delete(entry)
+      this.#begin(entry)
+    }
+    lane.isAdvancing = false
+    if (lane.count === 0) this.#lanes.delete(node)
+  }
+}
+
+const isUnreachable = (exit: Exit.Exit<unknown, NoResponse>): boolean =>
+  Exit.isFailure(exit) &&
+  exit.cause.reasons.some((reason) => Cause.isFailReason(reason) && reason.error.reason === "Unreachable")
