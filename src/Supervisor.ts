@@ -83,8 +83,8 @@ export type SupervisorEvent =
   /** The process restarts because a linked process has crashed. */
   | { readonly _tag: "Followed"; readonly ref: ProcessRef }
   /**
-   * The process exceeded its restart limit and failed permanently, which frees its name. A durable process,
-   * or one that has failed to start after a move, is paused for `pauseMs` instead.
+   * The process exceeded its restart limit. If it has snapshots, or has failed to start after a move, it is paused for
+   * `pauseMs`. Otherwise it has failed permanently, which frees its name.
    */
   | {
     readonly _tag: "GivenUp"
@@ -284,12 +284,12 @@ export interface Supervisor {
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
   /** Removes a process from its link. */
   readonly unlink: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Lists the processes that failed permanently and have not been started since. Each node keeps the latest 1,000. */
+  /** Lists the processes that are paused or have failed permanently. Each node keeps the latest 1,000. */
   readonly givenUp: (sworm: string) => Effect.Effect<ReadonlyArray<GivenUp>>
   /**
-   * Restarts a process that has failed permanently, with its metadata, its groups and a fresh restart budget. A
-   * process in memory starts from its args, without its aliases, its lease and its link. A durable process keeps its
-   * state and all of these, so `reset` only ends its pause.
+   * Restarts a process that has exceeded its restart limit, with its metadata, its groups and a fresh restart budget. A
+   * process without snapshots starts from its args, without its aliases, its lease and its link. A process with
+   * snapshots keeps its state and all of these, so `reset` only ends its pause.
    *
    * If the process is waiting because no node can decode its state, **`reset` deletes that state**, even without
    * `dropState`.

@@ -39,8 +39,8 @@ export class Links {
   }
 
   /**
-   * Called when a process on any node has exceeded its restart limit. The processes that are linked to it fail
-   * permanently, too.
+   * Called when a process on any node has exceeded its restart limit. If it has lost its name, the linked processes
+   * without snapshots fail permanently, too.
    */
   onPermanentFailure(sworm: string, name: string): void {
     if (this.#core.parts.directory.mayContinue(sworm, name)) {
@@ -93,7 +93,7 @@ export class Links {
       const process = processes.get(sworm, name)
       const link = process === undefined ? undefined : this.#linkOf(process)
       if (process === undefined || link === undefined) continue
-      if (!process.isDurable && linkedFailures.mustEnd(process, link)) {
+      if (!process.outlastsCrashLoops && linkedFailures.mustEnd(process, link)) {
         owner.part.ended(process, "GivenUp", "a process that it is linked to was given up")
       } else if (linkedFailures.mustRestart(process, link) && process.isMovable) {
         reportFailure(

@@ -74,7 +74,7 @@ export class Resetter {
     })
   }
 
-  /** Restarts a process with a durable name, which may be asleep or unable to start, and waits until it runs. */
+  /** Restarts a process that has kept its name, which may be asleep or unable to start, and waits until it runs. */
   #resume(sworm: string, nameOrAlias: string, dropsState: boolean): Reset {
     const { core, kinds, takeovers } = this.#parts
     const { directory } = core.parts
@@ -106,7 +106,7 @@ export class Resetter {
         this.#requestReset(node, sworm, name, dropsState),
         (resumed): ReturnType<typeof attempt> => {
           if (resumed === "busy") return tryAgain
-          if (resumed === "not durable") return takeovers.reset(sworm, name) ?? notRegistered
+          if (resumed === "no snapshots") return takeovers.reset(sworm, name) ?? notRegistered
           if (resumed !== "not stored") return awaitRunning(last, resumed === "restarts" ? ref?.epoch ?? -1 : -1)
           const detail = "it has started from its args, but its new state is not stored yet: the old one may come back"
           return Effect.fail(new Unavailable({ operation, detail }))
@@ -141,8 +141,10 @@ export class Resetter {
     // node, or may have arrived while the node is leaving.
     if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
     const storedEnd = kinds.ofSworm(sworm).end
-    // A process in memory is reset here only if it is paused, which happens if it has failed to start after a move.
-    if (storedEnd === undefined && processes.get(sworm, name)?.isPaused !== true) return "not durable"
+    // A process that outlasts its crash loops is also reset between two pauses, since an operator can't time the request.
+    // Any other process pauses only if it has failed to start after a move.
+    const instance = processes.get(sworm, name)
+    if (storedEnd === undefined && !instance?.outlastsCrashLoops && !instance?.isPaused) return "no snapshots"
     if (storedEnd !== undefined && dropsState && this.#mayForgetSenders(sworm, name)) {
       if (!(yield* storedEnd.prepareReset(sworm, name))) return "busy"
     }

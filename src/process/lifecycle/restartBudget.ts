@@ -1,6 +1,4 @@
-/**
- * The restart limit and the backoff of one process. A durable process that exceeds the limit pauses instead of failing.
- */
+/** The restart limit and the backoff of one process, and the pauses of a process that has exceeded its limit. */
 import { Deferred, Effect, Schedule } from "effect"
 import type { ResolvedProcessOptions } from "../../model/hosted/hostedSworm.ts"
 import { RestartWindow } from "../../protocol/rules/restartWindow.ts"

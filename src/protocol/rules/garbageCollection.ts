@@ -101,7 +101,7 @@ export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, s
 
 /**
  * Whether a name is unchanged since its process failed permanently at this epoch: either the name is still free after
- * the failure, or the failed process still holds its durable name. Otherwise the record of that failure is outdated.
+ * the failure, or the failed process is paused, and still holds its name. Otherwise the record of that failure is outdated.
  */
 export const isStillFailed = (
   { claims: [top], deletedEpoch, endReason = "GivenUp" }: NameView,

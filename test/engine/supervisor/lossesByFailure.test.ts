@@ -74,7 +74,7 @@ describe("a state is reported as lost only if it really is lost, and only once,"
     ["a crash between two periodic snapshots", PERIODIC, ["Add", "pause", "Add", "Crash"], ["StateDropped"]],
     ["a crash of a process that stores each turn", { snapshot: "eachCall" }, ["Add", "Crash"], []],
     ["a permanent failure", { maxRestarts: 0 }, ["Add", "Crash"], ["StateLost"]],
-    ["a permanent failure with snapshots", { maxRestarts: 0, snapshot: "eachCall" }, ["Add", "Crash"], ["StateLost"]],
+    ["a pause at the restart limit", { maxRestarts: 0, snapshot: "eachCall" }, ["Add", "Crash"], []],
     ["a temporary process", { restart: "temporary" }, ["Add", "Crash"], ["StateLost"]],
     ["a temporary process with snapshots", { restart: "temporary", ...PERIODIC }, ["Add", "pause", "Crash"], [
       "StateLost"

@@ -6,6 +6,7 @@ import { failureOf } from "../engineCluster.ts"
 import { JournalCluster, type JournalOptions, NAME, unreadableOn } from "./journals.ts"
 
 const inMemory = { durable: false, snapshot: "eachCall", restartLimit: { max: 0, within: "1 minute" } } as const
+const withoutSnapshots = { ...inMemory, snapshot: undefined } as const
 const durable = { ...inMemory, durable: true } as const
 
 const openWithStore = async (options: JournalOptions, ...nodes: ReadonlyArray<string>) => {
@@ -39,7 +40,7 @@ describe.each([
   const countDropped = (cluster: JournalCluster) => cluster.eventsOf("StateDropped").length
 
   it("a freed name in memory is registered again with its metadata and groups, but without its state", async () => {
-    const cluster = await openWithStore(inMemory, "a", "b")
+    const cluster = await openWithStore(withoutSnapshots, "a", "b")
     await cluster.get("a", (journals) => Effect.andThen(journals.join("group", NAME), journals.setMetadata(NAME, 7)))
     await failPermanently(cluster)
     expect([cluster.isRegistered("b", NAME), await failedNames(cluster, "b")]).toEqual([false, [NAME]])
@@ -69,12 +70,12 @@ describe.each([
 })
 
 it("a reset changes nothing if the process runs, or if the name is unknown", async () => {
-  for (const options of [inMemory, durable]) {
+  for (const options of [withoutSnapshots, inMemory, durable]) {
     const cluster = await openWithStore(options, "a")
     const epoch = cluster.epoch("a", NAME)
     const exits = []
     for (const name of [NAME, "unknown"]) exits.push(await cluster.ask("a", (journals) => journals.reset(name)))
-    expect(exits.map(failureOf)).toEqual([options === durable ? undefined : "NotRegistered", "NotRegistered"])
+    expect(exits.map(failureOf)).toEqual([options === withoutSnapshots ? "NotRegistered" : undefined, "NotRegistered"])
     expect([await cluster.read("a"), cluster.epoch("a", NAME)]).toEqual([["before"], epoch])
   }
 })
@@ -132,7 +133,7 @@ it("a reset doesn't give up a state whose store is only unavailable", async () =
 })
 
 it("without replicas, dropState also registers a freed name again", async () => {
-  const cluster = await new JournalCluster(inMemory).open("a")
+  const cluster = await new JournalCluster(withoutSnapshots).open("a")
   await cluster.write("a", "before")
   await failPermanently(cluster)
   await reset(cluster, "a", { dropState: true })

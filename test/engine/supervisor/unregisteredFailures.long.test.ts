@@ -12,7 +12,6 @@ const TOMB_AGE_MS = 2000
 
 const Feed = Process.make("Feed", {
   state: Schema.Int,
-  snapshot: "eachCall",
   restartLimit: { max: 0, within: "1 minute" },
   protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Die")]
 })

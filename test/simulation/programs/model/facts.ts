@@ -158,13 +158,14 @@ export class Facts {
     return this.events(name, "GivenUp").map(({ atMs }) => atMs).filter(exceedsLimit)
   }
 
-  /** Whether a process without a durable name has failed permanently. */
+  /** Whether a process without snapshots has failed permanently. */
   hasFailedForGood(name: string, beforeTick: number): boolean {
     // The event follows the close of the instance, so it can come after the errors that the failure causes.
     // A link can likewise be made between a crash and its event.
     const crashes = this.isLinked(beforeTick) ? this.crashes : this.crashesOf(name)
     const hasRestarted = crashes.some(({ id }) => id < beforeTick) || this.program.options.restart === "permanent"
-    return !this.program.durable && hasRestarted && this.failuresOf(name).length > 0
+    const hasSnapshots = this.program.durable || this.program.options.snapshot !== undefined
+    return !hasSnapshots && hasRestarted && this.failuresOf(name).length > 0
   }
 
   /** Whether a name can have ended without a command: by its lease, by a failure, or with all nodes that knew it. */

@@ -174,7 +174,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
   }
 }, {
   id: "permanent failure",
-  cites: ["cluster-reference", "The process fails permanently"],
+  cites: ["cluster-reference", "The process exceeds its restart limit"],
   applies: ({ target }, facts) => facts.hasFailedForGood(target, Infinity)
 }, {
   id: "temporary process",
