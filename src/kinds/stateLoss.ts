@@ -13,9 +13,9 @@ export type Backup = "complete" | "earlier" | "none"
 
 /**
  * Who still holds a snapshot after an instance has stopped: the restarting process itself, the cluster (replicas and
- * store), or nothing.
+ * store), only a store, or nothing.
  */
-export type Survivor = "process" | "cluster" | "nothing"
+export type Survivor = "process" | "cluster" | "store" | "nothing"
 
 /**
  * Whether an instance has a state of its own. An instance that has moved here and hasn't served yet doesn't, because
