@@ -10,6 +10,7 @@ import {
   CHANGE_TIMEOUT_MS,
   checkMetadata,
   RETRY,
+  retrying,
   retryingUntilReplicated,
   tryAgain,
   tryQuickRequest,
@@ -148,9 +149,11 @@ export class RegistrationChanges {
       return version === undefined ? RETRY : { section: location.section, version }
     })
     const describeTimeout = () => this.#lookups.whyNoHolder(sworm, name)
-    const changeUntilReplicated = () =>
-      retryingUntilReplicated(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, describeTimeout)
-    return Effect.andThen(this.#checkCaller(sworm, name, operation), changeUntilReplicated)
+    // A renewal writes nothing to the registry. If it waited for the replication of earlier writes, a silent peer would
+    // keep its caller from renewing again, and the lease would expire.
+    const retry = change._tag === "Renew" ? retrying : retryingUntilReplicated
+    const applyChange = () => retry(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, describeTimeout)
+    return Effect.andThen(this.#checkCaller(sworm, name, operation), applyChange)
   }
 
   /**

@@ -26,6 +26,16 @@ const stateOn = (cluster: EngineCluster<Things>, id: string) =>
   cluster.get(id, (things) => things.client(Thing, NAME).Get())
 
 describe("a lease", () => {
+  it("is renewed without waiting for a silent peer to receive other writes", async () => {
+    const cluster = await open("ab")
+    cluster.world.network.partition(["a"], ["b"])
+    cluster.begin("a", (things) => things.join(NAME, "unreplicated"))
+    await cluster.pass(10)
+    const sinceMs = cluster.nowMs
+    await cluster.get("a", (things) => things.renew(NAME))
+    expect(cluster.nowMs - sinceMs).toBeLessThan(10)
+  })
+
   it("starts over with a renewal and a new registration, but not with calls, restarts or other changes", async () => {
     const cluster = await open("a")
     await cluster.pass(1500)
