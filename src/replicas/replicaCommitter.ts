@@ -10,6 +10,12 @@ import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import type { SnapshotReplication } from "./replication.ts"
 
+/**
+ * The largest replicated state, as a multiple of `maxStateBytes`. A node accepts requests of twice that option, and a
+ * snapshot also has to fit the remembered responses into its request.
+ */
+const MAX_STATE_RATIO = 1.5
+
 const storedExit = Exit.succeed(STORED)
 const failedExit = Exit.succeed(FAILED)
 
@@ -56,6 +62,14 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
   /** A side of a network partition that has no quorum acknowledges nothing. */
   mayCommit({ hosted }: LocalProcess): boolean {
     return this.#core.quorum.doLiveMembersFormQuorum(hosted)
+  }
+
+  whyTooLarge(stateBytes: number): string | undefined {
+    const { maxStateBytes } = this.#core.parts.options
+    return stateBytes <= MAX_STATE_RATIO * maxStateBytes
+      ? undefined
+      : `its state takes ${stateBytes} bytes, too much for a replica with maxStateBytes of ${maxStateBytes}. ` +
+        "Split the state, raise that option on all nodes, or give the type snapshot: false"
   }
 
   schedule(process: LocalProcess, inMs: number): void {

@@ -140,6 +140,11 @@ export class RowCommitter implements Committer<LocalProcess>, ProcessStore<Local
       (!snapshots!.isCommitting && quorum.haveOtherMembersStopped(hosted))
   }
 
+  /** Each store has its own limit, and reports it when it rejects a commit. */
+  whyTooLarge(): undefined {
+    return undefined
+  }
+
   schedule(process: LocalProcess, inMs: number): void {
     this.#parts.snapshotQueue.add(process, inMs)
   }

@@ -39,7 +39,11 @@ export interface ImageOwner {
   readonly isDraining: boolean
   readonly hasRun: boolean
   readonly isResident: boolean
-  readonly snapshots: { readonly isStoredInEpoch: boolean; scheduleChangeOutsideTurn(): void } | undefined
+  readonly snapshots: {
+    readonly committer: { whyTooLarge(stateBytes: number): string | undefined }
+    readonly isStoredInEpoch: boolean
+    scheduleChangeOutsideTurn(): void
+  } | undefined
   /** Called when the process has remembered responses, so that they expire even without further messages. */
   onResponseRemembered(): void
   /** Called when the process's data has been rolled back to a checkpoint. */
@@ -533,10 +537,13 @@ export abstract class ProcessImage {
     return saved
   }
 
+  /** Encodes the current data for a commit, or returns why it can't be committed. */
   seal(): SealedImage | string {
     const saved = this.save()
     if (typeof saved === "string") return saved
     const { answers, image, state } = saved
+    const whyTooLarge = this.process.snapshots?.committer.whyTooLarge(state.byteLength)
+    if (whyTooLarge !== undefined) return whyTooLarge
     return { image, state, answers, version: this.writableHistory.sealed = ++this.writableHistory.version }
   }
 
