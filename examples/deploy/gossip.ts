@@ -15,7 +15,7 @@ import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
 import { makeCounters } from "./counters.ts"
 
-const { Live, Routes } = makeCounters({ durable: false, snapshot: "eachCall", placement: Placement.keepMajority() })
+const { Live, Routes } = makeCounters({ durable: false, placement: Placement.keepMajority() })
 
 const { HTTP_LISTEN, PEERS_DNS } = process.env
 const options = await Effect.runPromise(Setup.configWithoutDatabase)

@@ -16,8 +16,7 @@ import * as WebSocketTransport from "@sworm/sworm/websocket"
 
 export const Counter = Process.make("Counter", {
   state: Schema.Int,
-  protocol: [Rpc.make("Add", { payload: { by: Schema.Int }, success: Schema.Int })],
-  snapshot: "eachCall"
+  protocol: [Rpc.make("Add", { payload: { by: Schema.Int }, success: Schema.Int })]
 })
 
 export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}

@@ -26,9 +26,7 @@ export class TooLittle extends Schema.TaggedError<TooLittle>()("TooLittle", { ce
 export const Purse = Process.make("Purse", {
   args: { cents: Schema.Int },
   state: Schema.Int,
-  protocol: [Rpc.make("Pay", { payload: { cents: Schema.Int }, success: Schema.Int, error: TooLittle })],
-  // a payment is stored on another node before it is acknowledged
-  snapshot: "eachCall"
+  protocol: [Rpc.make("Pay", { payload: { cents: Schema.Int }, success: Schema.Int, error: TooLittle })]
 })
 
 /** Runs once or not at all: uses etcd. */

@@ -20,7 +20,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Process.make",
   "`Process.make(name, options)` declares a [process type](./processes.md).",
   ofProcessMake(),
-  '`snapshot` is `"eachCall"`, or an object with these fields.',
+  '`snapshot` is `false`, `"eachCall"`, or an object with these fields.',
   tableOf("src/Process.ts", ["SnapshotOptions"]),
 
   "## toLayer",

@@ -5,6 +5,7 @@ import type { PatchedSnapshot, ReplicaReply } from "../messaging/requests/messag
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
+import { snapshotPlanOf } from "../process/definition/options.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Held } from "../protocol/rules/claims.ts"
 import { nodeOf, sectionId } from "../protocol/rules/ids.ts"
@@ -191,7 +192,8 @@ export class HeldReplicas {
       const type = processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")
       // The snapshot stays if the process takes snapshots, because the process has not listed its new replicas yet.
       // A leaving node has closed the sworm, and can't tell.
-      return type !== undefined && type.options.snapshot === undefined && claim.mode === "live" &&
+      return type !== undefined && snapshotPlanOf(type.options, claim.spec?.options) === undefined &&
+        claim.mode === "live" &&
         claim.epoch >= heldSnapshot.epoch
     }
     if (heldSnapshot.holder !== section) return includesState(listedReplicas.after, heldSnapshot)

@@ -14,10 +14,11 @@ import {
   type UndecodableSnapshot
 } from "../kinds/restoredState.ts"
 import { sectionOf } from "../membership/memberViews.ts"
-import type { HostedType } from "../model/hosted/hostedSworm.ts"
+import type { HostedType, SnapshotPlan } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import { onlyInMemory } from "../node/placement/durableHosts.ts"
+import { snapshotPlanOf } from "../process/definition/options.ts"
 import { type InstanceImage, mergeImages } from "../process/image/merge.ts"
 import { type Held, type Spec, union } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
@@ -127,14 +128,19 @@ export class StateRestorer implements Restorer {
     return this.#core.parts.processes.hosted(sworm)?.types.get(type)
   }
 
+  #snapshotPlanOf(sworm: string, spec: Spec): SnapshotPlan | undefined {
+    const type = this.#typeOf(sworm, spec)
+    return type && snapshotPlanOf(type.options, spec.options)
+  }
+
   /**
-   * True if any node may have a snapshot of the process. That is so if its type has the snapshot option, or if a
+   * True if any node may have a snapshot of the process. That is so if the process takes snapshots, or if a
    * leaving node has handed the state to replicas. A source also hands its copy on if it leaves after its target has died.
    */
   #mayHaveReplicas(slot: NameSlot, spec: Spec): boolean {
     const [top] = slot.view.claims
     const hasLostTarget = top?.claim.mode === "prepared" && this.#core.parts.members.isGone(top.section)
-    const takesSnapshots = this.#typeOf(slot.sworm, spec)?.options.snapshot !== undefined
+    const takesSnapshots = this.#snapshotPlanOf(slot.sworm, spec) !== undefined
     return takesSnapshots || hasLostTarget || listedReplicas(slot).length > 0
   }
 
@@ -144,7 +150,7 @@ export class StateRestorer implements Restorer {
    * any host may have that copy, even if it has begun to leave since.
    */
   #possibleReplicas(slot: NameSlot, spec: Spec, isReplicated: boolean): ReadonlyArray<SectionId> {
-    const isAtomic = this.#typeOf(slot.sworm, spec)?.options.snapshot?.everyMs === 0
+    const isAtomic = this.#snapshotPlanOf(slot.sworm, spec)?.everyMs === 0
     if (!isReplicated || !isAtomic) return this.#moveSources(slot)
     const leaving = this.#core.parts.members.view().present.filter(({ status }) => status === "leaving")
     return [...this.#moveSources(slot), ...[...possibleHosts(this.#core, slot.sworm), ...leaving].map(sectionOf)]

@@ -4,6 +4,7 @@ import { finalImage } from "../kinds/stateLoss.ts"
 import type { Acquired } from "../membership/backend.ts"
 import type { HostedType } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
+import { snapshotPlanOf } from "../process/definition/options.ts"
 import { decodeAttachments, packImage } from "../process/image/formats.ts"
 import { bytesOf } from "../process/image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -56,7 +57,8 @@ export const snapshotOfMove = (
     continuity: claim.continuity,
     // The moved state has all acknowledged changes if an `"eachCall"` process's claim lists no snapshot yet, because
     // such a process acknowledges nothing before that.
-    isComplete: type.options.snapshot?.everyMs === 0 && claim.extras?.replicas === undefined,
+    isComplete: snapshotPlanOf(type.options, claim.spec?.options)?.everyMs === 0 &&
+      claim.extras?.replicas === undefined,
     type: type.name,
     state: bytesOf(packImage(encoded, decodeAttachments(type, answers, currentMoment(parts)))),
     handled: [[], [], []]

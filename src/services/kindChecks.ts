@@ -52,8 +52,11 @@ export const whyKindIsUnmet = (
   return `it has durable: true, but its backend has no store. ${remedy}`
 }
 
-/** Returns a warning if a sworm takes snapshots on the only node of its cluster, where nothing can keep them. */
+const asksForSnapshots = (type: HostedType): boolean =>
+  takesSnapshots(type) && type.options.defaultSnapshot === undefined
+
+/** Returns a warning if a sworm asks for snapshots on the only node of its cluster, where nothing can keep them. */
 export const whatIsLost = ({ durable, id, types }: Hosted, { isOnlyNode }: NodeSetup): string | undefined =>
-  durable === undefined && isOnlyNode && [...types.values()].some(takesSnapshots)
+  durable === undefined && isOnlyNode && [...types.values()].some(asksForSnapshots)
     ? `A restart loses the states of "${id}". ${DECLARE_DURABLE_ADVICE}`
     : undefined

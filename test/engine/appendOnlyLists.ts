@@ -43,7 +43,7 @@ export const makeLists = (
   { acquire, durable = false, placement = steer, redistribution = "passive", restartsInMoves, snapshot = "eachCall" }:
     ListOptions = {}
 ) => {
-  const List = Process.make("List", { state: Values, protocol, snapshot: snapshot === "none" ? undefined : snapshot })
+  const List = Process.make("List", { state: Values, protocol, snapshot: snapshot === "none" ? false : snapshot })
   const options = { processes: [List], durable, placement, redistribution } as const
   class Service extends Sworm.Service<Lists>()("Lists", options) {}
   /** The nodes on which `init` has begun, in order. */

@@ -18,7 +18,7 @@ interface State {
 }
 
 const version = <S extends State>(state: Schema.Codec<S, unknown>, first: S) => {
-  const User = Process.make("User", { state, protocol })
+  const User = Process.make("User", { state, protocol, snapshot: false })
   /** The same type, with its state kept elsewhere with each call. */
   const Member = Process.make("Member", { state, protocol, snapshot: "eachCall" })
   /** … or now and then. */

@@ -26,6 +26,7 @@ type Reading = { readonly [Field in keyof typeof reading]: number }
 const Cell = Process.make("Cell", {
   args,
   state: State,
+  snapshot: false,
   restartLimit: { max: 1000, within: "5 seconds" },
   protocol: [
     Rpc.make("Add", { payload: { message: Schema.Int }, success: Schema.Int }),
@@ -42,6 +43,7 @@ const Cell = Process.make("Cell", {
 const Roamer = Process.make("Roamer", {
   args,
   state: State,
+  snapshot: false,
   restartLimit: { max: 1000, within: "5 seconds" },
   idleTimeout: "1500 millis",
   protocol: Cell.protocol

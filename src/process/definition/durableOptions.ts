@@ -4,6 +4,12 @@ import type { ErasedImplementation } from "../../model/hosted/hostedSworm.ts"
 import { isPlainObject } from "../../util/options/optionMistakes.ts"
 
 const mistakesOfSnapshot = (owner: string, snapshot: Process.ProcessOptions["snapshot"]): ReadonlyArray<string> => {
+  if (snapshot === false) {
+    return [
+      `Option snapshot of ${owner} can't be false in a durable sworm, which stores every change. Leave the option out, ` +
+      "or use a second sworm with durable: false"
+    ]
+  }
   if (!isPlainObject(snapshot)) return []
   return [
     ...snapshot.every === "call" ? [] : [

@@ -13,7 +13,7 @@ const warningsForType = (type: HostedType): ReadonlyArray<string> => {
   const { declared: { options }, hasKeys, hasState, implementation, name } = type
   const suffix = `of process type "${name}" has no effect`
   return [
-    ...options.snapshot !== undefined && !hasImage(type)
+    ...options.snapshot && !hasImage(type)
       ? [`Option snapshot ${suffix}: the type has no state and no message with a key. ${DECLARE_STATE}`]
       : [],
     ...options.rememberKeys !== undefined && hasKeys !== true
@@ -40,7 +40,7 @@ export const unusedOptions = (
       `Option handoff: false has no effect in sworm "${sworm}": a durable process keeps its state. Leave the option out`
     ]
     : [],
-  ...defaults.snapshot !== undefined && !types.some(hasImage)
+  ...defaults.snapshot && !types.some(hasImage)
     ? [
       `Option snapshot of sworm "${sworm}" has no effect: none of its process types has a state or a message with a ` +
       "key. Declare their states, or leave the option out"

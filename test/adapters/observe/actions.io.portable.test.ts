@@ -1,6 +1,6 @@
 // Actions by HTTP are executed, and web pages of other origins can't trigger them.
 import { assert, describe, it } from "@effect/vitest"
-import { type Context, Duration, Effect, Layer, Redacted, Schema, Stream } from "effect"
+import { type Context, Duration, Effect, Fiber, Layer, Redacted, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { actionRoutes } from "../../../adapters/observe/actions.ts"
@@ -81,11 +81,14 @@ describe("the HTTP API", () => {
         )
       )
 
-      assert.strictEqual((yield* b.act("/restart", about))[0], 200)
-      yield* waitUntil(
-        "it begins anew",
-        Effect.map(a.act("/call", { ...about, message: "Get" }), ([, answer]) => answer === '{"answer":0}')
+      const events = Stream.merge(a.counters.events, b.counters.events)
+      const restarted = yield* Effect.forkScoped(
+        Stream.runHead(Stream.filter(events, ({ _tag }) => _tag === "Crashed")),
+        { startImmediately: true }
       )
+      assert.strictEqual((yield* b.act("/restart", about))[0], 200)
+      yield* Fiber.join(restarted)
+      assert.strictEqual((yield* a.act("/call", { ...about, message: "Get" }))[1], '{"answer":5}')
 
       assert.match((yield* a.act("/drain", { node: "typo" }))[1], /^\{"error":"Cannot drain/)
       const [drained, lines] = yield* a.act("/drain", { node: "b", seconds: 30 })

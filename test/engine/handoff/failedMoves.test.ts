@@ -36,11 +36,12 @@ describe("a process stays with its state", () => {
       run: () => Effect.onInterrupt(Effect.never, () => Effect.sleep(1500))
     }],
     ["the state is above `maxStateBytes`", /^StateTooLarge: .* more than maxStateBytes \(1\)/, {
-      beginHandoff: () => Effect.succeed(Handoff.resume(1_000_000))
+      beginHandoff: () => Effect.succeed(Handoff.resume(1_000_000)),
+      snapshot: false
     }, {
       settings: { maxStateBytes: 1 }
     }],
-    ["the target has little memory", /^Refused: that node has little memory left/, {}, {
+    ["the target has little memory", /^Refused: that node has little memory left/, { snapshot: false }, {
       memory: (id) => id === "b" ? fullMemory : () => []
     }]
   ])("if %s", async (_, failure, options, clusterOptions) => {

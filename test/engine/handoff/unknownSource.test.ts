@@ -38,7 +38,10 @@ const form = async (options: EngineClusterOptions) => {
   const stage = new Stage()
   const init = ({ handoff }: { readonly handoff: number | undefined }) =>
     handoff === undefined ? Effect.void : stage.pass("init")
-  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", init }), options)
+  const cluster = new EngineCluster<Things>(
+    thingsOf(stage, { redistribution: "passive", init, snapshot: false }),
+    options
+  )
   await cluster.form(SOURCE, LATE, HOLDER)
   return { cluster, stage, hasClosed: (): boolean => stage.count("stop Superseded") === 1 }
 }

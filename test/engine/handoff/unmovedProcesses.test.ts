@@ -29,7 +29,7 @@ describe("a leaving node", () => {
   it("doesn't wait for processes that decline or fail to encode, and says why each state is gone", async () => {
     const beginHandoff: JobsOptions["beginHandoff"] = ({ name }) =>
       Effect.succeed(name === "declining@a" ? Handoff.ignore : Handoff.resume(name === "invalid@a" ? 0.5 : 1))
-    const { cluster, events, register, states, warnings } = await startJobs("ab", { beginHandoff })
+    const { cluster, events, register, states, warnings } = await startJobs("ab", { beginHandoff, snapshot: false })
     const names = ["declining@a", "invalid@a", "willing@a"]
     await register(names)
     const seen = await events("a")
@@ -140,7 +140,7 @@ describe("the last node", () => {
   })
 
   it("lets a linked process in memory finish its message while a dependent process closes", async () => {
-    const { cluster, leave, register, work } = await startJobs("a", { stop: () => Effect.sleep(300) })
+    const { cluster, leave, register, work } = await startJobs("a", { stop: () => Effect.sleep(300), snapshot: false })
     await register(["db", "web"])
     await cluster.get("a", (jobs) => jobs.link({ strategy: "rest_for_one", names: ["db", "web"] }))
     const call = await work("db", 200)

@@ -4,7 +4,9 @@ import { Stage, thingsOf } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 
 it("two nodes with different backends warn once a minute that they are two clusters", async () => {
-  const cluster = new EngineCluster(thingsOf(new Stage()), { strict: (id) => id === "new" ? {} : undefined })
+  const cluster = new EngineCluster(thingsOf(new Stage(), { snapshot: false }), {
+    strict: (id) => id === "new" ? {} : undefined
+  })
   const warningsOf = (id: string) => cluster.world.nodes.get(id)!.machine.warnings
   await cluster.form("old")
   cluster.start("new")

@@ -111,7 +111,7 @@ describe("[U9] settings that differ during a rollout", () => {
           const other = version({
             placement: quorum,
             more: { city: Schema.String },
-            snapshot: "eachCall",
+            snapshot: false,
             idleTimeout: "1 hour"
           })
           const b = yield* start(network, "b", other, { stopWithin: "9 seconds" })

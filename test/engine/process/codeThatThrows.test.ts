@@ -29,7 +29,7 @@ const placement = Placement.make(
   (name, candidates) => name === "placement" ? thrown() : Placement.rendezvous.pick(name, candidates)
 )
 
-class Throwers extends Sworm.Service<Throwers>()("Throwers", { processes: [Thrower], placement }) {}
+class Throwers extends Sworm.Service<Throwers>()("Throwers", { processes: [Thrower], placement, snapshot: false }) {}
 
 const ThrowerLayer = Throwers.toLayer(Thrower, {
   init: ({ args }) => args.where === "init" ? thrown() : args.where === "reject" ? rejected : Effect.succeed(7),

@@ -14,7 +14,8 @@ const Visits = Process.make("Visits", {
     Rpc.make("Crash")
   ]
 })
-class Pages extends Sworm.Service<Pages>()("Pages", { processes: [Visits], redistribution: "passive" }) {}
+class Pages
+  extends Sworm.Service<Pages>()("Pages", { processes: [Visits], redistribution: "passive", snapshot: false }) {}
 const PagesLayer = Pages.toLayer(Visits, {
   init: () => Effect.succeed(Tally.empty),
   resolveConflict: Tally.merge,

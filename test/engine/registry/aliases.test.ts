@@ -43,7 +43,7 @@ describe("an alias", () => {
 
   itVirtual("can be used instead of the name to link a process", () => {
     const test = Effect.gen(function* () {
-      const { a } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
+      const { a } = yield* startCluster(thingsOf(new Stage(), { snapshot: false }), ["a", "b"])
       for (const name of ["one@a", "two@b"]) yield* a.things.register(name, Thing, { start: 0 })
       yield* a.things.alias("first", "one@a")
       yield* a.things.link({ strategy: "one_for_all", names: ["first", "two@b"] })

@@ -17,7 +17,8 @@ const Counter = Process.make("Counter", {
   state: Schema.Int,
   protocol: [Rpc.make("Add", { success: Schema.Int })]
 })
-class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false }) {}
+class Counters
+  extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false, snapshot: false }) {}
 
 interface AddOptions {
   readonly initMs?: number

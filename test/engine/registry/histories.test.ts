@@ -5,7 +5,8 @@ import { Supervisor } from "@sworm/sworm"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 import { EngineCluster } from "../engineCluster.ts"
 
-const clusterOf = (): EngineCluster<Things> => new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+const clusterOf = (): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive", snapshot: false }))
 
 describe("the `explain` method of a sworm", () => {
   it("shows where a process has run and since when, on any node", async () => {

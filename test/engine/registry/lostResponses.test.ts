@@ -4,7 +4,8 @@ import { variants } from "../../support/variants.ts"
 import { EngineCluster, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (seed: number) => new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
+const clusterOf = (seed: number) =>
+  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive", snapshot: false }), { seed })
 
 /** Starts three nodes. Frames from b to a, and from a to c, are lost. */
 const deaf = async (seed: number) => {

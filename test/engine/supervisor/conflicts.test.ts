@@ -77,7 +77,7 @@ describe("the surviving instance", () => {
 
   it.each(
     [
-      { snapshot: undefined, lines: ["b"], dropped: ["a"] },
+      { snapshot: false, lines: ["b"], dropped: ["a"] },
       { snapshot: "eachCall", lines: ["a", "b"], dropped: [] }
     ] as const
   )("fires or reports the timers of the other instance (snapshot: $snapshot)", async ({ dropped, lines, snapshot }) => {

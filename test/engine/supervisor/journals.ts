@@ -52,7 +52,12 @@ interface Observer {
 
 const appOn = (node: string, observer: Observer, { merges, run, ...options }: JournalOptions) => {
   const type = journalOn(node)
-  const defaults = { placement: steer, redistribution: "passive" } as const
+  // Snapshots can be merged more than once, which the concatenation doesn't allow for.
+  const defaults = {
+    placement: steer,
+    redistribution: "passive",
+    snapshot: options.durable ? undefined : false
+  } as const
   class Service extends Sworm.Service<Journals>()("Journals", { ...defaults, ...options, processes: [type] }) {}
   const write = ({ line }: { readonly line: string }, { state }: { readonly state: Ref.Ref<ReadonlyArray<string>> }) =>
     Effect.andThen(observer.onWrite(node, line), Ref.updateAndGet(state, (lines) => [...lines, line]))

@@ -13,7 +13,7 @@ const link = (
 
 /** Three nodes, and two processes with a state that their start has not. */
 const formed = async (): Promise<EngineCluster<Things>> => {
-  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive", snapshot: false }))
   await cluster.form("a", "b", "c")
   for (const name of names) {
     await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))

@@ -17,7 +17,8 @@ const Blob = Process.make("Blob", {
   ]
 })
 
-class Blobs extends Sworm.Service<Blobs>()("Blobs", { processes: [Blob], redistribution: "passive" }) {}
+class Blobs
+  extends Sworm.Service<Blobs>()("Blobs", { processes: [Blob], redistribution: "passive", snapshot: false }) {}
 
 const layer = Layer.provide(
   Blobs.layer,

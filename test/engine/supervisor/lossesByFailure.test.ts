@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { EngineCluster } from "../engineCluster.ts"
 
 interface Setup {
-  readonly snapshot?: "eachCall" | { readonly every: number }
+  readonly snapshot?: false | "eachCall" | { readonly every: number }
   readonly durable?: false
   readonly restart?: "temporary"
   readonly maxRestarts?: number
@@ -22,7 +22,7 @@ const PERIODIC = { snapshot: { every: 1000 } }
 
 /** Takes the steps with "x", or with "y" if they are linked. Returns the events and the log lines about the state of "x". */
 const reportsOf = async (
-  { durable, maxRestarts = 5, restart, snapshot }: Setup,
+  { durable, maxRestarts = 5, restart, snapshot = false }: Setup,
   steps: ReadonlyArray<Step>,
   isLinked = false
 ) => {

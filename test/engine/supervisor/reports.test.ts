@@ -16,7 +16,8 @@ const formed = async (durable = false) => {
     processes: [Kept, Plain, Stayer],
     placement: steer,
     redistribution: "passive",
-    durable
+    durable,
+    snapshot: durable ? undefined : false
   }) {}
   const init = () => Effect.succeed(0)
   const add = (state: Ref.Ref<number>) => Ref.update(state, (n) => n + 1)

@@ -8,7 +8,9 @@ import { Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 describe("linked processes", () => {
   itVirtual("restart together although one node's clock is two minutes behind", () => {
     const test = Effect.gen(function* () {
-      const { a } = yield* startCluster(thingsOf(new Stage()), ["a", "b"], { b: { behindMs: 120_000 } })
+      // Without snapshots, a restart shows in the state.
+      const things = thingsOf(new Stage(), { snapshot: false })
+      const { a } = yield* startCluster(things, ["a", "b"], { b: { behindMs: 120_000 } })
       for (const name of ["one@a", "two@b"]) yield* a.things.register(name, Thing, { start: 0 })
       yield* a.things.link({ strategy: "one_for_all", names: ["one@a", "two@b"] })
       // first the one whose clock is behind, then after a failure that was stamped by the other

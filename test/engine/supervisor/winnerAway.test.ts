@@ -27,7 +27,12 @@ const statuses = (nodes: ReadonlyArray<TestNode<ThingsClient>>) =>
 const split = (stage: Stage, options: Parameters<typeof thingsOf>[1] = {}) =>
   Effect.gen(function* () {
     // passive, so that the surviving copy stays and nothing else changes its claim
-    const app = thingsOf(stage, { ...options, redistribution: "passive", placement: Placement.rendezvous })
+    const app = thingsOf(stage, {
+      snapshot: false,
+      ...options,
+      redistribution: "passive",
+      placement: Placement.rendezvous
+    })
     const { a, b, network, nodes } = yield* startCluster(app, ["a", "b"])
     for (const name of NAMES) {
       yield* a.things.register(name, Thing, { start: 0 })

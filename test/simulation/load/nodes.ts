@@ -27,7 +27,8 @@ export const Counter = Process.make("Counter", {
   state: Schema.Int,
   protocol: [Rpc.make("Add", { success: Schema.Int })]
 })
-export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false }) {}
+export class Counters
+  extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false, snapshot: false }) {}
 
 export interface Hooks {
   started(name: string, machine: Simulation.Machine): void

@@ -49,6 +49,15 @@ const PLACEMENTS = {
   firstNode: Placement.allow(["a"])
 }
 
+/**
+ * Returns the option `snapshot` as a user would write it. A program always states how its processes take snapshots, whereas
+ * a user omits the option wherever the default has the same meaning.
+ */
+const snapshotOption = ({ durable, options: { handoff, snapshot } }: Program): Process.ProcessOptions["snapshot"] => {
+  if (durable || handoff === false) return snapshot
+  return snapshot?.groupCommit === true ? undefined : snapshot ?? false
+}
+
 export const declare = (program: Program, release: Release) => {
   const { durable, options } = program
   const { handoff, idleTimeout, mailboxCapacity, restart, restartLimit, shutdownTimeout, startTimeout } = options
@@ -60,7 +69,7 @@ export const declare = (program: Program, release: Release) => {
   const ofTypeOrSworm = {
     backoff: options.backoff === undefined ? undefined : Schedule.spaced(options.backoff),
     reentrant: options.reentrant,
-    snapshot: options.snapshot
+    snapshot: snapshotOption(program)
   }
   const version = release.includes("deployVersion") ? 2 : 1
 

@@ -11,11 +11,11 @@ const protocol = [
   Rpc.make("Read", { success: Values })
 ] as const
 
-const Kept = Process.make("Kept", { state: Values, protocol, snapshot: "eachCall" })
+const Kept = Process.make("Kept", { state: Values, protocol })
 /** Has a `run` and a `beginHandoff`, so it moves alone, whereas the other lists can move in batches. */
 const Busy = Process.make("Busy", { state: Values, protocol, snapshot: "eachCall" })
 /** Has no snapshots, which makes it cheap enough for a thousand names. */
-const Plain = Process.make("Plain", { state: Values, protocol })
+const Plain = Process.make("Plain", { state: Values, protocol, snapshot: false })
 const processes = [Kept, Busy, Plain] as const
 
 export const namesOf = (prefix: "kept" | "busy" | "late" | "plain" | "idle", count: number): ReadonlyArray<string> =>

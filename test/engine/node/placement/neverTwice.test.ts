@@ -50,7 +50,7 @@ it(
 )
 
 it("a call that arrives as the quorum is lost fails with an error that says so", async () => {
-  const app = thingsOf(new Stage(), { placement: Placement.quorum(2, steer) })
+  const app = thingsOf(new Stage(), { placement: Placement.quorum(2, steer), snapshot: false })
   const cluster = new EngineCluster<Things>(app, { settings: { stopWithin: "400 millis" } })
   await cluster.form("a", "b")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))

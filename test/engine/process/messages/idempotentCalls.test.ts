@@ -40,7 +40,8 @@ const Account = Process.make("Account", {
 class Accounts extends Sworm.Service<Accounts>()("Accounts", {
   processes: [Account],
   placement: steer,
-  redistribution: "passive"
+  redistribution: "passive",
+  snapshot: false
 }) {}
 
 const app = (stage: Stage) => {

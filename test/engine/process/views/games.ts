@@ -41,7 +41,7 @@ const declaration = {
   placement: steer,
   redistribution: "passive"
 } as const
-export class Games extends Sworm.Service<Games>()("Games", declaration) {}
+export class Games extends Sworm.Service<Games>()("Games", { ...declaration, snapshot: false }) {}
 class DurableGames extends Sworm.Service<Games>()("Games", { ...declaration, durable: true }) {}
 
 export type GamesClient = Context.Service.Shape<typeof Games>

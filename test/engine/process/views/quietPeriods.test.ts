@@ -4,7 +4,7 @@ import { Effect, Layer, Ref, Schedule, Schema, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { Memory, Process, Sworm, View } from "@sworm/sworm"
 
-const Arena = Process.make("Arena", { args: { quietMs: Schema.Int }, state: Schema.Int, protocol: [] })
+const Arena = Process.make("Arena", { args: { quietMs: Schema.Int }, state: Schema.Int, protocol: [], snapshot: false })
 const Ticks = View.of(Arena, "Ticks", Schema.Int, (tick) => tick)
 class Arenas extends Sworm.Service<Arenas>()("Arenas", { processes: [Arena] }) {}
 
