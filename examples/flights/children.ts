@@ -14,8 +14,6 @@ export interface Child {
   readonly moved: () => { readonly all: number; readonly withState: number }
   /** Number and size of the snapshots that the node has sent to others. */
   readonly snapshots: () => { readonly count: number; readonly bytes: number }
-  /** Asks the node to leave, and waits for its end. Kills the node after 30 seconds. */
-  readonly leave: Effect.Effect<void>
   /** Kills the node, and waits for its end. */
   readonly kill: Effect.Effect<void>
 }
@@ -33,12 +31,11 @@ export const start = (
     readonly id: string
     readonly secret: string
     readonly join?: string | undefined
-    readonly env?: Readonly<Record<string, string>> | undefined
   }
 ): Effect.Effect<Child, ChildFailed, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const { env, id, join, secret } = options
+      const { id, join, secret } = options
       const args = [
         "--id",
         id,
@@ -49,7 +46,7 @@ export const start = (
       ]
       const child = spawn(runtime.command, runtime.argsFor(program, args), {
         stdio: ["pipe", "pipe", "inherit"],
-        env: { ...process.env, ...env, SWORM_SECRET: secret }
+        env: { ...process.env, SWORM_SECRET: secret }
       })
       return { child, ended: ended(child) }
     }),
@@ -86,7 +83,6 @@ export const start = (
         address,
         moved: () => ({ all, withState }),
         snapshots: () => snapshots,
-        leave: leave(child, ended),
         kill: kill(child, ended)
       }))
     )
@@ -103,13 +99,6 @@ const ended = (child: ChildProcess): Effect.Effect<void> => {
 
 const kill = (child: ChildProcess, ended: Effect.Effect<void>): Effect.Effect<void> =>
   Effect.andThen(Effect.sync(() => child.kill("SIGKILL")), ended)
-
-/** Closes the node's lifeline. SIGTERM would kill the node on Windows, before it has handed over its processes. */
-const leave = (child: ChildProcess, ended: Effect.Effect<void>): Effect.Effect<void> =>
-  Effect.suspend(() => {
-    child.stdin!.end()
-    return Effect.timeoutOrElse(ended, { duration: "30 seconds", orElse: () => kill(child, ended) })
-  })
 
 const parse = (line: string): Record<string, unknown> => {
   try {

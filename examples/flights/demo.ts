@@ -1,9 +1,8 @@
 /**
  * The demo: three nodes on Deno, Bun and Node, 20,000 real flights replayed as calls, a fourth node that joins meanwhile
- * and one that leaves; then every total is compared with a plain recount. `--kill` kills a node instead of letting it
- * leave: then each total is kept on a second node before a call is answered, and calls without a known outcome are
- * repeated; all totals are exact all the same. `--look` prints the address of a page that shows the cluster, takes its time,
- * and goes on until you stop it. `--records N` replays only the first N. `--json` prints one line on stdout and nothing else.
+ * and one that is killed; then every total is compared with a plain recount. `--look` prints the address of a page that shows
+ * the cluster, takes its time, and goes on until you stop it. `--records N` replays only the first N. `--json` prints one line
+ * on stdout and nothing else.
  */
 import { Context, Deferred, Effect, Exit, Fiber, Layer, Logger, References, Scope } from "effect"
 import { randomBytes } from "node:crypto"
@@ -17,15 +16,14 @@ import { findRuntimes, type Runtime, type RuntimeName, runtimeNames } from "../.
 import { Calls, isUnknown } from "./calls.ts"
 import { type Child, ChildFailed, start } from "./children.ts"
 import { type Progress, show } from "./display.ts"
-import { Airport, Flights, nothing, Route, SNAPSHOT_VARIABLE, type Totals } from "./flights.ts"
+import { Airport, Flights, nothing, Route, type Totals } from "./flights.ts"
 import { type FlightRecord, readRecords, recount, routeOf } from "./records.ts"
-import { asJson, asText, introduction, isGood, type Result } from "./report.ts"
+import { asText, introduction, isGood, type Result } from "./report.ts"
 import { gossipTimeouts, transportTimeouts } from "./timeouts.ts"
 
 const { values: flags } = parseArgs({
   options: {
     json: { type: "boolean", default: false },
-    kill: { type: "boolean", default: false },
     look: { type: "boolean", default: false },
     records: { type: "string" }
   }
@@ -37,12 +35,8 @@ const CONCURRENCY = 64
 const patient = { timeout: "30 seconds" } as const
 /** Pause before each phase with `--look`. */
 const LOOK_MS = 150
-/**
- * With `--kill`, maximum number of repetitions of a call with an unknown outcome. Without it, such an outcome would be a
- * fault.
- */
-const REPEATS = flags.kill ? 20 : 0
-const env = flags.kill ? { [SNAPSHOT_VARIABLE]: "eachCall" } : {}
+/** Maximum number of repetitions of a call with an unknown outcome. */
+const REPEATS = 20
 
 /** The runtime of each node. An installed runtime stands in for one that is missing or too old. */
 const chooseRuntimes = (): ReadonlyArray<Runtime> => {
@@ -57,14 +51,14 @@ const runDemo = Effect.gen(function* () {
   const records = readRecords().slice(0, flags.records === undefined ? undefined : Number(flags.records))
   const expected = recount(records)
   const routes = new Set(records.map(routeOf))
-  process.stderr.write(`${introduction(records.length, expected.size, flags.kill)}\n\n`)
+  process.stderr.write(`${introduction(records.length, expected.size)}\n\n`)
   const runtimes = chooseRuntimes()
   const secret = randomBytes(18).toString("base64")
 
-  const first = yield* start(runtimes[0]!, { id: "node-1", secret, env })
+  const first = yield* start(runtimes[0]!, { id: "node-1", secret })
   const others = yield* Effect.forEach(
     [1, 2],
-    (i) => start(runtimes[i]!, { id: `node-${i + 1}`, secret, env, join: first.address }),
+    (i) => start(runtimes[i]!, { id: `node-${i + 1}`, secret, join: first.address }),
     { concurrency: "unbounded" }
   )
   const children: Array<Child> = [first, ...others]
@@ -130,22 +124,22 @@ const runDemo = Effect.gen(function* () {
     }
 
     const joins = yield* Deferred.make<void>()
-    const leaves = yield* Deferred.make<void>()
+    const dies = yield* Deferred.make<void>()
     const changes = Effect.gen(function* () {
       yield* Deferred.await(joins)
       phase = "node-4 joins"
-      children.push(yield* start(runtimes[2]!, { id: "node-4", secret, env, join: first.address }))
-      yield* Deferred.await(leaves)
-      phase = flags.kill ? "node-1 is killed" : "node-1 leaves"
-      yield* flags.kill ? first.kill : first.leave
-      phase = flags.kill ? "node-1 was killed" : "node-1 has left"
+      children.push(yield* start(runtimes[2]!, { id: "node-4", secret, join: first.address }))
+      yield* Deferred.await(dies)
+      phase = "node-1 is killed"
+      yield* first.kill
+      phase = "node-1 was killed"
     })
     phase = "counting"
     counts.since = performance.now()
     const changing = yield* Effect.forkScoped(changes)
     yield* Effect.forEach(records, (record, index) => {
       if (index === Math.floor(records.length / 4)) Deferred.doneUnsafe(joins, Effect.void)
-      if (index === Math.floor(records.length * 0.6)) Deferred.doneUnsafe(leaves, Effect.void)
+      if (index === Math.floor(records.length * 0.6)) Deferred.doneUnsafe(dies, Effect.void)
       return flags.look ? Effect.delay(replay(record), LOOK_MS) : replay(record)
     }, { concurrency: CONCURRENCY, discard: true })
     const replayed = (performance.now() - counts.since) / 1000
@@ -180,8 +174,7 @@ const runDemo = Effect.gen(function* () {
       processes: expected.size,
       nodes: 3,
       joined: 1,
-      left: flags.kill ? 0 : 1,
-      killed: flags.kill ? 1 : 0,
+      killed: 1,
       moved: children.reduce((sum, child) => sum + child.moved().withState, 0),
       failedCalls: calls.failed,
       ...verdict,
@@ -214,7 +207,7 @@ const lost = (a: Totals, b: Totals): boolean =>
   a.departures + a.arrivals + a.flights < b.departures + b.arrivals + b.flights || same(a, nothing)
 
 const report = ({ result, rows }: Effect.Success<typeof runDemo>): void =>
-  void process.stdout.write(flags.json ? `${asJson(result)}\n` : `\n${asText(result, rows)}\n`)
+  void process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : `\n${asText(result, rows)}\n`)
 
 // The demo makes its calls from a node of its own, which hosts nothing. That node's routine log would only repeat the
 // progress, and count one node more than the demo shows.

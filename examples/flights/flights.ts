@@ -1,7 +1,6 @@
 /** The processes of the example: one per airport and one per route. Each adds up its flights. */
 import { Effect, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import process from "node:process"
 import { Process, Sworm, View } from "@sworm/sworm"
 
 /** The total of a process: the number of flights, and the sum of their delays in minutes. */
@@ -34,17 +33,8 @@ export const empty: State = { totals: nothing, settled: 0, counted: [] }
 const Counting = { call: Schema.Int, settled: Schema.Int, delay: Schema.Int }
 type Counting = { readonly [K in keyof typeof Counting]: number }
 
-/**
- * `SWORM_FLIGHTS_SNAPSHOT=eachCall`, on all nodes, stores every total on a second node before a call is answered. Then a
- * killed node loses nothing.
- */
-export const SNAPSHOT_VARIABLE = "SWORM_FLIGHTS_SNAPSHOT"
-
-const snapshot = process.env[SNAPSHOT_VARIABLE] === "eachCall" ? "eachCall" : undefined
-
 export const Airport = Process.make("Airport", {
   state: State,
-  snapshot,
   protocol: [
     Rpc.make("Departure", { payload: Counting, success: Schema.Int }),
     Rpc.make("Arrival", { payload: Counting, success: Schema.Int }),
@@ -54,7 +44,6 @@ export const Airport = Process.make("Airport", {
 
 export const Route = Process.make("Route", {
   state: State,
-  snapshot,
   protocol: [
     Rpc.make("Flight", { payload: Counting, success: Schema.Int }),
     Rpc.make("Totals", { success: Totals })

@@ -7,7 +7,6 @@ export interface Result {
   readonly processes: number
   readonly nodes: number
   readonly joined: number
-  readonly left: number
   readonly killed: number
   readonly moved: number
   readonly failedCalls: number
@@ -32,20 +31,13 @@ export interface NodeRow {
 export const isGood = ({ failedCalls, notAlive, wrongTotals }: Result): boolean =>
   notAlive === 0 && failedCalls === 0 && wrongTotals === 0
 
-export const introduction = (flights: number, processes: number, kills: boolean): string =>
+export const introduction = (flights: number, processes: number): string =>
   [
     `This demo counts ${formatCount(flights)} real flights on a gossip cluster of three nodes.`,
     `Each of the ${formatCount(processes)} airports and routes is a process with its totals in memory.`,
-    `While the calls arrive, a fourth node joins, and then the first node ${kills ? "is killed" : "leaves"}.`,
+    "While the calls arrive, a fourth node joins, and then the first node is killed with kill -9.",
     "At the end, the demo compares every total with a plain recount."
   ].join("\n")
-
-/** The figures about the kill and the snapshots appear only if a node was killed. */
-export const asJson = (result: Result): string => {
-  const { killed, lostState, notAlive, perSecond, repeatedCalls, snapshotBytes, snapshots, ...plain } = result
-  const more = { killed, lostState, notAlive, repeatedCalls, perSecond, snapshots, snapshotBytes }
-  return JSON.stringify(killed > 0 ? { ...plain, ...more } : plain)
-}
 
 const tableRow = (node: string, runtime: string, processes: string, moved: string): string =>
   node.padEnd(8) + runtime.padEnd(14) + processes.padStart(13) + moved.padStart(13)
@@ -71,6 +63,6 @@ export const asText = (result: Result, rows: ReadonlyArray<NodeRow>): string =>
     "",
     `The cluster counted ${formatCount(result.perSecond)} flights a second, with three calls for each flight.`,
     `Sworm moved a running process to another node ${formatCount(result.moved)} times, with its state.`,
-    ...result.killed > 0 ? failoverLines(result) : [],
+    ...failoverLines(result),
     verdict(result)
   ].join("\n")

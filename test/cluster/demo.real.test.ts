@@ -83,45 +83,11 @@ describe("the demo", () => {
     }), timeout_ms)
 
   needing(onNode).live(
-    "prints one line with --json: every record is counted, nothing is lost",
+    "prints one line with --json: a node is killed, and nothing that was acknowledged is lost",
     () =>
       Effect.gen(function* () {
+        const records = 20_000
         const demo = yield* startDemo("--json")
-        const { code } = yield* endOf(demo)
-        const { moved, seconds, ...rest } = resultOf(demo)
-        assert.strictEqual(code, 0, reportOf(demo))
-        assert.deepStrictEqual(Object.keys(resultOf(demo)), [
-          "records",
-          "processes",
-          "nodes",
-          "joined",
-          "left",
-          "moved",
-          "failedCalls",
-          "wrongTotals",
-          "seconds"
-        ])
-        assert.deepStrictEqual(rest, {
-          records: 20_000,
-          processes: 3201,
-          nodes: 3,
-          joined: 1,
-          left: 1,
-          failedCalls: 0,
-          wrongTotals: 0
-        })
-        assert.isAbove(Number(moved), 0)
-        assert.isAbove(Number(seconds), 0)
-      }),
-    timeout_ms
-  )
-
-  needing(onNode).live(
-    "kills a node with --kill, and loses nothing that was acknowledged",
-    () =>
-      Effect.gen(function* () {
-        const records = 5000
-        const demo = yield* startDemo("--kill", "--json", "--records", String(records))
         const { code } = yield* endOf(demo)
         const { moved, perSecond, processes, repeatedCalls, seconds, snapshotBytes, snapshots, ...rest } = resultOf(
           demo
@@ -131,7 +97,6 @@ describe("the demo", () => {
           records,
           nodes: 3,
           joined: 1,
-          left: 0,
           killed: 1,
           failedCalls: 0,
           wrongTotals: 0,
@@ -140,8 +105,8 @@ describe("the demo", () => {
         })
         for (const number of [moved, perSecond, processes, seconds, snapshotBytes]) assert.isAbove(Number(number), 0)
         assert.isAtLeast(Number(repeatedCalls), 0)
-        // each of the three calls of a record has changed a total
-        assert.isAbove(Number(snapshots), 3 * records * 0.9)
+        // Each process has changed, but the calls to a busy airport share their snapshots.
+        assert.isAtLeast(Number(snapshots), Number(processes))
       }),
     timeout_ms
   )

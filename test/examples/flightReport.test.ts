@@ -3,7 +3,7 @@ import { expect, it } from "vitest"
 import { asText, type Result } from "../../examples/flights/report.ts"
 
 const flawless: Result = {
-  ...{ records: 20, processes: 10, nodes: 3, joined: 1, left: 1, killed: 0, moved: 4, perSecond: 20, seconds: 1 },
+  ...{ records: 20, processes: 10, nodes: 3, joined: 1, killed: 1, moved: 4, perSecond: 20, seconds: 1 },
   ...{ failedCalls: 0, wrongTotals: 0, lostState: 0, notAlive: 0, repeatedCalls: 0, snapshots: 0, snapshotBytes: 0 }
 }
 
