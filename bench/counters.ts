@@ -15,7 +15,7 @@ export const Counter = Process.make("Counter", {
 /** A process that takes its time to start. */
 export const Slow = Process.make("Slow", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
 
-export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter, Slow] }) {}
+export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter, Slow], snapshot: false }) {}
 
 export const SLOW_INIT_MS = 10
 

@@ -22,7 +22,7 @@ export const Counter = Process.make("Counter", {
   state: Schema.Int,
   protocol: [Rpc.make("Increment", { payload: { by: Schema.Int }, success: Schema.Int })]
 })
-class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
+class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], snapshot: false }) {}
 const CounterLayer = Counters.toLayer(Counter, {
   init: ({ args }) => Effect.succeed(args.start),
   handlers: { Increment: ({ by }, { state }) => Ref.updateAndGet(state, (n) => n + by) }

@@ -19,7 +19,7 @@ const Lot = Process.make("Lot", { state: Schema.Int, protocol: [] })
 const Price = View.of(Lot, "Price", Schema.Int, (price) => price)
 const LotApi = Remote.expose(Lot, [], { views: [Price] })
 
-class Lots extends Sworm.Service<Lots>()("Lots", { processes: [Lot] }) {}
+class Lots extends Sworm.Service<Lots>()("Lots", { processes: [Lot], snapshot: false }) {}
 
 /** The yardstick: a response that stays open, without a follower. */
 const endless = HttpServerResponse.stream(Stream.concat(Stream.make(Uint8Array.of(10)), Stream.never))

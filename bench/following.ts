@@ -17,7 +17,7 @@ const Game = Process.make("Game", {
 })
 const Field = View.of(Game, "Field", Schema.Array(Player), (players) => players)
 
-class Games extends Sworm.Service<Games>()("Games", { processes: [Game] }) {}
+class Games extends Sworm.Service<Games>()("Games", { processes: [Game], snapshot: false }) {}
 
 const GameLayer = Games.toLayer(Game, {
   init: () =>

@@ -39,7 +39,8 @@ const Counter = Process.make("Counter", {
 })
 class Counters extends Sworm.Service<Counters>()("Counters", {
   redistribution: flags.passive === true ? "passive" : "active",
-  processes: [Counter]
+  processes: [Counter],
+  snapshot: false
 }) {}
 const CounterLayer = Counters.toLayer(Counter, {
   init: ({ args }) => Effect.succeed(args.start),

@@ -24,10 +24,11 @@ const ENTITY = "effect/cluster with an upsert"
 const OBJECTS = "Durable Objects on `workerd`"
 
 const TUNED: Beside = ["", "effect/cluster"]
+const PLAIN: Beside = ["plain", "Sworm with `snapshot: false`"]
 
 const coreRows: ReadonlyArray<Row> = [
-  ...rows("core.start", "starts with a first call, 100 callers", TUNED),
-  ...rows("core.call", "calls to another node, 100 callers", TUNED),
+  ...rows("core.start", "starts with a first call, 100 callers", TUNED, PLAIN),
+  ...rows("core.call", "calls to another node, 100 callers", TUNED, PLAIN),
   ...rows("core.handoff", "handoff: a node leaves", TUNED),
   ...rows("core.handoff.5000", "handoff of 5,000 processes", TUNED),
   ...rows("core.failover", "failover: a node is killed", TUNED),
@@ -148,8 +149,9 @@ export interface ReadmeRows {
 /** The README compares Sworm with effect/cluster, and shows the cases in which either is ahead. */
 export const readmeRows: ReadonlyArray<ReadmeRows> = [{
   run: "core",
-  about: "The first three figures are of three nodes with 1,000 processes. Sworm uses gossip and no snapshots, and " +
-    "effect/cluster has shortened timings",
+  about:
+    "The first three figures are of three nodes with 1,000 processes. Sworm uses gossip and replicates each change, whereas " +
+    "effect/cluster keeps no copy, and has shortened timings",
   rows: [
     { id: "core.call", what: "Calls to another node, 100 callers" },
     { id: "core.start", what: "Starts with a first call, 100 callers" },

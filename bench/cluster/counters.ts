@@ -14,7 +14,7 @@ export const Counter = Process.make("Counter", {
   ]
 })
 
-export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
+export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], snapshot: false }) {}
 
 export const CounterLayer = Counters.toLayer(Counter, {
   init: ({ args }) => Effect.succeed(args.start),

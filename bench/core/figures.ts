@@ -19,23 +19,24 @@ export const coreFigures: Figures = async (wanted, options) => {
   await using sworm = new Cluster("swormNode.ts", names)
   await using entities = new Cluster("entityNode.ts", names, onPostgres)
 
-  const fillBoth = async (...clusters: readonly [Cluster, Cluster]): Promise<void> => {
+  const fillAll = async (...clusters: ReadonlyArray<Cluster>): Promise<void> => {
     await options.nextTurn?.()
     await Promise.all(clusters.map((cluster) => cluster.fill()))
   }
 
   const compareRates = async (id: string, command: "starts" | "calls"): Promise<void> => {
-    await fillBoth(sworm, entities)
+    await using plain = new Cluster("swormNode.ts", names, ["--plain"])
+    await fillAll(sworm, entities, plain)
     const roundOf = ({ caller }: Cluster) => afterWarmUp(options, (ms) => caller.ask(command, ms))
     const params = { ...common, roundMs: roundMsOf(options) }
-    const yardsticks = [{ name: YARDSTICK, round: roundOf(entities) }]
+    const yardsticks = [{ name: YARDSTICK, round: roundOf(entities) }, { name: "plain", round: roundOf(plain) }]
     await measure({ id, unit: "ops/s", params, round: roundOf(sworm), yardsticks }, options)
   }
 
   const compareRemovals = async (id: string, removal: Removal, own = sworm, other = entities): Promise<void> => {
     const [ours, theirs] = [new Array<Recovery>(), new Array<Recovery>()]
     while (ours.length < Math.min(roundsOf(options), options.quick ? 1 : PUBLISHED.removals)) {
-      await fillBoth(own, other)
+      await fillAll(own, other)
       const recovery = await own.remove(removal)
       if (removal === "terminate" && recovery.lostStates > 0) {
         throw new Error(`The handoff has lost ${recovery.lostStates} of ${recovery.moved} states`)

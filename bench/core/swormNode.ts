@@ -6,13 +6,14 @@ import * as Setup from "@sworm/sworm/setup"
 import { start } from "../program.ts"
 import { Add, serve } from "./caller.ts"
 
-const { values: { database, id, majority, peer } } = parseArgs({
+const { values: { database, id, majority, peer, plain } } = parseArgs({
   options: {
     id: { type: "string", default: "a" },
     peer: { type: "string" },
     // The backend is gossip unless this option has a URL of PostgreSQL.
     database: { type: "string" },
-    majority: { type: "boolean", default: false }
+    majority: { type: "boolean", default: false },
+    plain: { type: "boolean", default: false }
   }
 })
 
@@ -21,6 +22,7 @@ const Counter = Process.make("Counter", { state: Schema.Int, protocol: [Add] })
 class Counters extends Sworm.Service<Counters>()("Counters", {
   processes: [Counter],
   durable: false,
+  ...plain && { snapshot: false as const },
   ...majority && { placement: Placement.keepMajority() }
 }) {}
 

@@ -30,7 +30,7 @@ const Counter = Process.make("Counter", {
 })
 
 class Accounts extends Sworm.Service<Accounts>()("Accounts", { processes: [Counter], durable: true }) {}
-class Caches extends Sworm.Service<Caches>()("Caches", { processes: [Counter], durable: false }) {}
+class Caches extends Sworm.Service<Caches>()("Caches", { processes: [Counter], durable: false, snapshot: false }) {}
 
 type Self = Copy & { readonly state: Ref.Ref<number> }
 
