@@ -53,7 +53,7 @@ const checkListOptions = ({ etcd, peers }: ClusterOptions): InvalidInput | undef
 const checkSignals = ({ signals }: ClusterStartOptions): InvalidInput | undefined =>
   signals === undefined ? undefined : invalidOptionError(
     "signals",
-    "only Setup.start and Setup.startWithoutDatabase take it, because a layer can't end its program. " +
+    "only Setup.start and Setup.startWithoutDatabase take it, because a layer can't close the program's other layers. " +
       "Leave the option out, and run the program with Setup.runMain"
   )
 

@@ -95,8 +95,8 @@ export type ClusterOptions = Omit<
 /** The options of `Setup.start`. */
 export interface SetupStartOptions extends SetupOptions {
   /**
-   * Whether SIGTERM and SIGINT shut the node down. The program then exits, unless it has its own listeners for the
-   * signal. Default `false`.
+   * Whether SIGTERM, SIGINT and a closed terminal shut the node down. With `true`, they do so even if your program has
+   * its own listener for the signal, which then has to exit. Default: only if your program has no such listener.
    */
   readonly signals?: boolean | undefined
 }

@@ -1,7 +1,8 @@
 /** Runs an Effect program until it ends, or until a signal ends it. */
 import { Cause, Effect, Exit, Fiber, Runtime } from "effect"
 import process from "node:process"
-import { closeOnSignals } from "./signals.ts"
+import { OwnsSignals } from "../internal/signals/programEnd.ts"
+import { closeOnSignals } from "../internal/signals/signals.ts"
 
 /** Replaces Effect's own report, which an interrupted fiber skips even if one of its finalizers fails. */
 const reportFailure = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
@@ -20,7 +21,7 @@ const exitAfterOutput = (code: number): void => {
 
 /**
  * Runs an effect as the whole program. SIGTERM and SIGINT interrupt the effect, so that its nodes hand over their
- * processes, and the program then exits with code 0. Signals follow the same rules as with the option `signals` of
+ * processes, and the program then exits with code 0. Signals follow the same rules as with `signals: true` of
  * `Setup.start`. If the effect fails, the error is logged and the program exits with code 1.
  *
  * @example
@@ -32,7 +33,7 @@ const exitAfterOutput = (code: number): void => {
 export const runMain = <A, E>(program: Effect.Effect<A, E>): void =>
   Runtime.makeRunMain(({ fiber, teardown }) => {
     let isSignalled = false
-    const stopListening = closeOnSignals(() => {
+    const stopListening = closeOnSignals("always", () => {
       isSignalled = true
       return Effect.runPromise(Fiber.interrupt(fiber))
     })
@@ -42,4 +43,4 @@ export const runMain = <A, E>(program: Effect.Effect<A, E>): void =>
       // After a signal, the program's other nodes may still be closing, and the signal's listener exits when they have.
       teardown(exit, (code) => isSignalled ? void (process.exitCode = code) : exitAfterOutput(code))
     })
-  })(Effect.onError(program, reportFailure), { disableErrorReporting: true })
+  })(Effect.onError(Effect.provideService(program, OwnsSignals, true), reportFailure), { disableErrorReporting: true })

@@ -19,7 +19,9 @@ import { atLeast, type Rules, timer } from "../../src/util/options/numericOption
 import { pickKnownOptions } from "../../src/util/options/optionMistakes.ts"
 import { ProgramMemory } from "../../src/util/pacing/memory.ts"
 import { withShutdownClock } from "../../src/util/time/shutdownClock.ts"
+import { ProgramEnd } from "../../src/util/programEnd.ts"
 import { listenToCommand } from "../internal/run/ipcChannel.ts"
+import { programEnd } from "../internal/signals/programEnd.ts"
 import { type Address, advertised, DEFAULT_PORT, formatAddress, isLoopback, parseAddress } from "./address.ts"
 import { makeDeathProofs } from "./deathProofs.ts"
 import { makeReadMemory } from "./memoryUsage.ts"
@@ -192,6 +194,7 @@ const make = Effect.fnUntraced(function* (
   server?.accept((socket, from, tlsProblem) => sockets.accept(socket, from, tlsProblem))
   return Context.make(Node.Node, node).pipe(
     Context.add(ProgramMemory, makeReadMemory()),
+    Context.add(ProgramEnd, yield* programEnd),
     Context.add(Transport, transport),
     Context.add(
       Discovery.Discovery,

@@ -61,7 +61,7 @@ const layer = Layer.mergeAll(
   Layer.provide(Caches.layer, Caches.toLayer(Counter, acquire, counting))
 )
 
-const start = (options: Setup.SetupOptions) => Setup.start(layer, { ...options, signals: true })
+const start = (options: Setup.SetupOptions) => Setup.start(layer, options)
 let node: Awaited<ReturnType<typeof start>>
 
 obey<NodeCommands>({

@@ -20,8 +20,7 @@ const node = await Setup.start(App, {
   database: file,
   id: `node-${port}`,
   listen: addressOf(port),
-  peers: others.map(addressOf),
-  signals: true
+  peers: others.map(addressOf)
 })
 console.log(`http://127.0.0.1:${port} is open (process ${process.pid})`)
 // The channel to main.ts closes when that program stops, which may have happened while this node was starting.

@@ -13,7 +13,7 @@ import { AccountLayer, Hosting } from "./accounts.ts"
 import { WebTier } from "./web.ts"
 
 const Database = Postgres.layerSqlClient({ url: await Effect.runPromise(Config.Redacted("DATABASE_URL")) })
-const options = { ...await Effect.runPromise(Setup.config), signals: true }
+const options = await Effect.runPromise(Setup.config)
 
 if (process.argv[2] === "web") {
   await Setup.start(

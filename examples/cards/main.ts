@@ -24,5 +24,5 @@ const Calls = Web.layer(Tables, TableApi, { path: "/api", allow: () => Effect.su
 const App = HttpRouter.serve(Layer.merge(Calls, pageRoutes(new URL("page", import.meta.url))), { disableLogger: true })
   .pipe(Layer.provide(Web.layerServer({ listen })), Layer.provide(Tables.layer), Layer.provide(TableLayer))
 
-await Setup.start(App, { ...await Effect.runPromise(Setup.config), signals: true })
+await Setup.start(App, await Effect.runPromise(Setup.config))
 console.log(`Open http://${listen} in two tabs, under two names.`)

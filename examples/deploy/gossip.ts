@@ -6,7 +6,7 @@
  *
  * docs/deploy.md#deploy-without-a-database has its manifest.
  */
-import { Effect, Layer, ManagedRuntime } from "effect"
+import { Effect, Layer } from "effect"
 import { HttpRouter } from "effect/http"
 import process from "node:process"
 import { Placement } from "@sworm/sworm"
@@ -27,9 +27,4 @@ const App = HttpRouter.serve(Routes, { disableLogger: true }).pipe(
   Layer.provide(Setup.layerWithoutDatabase({ ...options, peers }))
 )
 
-const runtime = ManagedRuntime.make(App)
-// A signal can arrive twice, since npm and `sworm run` forward theirs.
-let closing: Promise<void> | undefined
-const close = () => closing ??= runtime.dispose().then(() => process.exit())
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, close)
-await runtime.context()
+Setup.runMain(Layer.launch(App))

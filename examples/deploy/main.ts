@@ -7,7 +7,7 @@
  *
  * docs/deploy.md has the manifests, which run it on PostgreSQL.
  */
-import { Layer, ManagedRuntime } from "effect"
+import { Layer } from "effect"
 import { HttpRouter } from "effect/http"
 import process from "node:process"
 import * as Setup from "@sworm/sworm/setup"
@@ -23,9 +23,4 @@ const App = HttpRouter.serve(Routes, { disableLogger: true }).pipe(
   Layer.provide(Setup.layerConfig)
 )
 
-const runtime = ManagedRuntime.make(App)
-// A signal can arrive twice, since npm and `sworm run` forward theirs.
-let closing: Promise<void> | undefined
-const close = () => closing ??= runtime.dispose().then(() => process.exit())
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, close)
-await runtime.context()
+Setup.runMain(Layer.launch(App))

@@ -56,6 +56,6 @@ const Routes = Layer.mergeAll(
 const App = HttpRouter.serve(Routes, { disableLogger: true })
   .pipe(Layer.provide(Web.layerServer({ listen })), Layer.provideMerge(Docs.layer), Layer.provide(DocLayer))
 
-const node = await Setup.start(App, { ...await Effect.runPromise(Setup.config), signals: true })
+const node = await Setup.start(App, await Effect.runPromise(Setup.config))
 await node.run(Effect.flatMap(Docs, (docs) => docs.whereisOrRegister("notes", Doc, {})))
 console.log(`Open http://${listen}/?who=Ada and http://${listen}/?who=Ben in two tabs. The user "guest" can only read.`)

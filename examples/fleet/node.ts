@@ -4,4 +4,4 @@ import process from "node:process"
 import * as Setup from "@sworm/sworm/setup"
 import { serve } from "./app.ts"
 
-await Setup.start(serve(process.env["HTTP_LISTEN"]), { ...await Effect.runPromise(Setup.config), signals: true })
+await Setup.start(serve(process.env["HTTP_LISTEN"]), await Effect.runPromise(Setup.config))

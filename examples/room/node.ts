@@ -22,7 +22,7 @@ const addresses = ports.length === 0
   : { id: `node-${port}`, listen: addressOf(port), peers: others.map(addressOf) }
 
 const App = serve(port).pipe(Layer.provide(Chats.layer), Layer.provide(ChatLayer))
-const node = await Setup.start(App, { database: file, ...addresses, signals: true })
+const node = await Setup.start(App, { database: file, ...addresses })
 console.log(`http://127.0.0.1:${port} is open (process ${process.pid})`)
 // The channel to main.ts closes when that program stops, which may have happened while this node was starting.
 const leave = (): Promise<void> => node.close().then(() => process.exit())

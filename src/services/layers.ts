@@ -24,6 +24,7 @@ import { checkedOptions, validOptions } from "../util/options/checks.ts"
 import * as Known from "../util/options/knownOptions.ts"
 import { onScheduler } from "../util/pacing/scheduler.ts"
 import { makeEngine } from "./engine.ts"
+import { leaveBeforeProgramEnds } from "./leaveBeforeProgramEnds.ts"
 import { withLifecycleLog } from "./lifecycleLog.ts"
 import { makeServices, type Services } from "./services.ts"
 import { forVisitors } from "./visitorServices.ts"
@@ -114,12 +115,12 @@ export const layer = <E, R>(
   makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<ClusterBackend, E, R>,
   options: EngineOptions = {}
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
-  const layerEngine = Layer.effect(Engine)(withLifecycleLog(Effect.gen(function* () {
+  const layerEngine = Layer.effect(Engine)(leaveBeforeProgramEnds(withLifecycleLog(Effect.gen(function* () {
     checkedOptions("the backend", Known.backend, options, engineRules)
     const engine = onScheduler(makeEngine(options, makeBackend))
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
-  })))
+  }))))
   // `provideMerge` keeps the engine in the context for `layerFrom` and the dashboard, although the layer's public type
   // does not list the engine.
   return Layer.provideMerge(layerServices, layerEngine)

@@ -3,8 +3,8 @@
  * Ctrl+C also ends `tee`. The next log line would then crash the program before its node has handed over its states.
  *
  * The protection can't wait until the node begins to close, because the program may first log a line or drain its web
- * server. The protection also outlasts the node, because a write reports its error later. A program that handles no
- * signals is left alone, so `node report.ts | head` still ends when `head` does.
+ * server. The protection also outlasts the node, because a write reports its error later. A program that listens for no
+ * signal, as with `signals: false`, is left alone, so `node report.ts | head` ends when `head` does.
  */
 
 interface StandardStream {

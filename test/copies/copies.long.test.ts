@@ -166,7 +166,7 @@ it.effect("a node logs the usage errors of another copy of Sworm, and lists its 
 
 it("the nodes of two copies of Sworm share one listener for signals", () => {
   const before = process.listenerCount("SIGINT")
-  const removers = [page, route].map(({ closeOnSignals }) => closeOnSignals(() => Promise.resolve()))
+  const removers = [page, route].map(({ closeOnSignals }) => closeOnSignals("always", () => Promise.resolve()))
   const during = process.listenerCount("SIGINT")
   for (const remove of removers) remove()
   expect([during, process.listenerCount("SIGINT")]).toEqual([before + 1, before])

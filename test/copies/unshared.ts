@@ -80,9 +80,10 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/websocket/deathProofs.ts exitListeners"
   ],
   "All copies call the functions of the first copy, which use it.": [
-    "adapters/setup/signals.ts nodeCloseFunctions",
-    "adapters/setup/signals.ts firstSignalAtMs",
-    "adapters/setup/signals.ts shutdownPromise"
+    "adapters/internal/signals/signals.ts nodes",
+    "adapters/internal/signals/signals.ts listeners",
+    "adapters/internal/signals/signals.ts firstSignalAtMs",
+    "adapters/internal/signals/signals.ts shutdownPromise"
   ],
   "It maps this copy's classes to the symbols that all copies share.": [
     "src/util/registeredClasses.ts symbols"

@@ -66,6 +66,18 @@ describe("a paused process keeps its state", () => {
     expect(await readWhenRunning(cluster, "c")).toEqual(["before"])
   })
 
+  it("if another instance runs across a partition, and merges with that instance", async () => {
+    const cluster = await open({ ...EACH_CALL, merges: true }, "a", "b")
+    await cluster.split(["a"], ["b"])
+    await cluster.write("a", "on a")
+    await cluster.write("b", "on b")
+    const repair = await crashDuringOutage(cluster, "a")
+    await cluster.heal()
+    repair()
+    await cluster.reunite()
+    expect(await readWhenRunning(cluster, "b")).toEqual(expect.arrayContaining(["on a", "on b"]))
+  })
+
   it.each([[["a", "b"]], [["b", "a"]]])("in a deploy that replaces %j while init fails everywhere", async (order) => {
     const cluster = await open(EACH_CALL, "a", "b")
     const repair = await crashDuringOutage(cluster, "a", "b", "new-a", "new-b")

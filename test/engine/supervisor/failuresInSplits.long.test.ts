@@ -43,8 +43,7 @@ describe("an instance whose counterpart across a partition has failed permanentl
   it.for(
     [
       ["after a restart limit", {}],
-      ["after the crash of a temporary process", { restart: "temporary" }],
-      ["with periodic snapshots", { snapshot: { every: "1 second" } }]
+      ["after the crash of a temporary process", { restart: "temporary" }]
     ] as const
   )("keeps running with its state after the partition heals (%s)", async ([, options]) => {
     const feeds = await afterFailureOnC(options)

@@ -1,0 +1,24 @@
+/** Connects the nodes that are built from layers to the program's signals. */
+import { Context, Effect } from "effect"
+import process from "node:process"
+import { isInRealTime } from "../../../src/util/pacing/scheduler.ts"
+import type { DelayProgramEnd } from "../../../src/util/programEnd.ts"
+import { closeOnSignals, exitCodeOf } from "./signals.ts"
+
+/** Whether `Setup.start` or `Setup.runMain` owns the node's layers, and so decides what a signal does to them. */
+export const OwnsSignals: Context.Reference<boolean> = /* @__PURE__ */ Context.Reference<boolean>("sworm/OwnsSignals", {
+  defaultValue: () => false
+})
+
+/** The exit code reports the signal, because the program's own work and its other layers were cut short. */
+const delayProgramEnd: DelayProgramEnd = (leave) =>
+  closeOnSignals("unless handled", (signal) => {
+    process.exitCode ??= exitCodeOf(signal)
+    return leave()
+  })
+
+/** The value of `ProgramEnd` for a node that is built in this context. A node in virtual time ignores real signals. */
+export const programEnd: Effect.Effect<DelayProgramEnd | undefined> = Effect.map(
+  Effect.context<never>(),
+  (context) => isInRealTime(context) && !Context.get(context, OwnsSignals) ? delayProgramEnd : undefined
+)
