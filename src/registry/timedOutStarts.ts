@@ -5,6 +5,7 @@
  * (failure history H14 in protocol.md).
  */
 import { Effect } from "effect"
+import { sectionOf } from "../membership/memberViews.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../node/retries.ts"
@@ -47,15 +48,20 @@ export class TimedOutStarts {
         undefined)
   }
 
-  /** Asks all hosts for a start that a previous registrar has requested and can't report, and notes such a start. */
+  /**
+   * Searches for a start that a previous registrar has requested and can't report, and notes such a start. Every present
+   * member is asked, because a member that leaves or stops hosting the sworm still finishes the starts that it has begun.
+   */
   search(sworm: string, name: string, startTimeoutMs: number): Effect.Effect<void> {
-    const { hosts, parts: { nowMs } } = this.#core
-    const ask = ({ section }: { readonly section: SectionId }): Effect.Effect<void> =>
+    const { members, nowMs } = this.#core.parts
+    const ask = (section: SectionId): Effect.Effect<void> =>
       Effect.map(this.#askHost(section, sworm, name, SEARCH_TIMEOUT_MS), (isStarting) => {
         if (isStarting !== true || this.of(sworm, name) !== undefined) return
         this.note(sworm, name, { reg: UNKNOWN_REGISTRATION, section, untilMs: nowMs() + startTimeoutMs })
       })
-    return Effect.suspend(() => Effect.forEach(hosts.of(sworm), ask, { concurrency: "unbounded", discard: true }))
+    return Effect.suspend(() =>
+      Effect.forEach(members.view().present.map(sectionOf), ask, { concurrency: "unbounded", discard: true })
+    )
   }
 
   note(sworm: string, name: string, start: TimedOutStart): void {

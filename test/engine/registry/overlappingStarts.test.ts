@@ -60,6 +60,19 @@ describe("a resource has one holder", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
+  it.each([true, false])("if a deploy replaces a node during a slow `init` (durable: %s)", (durable) => {
+    const { Device, Devices, Live, overlaps } = makeDevices({ durable, initMs: 8000 })
+    return TestCluster.run(Live, { backend: "gossip" }, function* (cluster) {
+      const startFrom = (node: string) =>
+        forAllNames((name) => Effect.ignore(cluster.client(Devices, node).ensure(Device, name, {}).Add()), 24)
+      yield* cluster.advance("3 seconds")
+      const deploy = Effect.delay(Effect.andThen(cluster.add("d"), cluster.stop("a")), 1000)
+      yield* Effect.forkScoped(startFrom("a"))
+      yield* Effect.all([deploy, Effect.delay(startFrom("b"), 1500)], { concurrency: 2 })
+      expect(overlaps).toEqual([])
+    })
+  })
+
   it.each([false, true])("if the first caller is interrupted during a remote `init`, with a join: %s", (hasJoin) => {
     const { Device, Devices, Live, overlaps } = makeDevices({ initMs: 2000, placement: Placement.leastLoaded })
     return TestCluster.run(Live, {}, function* (cluster) {
