@@ -73,13 +73,13 @@ describe("the model without one rule", () => {
 
 describe("[H20] the model with a quorum, and clocks that agree on durations", () => {
   it("never runs two instances concurrently, in any history with up to three starts", { timeout: TIMEOUT_MS }, () => {
-    const { states, twice } = exploreQuorum(quorumRules)
-    assert.strictEqual(twice?.join("\n  ") ?? "", "")
+    const { history, states } = exploreQuorum(quorumRules)
+    assert.deepStrictEqual(history, [])
     assert.isAbove(states, 10_000)
   })
 
   it.each(Object.keys(quorumRules))("runs two instances without a rule: %s", { timeout: TIMEOUT_MS }, (name) => {
-    assert.notStrictEqual(exploreQuorum({ ...quorumRules, [name]: false }).twice, undefined)
+    assert.isNotEmpty(exploreQuorum({ ...quorumRules, [name]: false }).history)
   })
 })
 

@@ -3,6 +3,8 @@
  * nodes. In each unit, all connected nodes exchange messages. There is one process, which one side of a partition may
  * run.
  */
+import { type Exploration, shortestHistory } from "./shortestHistory.ts"
+
 export interface QuorumRules {
   /**
    * `stops`: a minority stops this long after its last contact with a quorum. `waits`: a majority starts only after
@@ -132,25 +134,11 @@ const next = (rules: QuorumRules, s: QuorumState): Array<readonly [label: string
   return out
 }
 
-/** All that can happen, until nothing new does: the shortest history in which two run at once, if there is one. */
-export const exploreQuorum = (
-  rules: QuorumRules
-): { readonly states: number; readonly twice: ReadonlyArray<string> | undefined } => {
-  const seen = new Set([JSON.stringify(first)])
-  let front: Array<readonly [QuorumState, ReadonlyArray<string>]> = [[first, []]]
-  while (front.length > 0) {
-    const after: typeof front = []
-    for (const [s, history] of front) {
-      for (const [label, state] of next(rules, s)) {
-        const key = JSON.stringify(state)
-        if (seen.has(key)) continue
-        seen.add(key)
-        const so = [...history, label]
-        if (state.nodes.filter(({ runs }) => runs).length > 1) return { states: seen.size, twice: so }
-        after.push([state, so])
-      }
-    }
-    front = after
-  }
-  return { states: seen.size, twice: undefined }
-}
+/** Searches for a history in which two instances run concurrently. */
+export const exploreQuorum = (rules: QuorumRules): Exploration =>
+  shortestHistory({
+    first,
+    next: (state) => next(rules, state),
+    violation: ({ nodes }) => nodes.filter(({ runs }) => runs).length > 1 ? "two instances run" : undefined,
+    keyOf: (state) => JSON.stringify(state)
+  })
