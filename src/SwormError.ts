@@ -196,6 +196,8 @@ export type CallCode =
   | "Timeout"
   /** The store that holds the registration or the state of a durable process did not respond. */
   | "StoreUnavailable"
+  /** The process waits for dead nodes that may have its state. Restore the network, or run `sworm forget`. */
+  | "StateUnreachable"
   /** The node died or the process restarted during the call. The handler may have run. */
   | "OutcomeUnknown"
   /** The handler raised a defect. The process restarts according to its restart policy. */
@@ -219,6 +221,7 @@ const callCodes = [
   "Overloaded",
   "Timeout",
   "StoreUnavailable",
+  "StateUnreachable",
   "OutcomeUnknown",
   "Crashed",
   "Stopped",
@@ -230,7 +233,10 @@ const callCodes = [
 ] as const
 
 /** The `reason` of a `CallError`, which is coarser than its `code`. */
-export type CallFailure = Exclude<CallCode, "Overloaded" | "StoreUnavailable" | "KeyReused" | "Forbidden">
+export type CallFailure = Exclude<
+  CallCode,
+  "Overloaded" | "StoreUnavailable" | "StateUnreachable" | "KeyReused" | "Forbidden"
+>
 
 /**
  * The fields of a `CallError`. Every instance has all of them, and encodes all of them. They are optional because the
@@ -271,6 +277,7 @@ const meanings: Readonly<Record<CallCode, string>> = {
   Overloaded: "too many messages wait",
   Timeout: "no answer in time",
   StoreUnavailable: "a store did not respond",
+  StateUnreachable: "only unreachable nodes may have its state",
   OutcomeUnknown: "its process was lost",
   Crashed: "its handler died",
   Stopped: "the process ended before it handled the call",
@@ -320,7 +327,8 @@ export class CallError extends CallErrorBase {
   declare readonly isRepeatable: boolean
   /**
    * A coarser form of `code`, which you should prefer. The two are equal, except that `Overloaded` has the reason
-   * `MailboxFull`, `StoreUnavailable` has `Timeout`, `KeyReused` has `Encoding`, and `Forbidden` has `UnknownMessage`.
+   * `MailboxFull`, `StoreUnavailable` and `StateUnreachable` have `Timeout`, `KeyReused` has `Encoding`, and
+   * `Forbidden` has `UnknownMessage`.
    */
   declare readonly reason: CallFailure
 
@@ -422,6 +430,7 @@ const TRANSIENT_CODES: ReadonlyArray<CallCode> = [
   "Stopped",
   "Timeout",
   "StoreUnavailable",
+  "StateUnreachable",
   "Crashed"
 ]
 

@@ -2,7 +2,7 @@
  * The list of conditions: what can be wrong with a cluster and needs an operator. The log, `sworm status`, `sworm doctor`, the
  * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and an entry in troubleshooting.
  */
-import { LOST_QUORUM_ADVICE } from "../../src/protocol/rules/lostQuorum.ts"
+import { CUT_OFF_ADVICE, LOST_QUORUM_ADVICE } from "../../src/protocol/rules/lostQuorum.ts"
 import { SHARED_TABLE_ADVICE, UNKNOWN_ROWS_ADVICE } from "../../src/durable/projections/rules.ts"
 import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
 import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"
@@ -27,6 +27,7 @@ export const CONDITIONS = [
   "StoreFails",
   "LeaseLost",
   "QuorumLost",
+  "StateUnreachable",
   "StoreOverloaded",
   "StateUnreadable",
   "ProcessesPause",
@@ -52,6 +53,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
     advice: { "lost lease": "make sure that the store runs, and that the node reaches it. The node returns by itself" }
   },
   QuorumLost: { of: "processes", isCritical: true, advice: LOST_QUORUM_ADVICE },
+  StateUnreachable: { of: "processes", isCritical: true, advice: { "unreachable state": CUT_OFF_ADVICE } },
   StoreOverloaded: {
     of: "store",
     advice: {
@@ -146,6 +148,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
  * kinds.
  */
 const CLUSTER_WIDE_KINDS: ReadonlyArray<string> = [
+  "unreachable state",
   "unreadable state",
   "waiting name",
   ...Object.keys(LOST_QUORUM_ADVICE)

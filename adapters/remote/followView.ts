@@ -44,6 +44,7 @@ const TRANSIENT_CODES: ReadonlyArray<string | undefined> = [
   "Unreachable",
   "Timeout",
   "StoreUnavailable",
+  "StateUnreachable",
   "OutcomeUnknown",
   "MailboxFull",
   "Overloaded",

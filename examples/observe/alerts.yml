@@ -106,6 +106,12 @@ groups:
         annotations:
           summary: "A sworm has lost its majority or quorum, and runs no processes on some nodes"
           action: "sworm doctor names the unreachable members. Use sworm forget only for machines that are confirmed as stopped"
+      - alert: SwormStateUnreachable
+        expr: max by (job) (sworm_condition{condition="StateUnreachable"}) > 0
+        for: 1m
+        annotations:
+          summary: "Processes wait for dead nodes that may have their states"
+          action: "sworm doctor names the nodes. Use sworm forget only for machines that are confirmed as stopped"
       - alert: SwormStoreOverloaded
         expr: max by (job) (sworm_condition{condition="StoreOverloaded"}) > 0
         for: 5m

@@ -18,7 +18,8 @@ const statuses: Readonly<Record<string, number>> = {
   // perhaps executed: a client that repeats the request may add twice
   OutcomeUnknown: 502,
   Timeout: 504,
-  StoreUnavailable: 504
+  StoreUnavailable: 504,
+  StateUnreachable: 504
 }
 
 /** Returns the result of a call as JSON. For invalid requests, `effect/http` responds with 400. */

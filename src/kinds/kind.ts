@@ -89,7 +89,13 @@ export interface FoundState {
 export type Recovery =
   | FoundState
   | { readonly _tag: "Deleted" }
-  | { readonly _tag: "Wait"; readonly why: string; readonly isOutage: boolean }
+  | {
+    readonly _tag: "Wait"
+    readonly why: string
+    readonly isOutage: boolean
+    /** The dead nodes that may have the state, if the process waits for them. */
+    readonly cutOffNodes?: ReadonlyArray<SectionId>
+  }
 
 export const NOTHING_FOUND: FoundState = { _tag: "Found", state: undefined }
 

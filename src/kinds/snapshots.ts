@@ -71,18 +71,20 @@ export const snapshotOfCommit = (
 
 /**
  * Lists a committed snapshot in the process's claim, with the nodes that hold it, so that former replicas drop their
- * snapshots. Returns `false` if the process's epoch has changed since the snapshot.
+ * snapshots. Returns `false` if the process's epoch has changed since the snapshot. With `isForced`, the list is
+ * written even if it has the same nodes as before.
  */
 export const listSnapshot = (
   { names }: Core,
   process: LocalProcess,
   { after, epoch, seq }: Snapshot,
-  nodes: ReadonlyArray<SectionId>
+  nodes: ReadonlyArray<SectionId>,
+  isForced = false
 ): boolean => {
   const claim = names.claimOf(process)
   if (claim?.epoch !== epoch) return false
   const listed = extrasOf(claim).replicas
-  if (listed?.epoch !== epoch || !areSameItems(listed.nodes, nodes) || !areSameItems(listed.after, after)) {
+  if (isForced || listed?.epoch !== epoch || !areSameItems(listed.nodes, nodes) || !areSameItems(listed.after, after)) {
     const change = { _tag: "Replicated", replicas: { epoch, seq, nodes, after } } as const
     names.apply(process.sworm, process.name, { _tag: "Change", change })
   }

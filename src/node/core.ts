@@ -12,6 +12,8 @@ import { type Adopted, Launcher } from "./launcher.ts"
 import { LinkedFailures } from "./linkedFailures.ts"
 import { NameLocks } from "./nameLocks.ts"
 import { OwnClaims } from "./ownClaims.ts"
+import { ClaimConfirmations } from "./placement/claimConfirmations.ts"
+import { CutOffNodes } from "./placement/cutOffNodes.ts"
 import { Hosts } from "./placement/hosts.ts"
 import { NodeSelector } from "./placement/nodeSelector.ts"
 import { Quorum } from "./placement/quorum.ts"
@@ -44,6 +46,8 @@ export class Core {
   readonly closingProcesses: ClosingProcesses
   readonly hosts: Hosts
   readonly quorum: Quorum
+  readonly claimConfirmations: ClaimConfirmations
+  readonly cutOffNodes: CutOffNodes
   readonly readiness: Readiness
   readonly nodeSelector: NodeSelector
   readonly awaitedNames: AwaitedNames
@@ -64,6 +68,8 @@ export class Core {
     this.hosts = new Hosts({ ...parts, self: () => node.section })
     this.quorum = new Quorum({ ...parts, self, stopWithinMs, hosts: this.hosts, warn })
     const { hosts, quorum } = this
+    this.claimConfirmations = new ClaimConfirmations(parts, quorum)
+    this.cutOffNodes = new CutOffNodes(parts, quorum)
     this.nodeSelector = new NodeSelector({
       ...parts,
       self,

@@ -1,13 +1,21 @@
-/** Commits the snapshots of processes in memory: first to their replicas, and then as a list of those in the claim. */
+/**
+ * Commits the snapshots of processes in memory: first to their replicas, and then as a list of those in the claim.
+ *
+ * A failover trusts that list (`protocol/rules/missingStates.ts`). In a fenced sworm, a process therefore acknowledges a
+ * change only once its list is confirmed. Otherwise a process on the losing side of a network partition could switch to a
+ * replica of that side, while the other side continues from the former replica (`test/model/cutOffStates.ts`).
+ */
 import * as Fiberless from "../util/effect/fiberless.ts"
-import { type Effect, Exit } from "effect"
+import { Effect, Exit } from "effect"
 import { listSnapshot, snapshotOfCommit } from "../kinds/snapshots.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { SnapshotQueue } from "../process/state/snapshotQueue.ts"
 import { type CommitOutcome, type Committer, FAILED, STORED, type TakenSnapshot } from "../process/state/storage.ts"
+import type { Replicas } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import { areSameItems } from "../util/areSameItems.ts"
 import type { SnapshotReplication } from "./replication.ts"
 
 /**
@@ -32,6 +40,8 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
   readonly #core: Core
   readonly #replication: SnapshotReplication
   readonly #snapshotQueue: SnapshotQueue
+  /** Invariant: every snapshot that a process has sent since its confirmed list has gone to the nodes of that list. */
+  readonly #confirmedLists = new WeakMap<LocalProcess, Replicas>()
 
   constructor(core: Core, replication: SnapshotReplication, snapshotQueue: SnapshotQueue) {
     this.#core = core
@@ -45,16 +55,41 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
     const snapshot = snapshotOfCommit(this.#core, process, claim, taken)
     const bytes = taken.state.byteLength
     const replicas = this.#replication.replicasOf(process, bytes)
+    // A node outside the list may keep this snapshot even if the commit fails. The list is then written again, so that a
+    // failover recognizes that snapshot as outdated.
+    const confirmedList = this.#confirmedLists.get(process)
+    if (confirmedList !== undefined && !areSameItems(confirmedList.nodes, replicas)) {
+      this.#confirmedLists.delete(process)
+    }
     const replicated = this.#replication.replicate(process, replicas, snapshot, taken)
     return Fiberless.andThen(replicated, this, this.#listReplicas, { process, snapshot, replicas, bytes })
   }
 
-  #listReplicas(
-    outcome: CommitOutcome,
-    { bytes, process, replicas, snapshot }: SentSnapshot
-  ): Effect.Effect<CommitOutcome> {
+  #listReplicas(outcome: CommitOutcome, sent: SentSnapshot): Effect.Effect<CommitOutcome> {
     if (outcome !== STORED) return Exit.succeed(outcome)
-    if (!listSnapshot(this.#core, process, snapshot, replicas)) return failedExit
+    const { process, replicas, snapshot } = sent
+    const needsConfirmation = process.isAtomic && this.#core.quorum.needsCheck(process.hosted)
+    const isUnconfirmed = needsConfirmation && !this.#confirmedLists.has(process)
+    if (!listSnapshot(this.#core, process, snapshot, replicas, isUnconfirmed)) return failedExit
+    return needsConfirmation ? this.#confirmList(sent) : this.#finish(sent)
+  }
+
+  #confirmList(sent: SentSnapshot): Effect.Effect<CommitOutcome> {
+    const { claimConfirmations, names } = this.#core
+    const { process, snapshot } = sent
+    const { hosted, name, sworm } = process
+    const list = names.claimOf(process)?.extras?.replicas
+    if (list === undefined) return failedExit
+    if (list.seq === this.#confirmedLists.get(process)?.seq) return this.#finish(sent)
+    this.#confirmedLists.delete(process)
+    return Effect.flatMap(claimConfirmations.confirm(hosted, names.versionWith(sworm, name)), (isConfirmed) => {
+      if (!isConfirmed || names.claimOf(process)?.epoch !== snapshot.epoch) return failedExit
+      this.#confirmedLists.set(process, list)
+      return this.#finish(sent)
+    })
+  }
+
+  #finish({ bytes, process, replicas }: SentSnapshot): Effect.Effect<CommitOutcome> {
     this.#replication.resendIfReplicasChanged(process, replicas, bytes)
     return storedExit
   }

@@ -37,13 +37,21 @@ export const listedReplicas = ({ view }: NameSlot): ReadonlyArray<SectionId> =>
 
 type Snapshots = ReadonlyArray<Snapshot>
 
+/** Records that a former holder was silent. */
+interface Skip {
+  readonly untilMs: number
+  readonly wasAwaited: boolean
+  /** Whether the node counted as dead then. The skip ends when such a node is a member again. */
+  readonly wasGone: boolean
+}
+
 /** Collects the snapshots of a process from its replicas and the nodes that last ran it. */
 export class SnapshotCollector {
   readonly #core: Core
   readonly #finalStates: FinalStates
   readonly #table: SnapshotTable
   readonly #deadlines: Alarms
-  readonly #skips = new Map<SectionId, { readonly untilMs: number; readonly wasAwaited: boolean }>()
+  readonly #skips = new Map<SectionId, Skip>()
   readonly #replicaRequests: ReplicaRequests
   #responseCount = 0
   /** When this node last had no lease. */
@@ -147,7 +155,7 @@ export class SnapshotCollector {
       : sectionOf(member) === section && member.status !== "left"
     const skip = this.#skips.get(section)
     // A short silence is no reason to skip the node that may have the only copy.
-    const isSkipped = skip !== undefined && nowMs() < skip.untilMs &&
+    const isSkipped = skip !== undefined && nowMs() < skip.untilMs && (!skip.wasGone || members.isGone(section)) &&
       (skip.wasAwaited || !this.#isLastResort(slot, section))
     return mayRun && !isSkipped
   }
@@ -203,6 +211,7 @@ export class SnapshotCollector {
   ): Effect.Effect<Snapshots> {
     const { authority, members, nowMs, requests } = this.#core.parts
     const untilMs = this.#returnsUntilMs(section)
+    const wasGone = members.isGone(section)
     // A living member is awaited like a replica.
     const isAwaited = (): boolean => !members.isGone(section) || this.#isLastResort(slot, section)
     const mayBeReturning = (): boolean =>
@@ -238,7 +247,8 @@ export class SnapshotCollector {
     return Effect.match(withProgressTimeout(request, limit), {
       onFailure: () => {
         for (const [other, { untilMs }] of this.#skips) if (untilMs < nowMs()) this.#skips.delete(other)
-        this.#skips.set(section, { untilMs: nowMs() + SKIP_SILENT_NODE_MS, wasAwaited: limitMs >= members.backstopMs })
+        const wasAwaited = limitMs >= members.backstopMs
+        this.#skips.set(section, { untilMs: nowMs() + SKIP_SILENT_NODE_MS, wasAwaited, wasGone })
         return []
       },
       onSuccess: (found) => {

@@ -1,6 +1,9 @@
 /**
  * Restores the state of a process in memory from its replicas, from the nodes that last ran it, and from an unfinished
  * move. After a network partition, several instances may have acknowledged calls, so their states are merged.
+ *
+ * A fenced sworm runs on only one side of a partition, and has no such merge to fall back on. Its processes therefore
+ * wait while a node that may have their state is silent or may be cut off.
  */
 import { Effect, Exit } from "effect"
 import { DedupPruner } from "../kinds/dedupPruner.ts"
@@ -20,9 +23,11 @@ import type { NameSlot } from "../node/directory/nameSlot.ts"
 import { onlyInMemory } from "../node/placement/durableHosts.ts"
 import { snapshotPlanOf } from "../process/definition/options.ts"
 import { type InstanceImage, mergeImages } from "../process/image/merge.ts"
+import { withExtras } from "../protocol/rules/claimExtras.ts"
 import { type Held, type Spec, union } from "../protocol/rules/claims.ts"
-import type { SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { isTransactional } from "../protocol/rules/lives.ts"
+import { keepersOfMissingState } from "../protocol/rules/missingStates.ts"
 import { currentMoment } from "../protocol/rules/responseCache.ts"
 import { lineages, type Snapshot, withMergedStates } from "../protocol/rules/snapshots.ts"
 import { reportDropped } from "./droppedStates.ts"
@@ -73,16 +78,44 @@ export class StateRestorer implements Restorer {
     }
     const { claims: held } = slot.view
     const prepared = request.prepared && snapshotOfPrepared(this.#core, request.prepared)
+    const { members, processes } = this.#core.parts
+    const hosted = processes.hosted(slot.sworm)
+    const isFenced = hosted !== undefined && this.#core.quorum.needsCheck(hosted)
+    const asked = isFenced ? keepersOfMissingState(slot.view, []).filter((keeper) => !members.isGone(keeper)) : []
     return Effect.flatMapEager(
       this.#collector.fetchParked(slot, epoch),
       (parked) =>
-        Effect.map(gather(), ({ found, silent }) => {
+        Effect.flatMap(gather(), ({ found, silent }) => {
           const snapshots = this.#withMovedState([...found, ...parked], request, held)
           if (prepared !== undefined) snapshots.unshift(prepared)
           const isPreparedNewest = prepared !== undefined && lineages(snapshots).every((newest) => newest === prepared)
-          return this.#describe(request, isPreparedNewest ? undefined : this.#merge(snapshots, request, held), silent)
+          const describe = (lostNodes: ReadonlyArray<SectionId>): FoundState => {
+            const state = isPreparedNewest ? undefined : this.#merge(snapshots, request, held)
+            return this.#describe(request, state, silent, lostNodes)
+          }
+          const keepers = isFenced ? keepersOfMissingState(slot.view, snapshots) : []
+          if (keepers.length === 0 || request.discards !== undefined) return Exit.succeed(describe(keepers))
+          const responded = asked.filter((keeper) => !silent.includes(keeper))
+          return Effect.map(this.#waitForKeepers(keepers, responded), (wait) => wait ?? describe(keepers))
         })
     )
+  }
+
+  /** Returns the wait for the nodes that may have a missing state, unless each has responded or has certainly ended. */
+  #waitForKeepers(
+    keepers: ReadonlyArray<SectionId>,
+    responded: ReadonlyArray<SectionId>
+  ): Effect.Effect<Recovery | undefined> {
+    const { cutOffNodes, parts: { members } } = this.#core
+    return Effect.map(cutOffNodes.among(keepers), (cutOff): Recovery | undefined => {
+      // A member is also awaited if it has returned during the search, since the search may have skipped it.
+      const unheard = members.view().present.map(sectionOf)
+        .filter((member) => keepers.includes(member) && !responded.includes(member))
+      const awaited = unheard.length > 0 ? unheard : cutOff
+      if (awaited.length === 0) return undefined
+      const why = `these nodes may have its state, and don't respond: ${awaited.map(nodeOf).join(", ")}`
+      return { _tag: "Wait", why, isOutage: false, ...unheard.length === 0 && { cutOffNodes: cutOff } }
+    })
   }
 
   /** Adds the state that an unfinished move has left in a strict backend, unless a snapshot is newer. */
@@ -96,15 +129,19 @@ export class StateRestorer implements Restorer {
     return snapshot === undefined || found.some((other) => outdatesMove(other, snapshot)) ? found : [...found, snapshot]
   }
 
-  /** Adds to a state whether it may lack changes: living nodes haven't responded, or only dead nodes had the state. */
+  /**
+   * Adds to a state whether it may lack changes: living nodes haven't responded, or only dead nodes had the state.
+   * `lostNodes` had the state of a fenced sworm's process, which no longer waits for them.
+   */
   #describe(
     { discards, prepared, slot }: RestoreRequest,
     state: FoundState["state"],
-    silent: ReadonlyArray<SectionId>
+    silent: ReadonlyArray<SectionId>,
+    lostNodes: ReadonlyArray<SectionId>
   ): FoundState {
     const { claims } = slot.view
     const replicas = state === undefined && prepared === undefined ? listedReplicas(slot) : []
-    if (discards === "all" || isUndecodable(state) || silent.length + replicas.length === 0) {
+    if (discards === "all" || isUndecodable(state) || silent.length + replicas.length + lostNodes.length === 0) {
       return { _tag: "Found", state }
     }
     const holders = claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
@@ -115,10 +152,15 @@ export class StateRestorer implements Restorer {
       // The instances whose states may be missing are recorded, so that a later `reset` can discard those states too.
       install: ({ snapshots }, claim) => {
         snapshots?.ancestry.recordMerge(withMergedStates([], includedStatesOf([], claims)), false)
-        return claim
+        if (discards !== undefined) snapshots?.ancestry.discardUnseenStates(claim.epoch)
+        // The list of the lost replicas is dropped, so that the next failover doesn't wait for a state that this
+        // instance never had.
+        return lostNodes.length > 0 ? withExtras(claim, { replicas: undefined }) : claim
       },
       report: (ref) =>
-        silent.length > 0
+        lostNodes.length > 0
+          ? this.#unreachableStates.reportLost(ref, lostNodes, (state ?? prepared) !== undefined)
+          : silent.length > 0
           ? this.#unreachableStates.reportSilent(ref, silent, state ?? prepared ? "the newest state" : "its args")
           : this.#unreachableStates.report(ref, union(holders, replicas))
     }

@@ -36,7 +36,7 @@ export class UnreachableStates {
   report(ref: ProcessRef, stateHolders: ReadonlyArray<SectionId>): void {
     const { fork, members } = this.#core.parts
     const unreachableHolders = stateHolders.filter((section) => mayReturn(members, section))
-    if (unreachableHolders.length === 0) return this.#reportLost(ref, stateHolders)
+    if (unreachableHolders.length === 0) return this.reportLost(ref, stateHolders)
     const detail =
       `it starts from its args, because the nodes that keep its state are dead or cut off: ${
         formatNodes(unreachableHolders)
@@ -74,14 +74,16 @@ export class UnreachableStates {
       const refs = this.#watchedProcesses.get(key)!
       this.#watchedProcesses.delete(key)
       this.#watchedCount -= refs.length
-      if (!isBack()) yield* inSlices(refs, (ref) => this.#reportLost(ref, stateHolders))
+      if (!isBack()) yield* inSlices(refs, (ref) => this.reportLost(ref, stateHolders))
     })
   }
 
-  #reportLost(ref: ProcessRef, stateHolders: ReadonlyArray<SectionId>): void {
-    const detail = `it has started from its args, because the nodes that kept its state are gone: ${
+  /** Reports that a process has started without the state of these nodes, which won't return. */
+  reportLost(ref: ProcessRef, stateHolders: ReadonlyArray<SectionId>, hasEarlierState = false): void {
+    const from = hasEarlierState ? "an earlier state" : "its args"
+    const detail = `it has started from ${from}, because the nodes that kept its state are gone: ${
       formatNodes(stateHolders)
     }`
-    this.#core.reports.emit({ _tag: "StateLost", ref, detail })
+    this.#core.reports.emit({ _tag: hasEarlierState ? "StateDropped" : "StateLost", ref, detail })
   }
 }

@@ -1,18 +1,24 @@
 /**
- * Tracks the processes that can't start because no node can decode their state, or because the store that has the state
- * is unavailable. The node that finds the problem publishes the reason until the process runs again or is deleted, so
- * that callers on any node get that reason as their error.
+ * Tracks the processes that can't start because no node can decode their state, or because the store or the nodes that
+ * have the state are unavailable. The node that finds the problem publishes the reason until the process runs again or
+ * is deleted, so that callers on any node get that reason as their error.
  */
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { CUT_OFF_ADVICE } from "../protocol/rules/lostQuorum.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { undecodableKey } from "../protocol/wire/wire.ts"
+import { CutOffWaits } from "./cutOffWaits.ts"
 
 /**
  * This prefix is part of the wire format: released nodes publish it, and recognize an outage of the store only by this
  * prefix.
  */
 const STORE_UNAVAILABLE_PREFIX = "its state is in the snapshot store, for which it waits: "
+/** Other nodes recognize a wait for dead nodes by this prefix. The ids of those nodes follow, and then the suffix. */
+const CUT_OFF_PREFIX = "it waits for its state, which only these unreachable nodes may have: "
+const CUT_OFF_SUFFIX = `. What to do: ${CUT_OFF_ADVICE}`
 const REPAIR_ADVICE =
   "It waits, and its state is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "A reset of the name deletes the state, and starts the process from its args"
@@ -21,14 +27,35 @@ const REPAIR_ADVICE =
 export const storeOutageReason = (why: string | undefined): string | undefined =>
   why?.startsWith(STORE_UNAVAILABLE_PREFIX) ? why : undefined
 
-/** Publishes to all nodes why a process can't start: its state can't be decoded, or its store is unavailable. */
+/** Returns `why` if that string says that a process waits for dead nodes, and otherwise `undefined`. */
+export const cutOffReason = (why: string | undefined): string | undefined =>
+  why?.startsWith(CUT_OFF_PREFIX) ? why : undefined
+
+/** Returns the list of the dead nodes that `why` names, if it says that a process waits for dead nodes. */
+export const cutOffNodesIn = (why: string): string | undefined =>
+  cutOffReason(why)?.slice(CUT_OFF_PREFIX.length, -CUT_OFF_SUFFIX.length)
+
+/** Publishes to all nodes why a process can't start: its state can't be decoded, or can't be reached. */
 export class UndecodableNames {
   readonly #core: Core
-  /** The names for which this node has published why their processes can't start. */
-  readonly #publishedNames = new Set<string>()
+  /** The reasons that this node has published, by name. */
+  readonly #publishedReasons = new Map<string, string>()
+  readonly #cutOffWaits: CutOffWaits
 
-  constructor(core: Core) {
+  /** `retry` is called when a process no longer needs to wait for one of its dead nodes. */
+  constructor(core: Core, retry: (sworm: string, name: string) => void) {
     this.#core = core
+    this.#cutOffWaits = new CutOffWaits(core, ({ name, sworm }) => {
+      if (cutOffReason(this.#publishedReasons.get(keyOf(sworm, name))) !== undefined) this.#withdraw(sworm, name)
+      retry(sworm, name)
+    })
+  }
+
+  /** Publishes that a process waits for dead nodes, until one of them returns or has certainly ended. */
+  publishCutOff(slot: NameSlot, nodes: ReadonlyArray<SectionId>): void {
+    const reason = CUT_OFF_PREFIX + nodes.map((node) => `"${nodeOf(node)}"`).sort().join(", ") + CUT_OFF_SUFFIX
+    this.#cutOffWaits.add(slot, nodes)
+    if (this.#publishedReasons.get(keyOf(slot.sworm, slot.name)) !== reason) this.#publish(slot, reason)
   }
 
   publishUndecodable(slot: NameSlot, why: string): void {
@@ -44,19 +71,24 @@ export class UndecodableNames {
 
   #publish({ name, sworm }: NameSlot, detail: string, reason = detail): void {
     this.#core.reports.emit({ _tag: "StartFailed", sworm, name, detail })
-    this.#publishedNames.add(keyOf(sworm, name))
+    this.#publishedReasons.set(keyOf(sworm, name), reason)
     this.#core.parts.sections.write(undecodableKey(sworm, name), reason)
   }
 
   /** Withdraws the published reason why a process can't start, once the process runs again or has been deleted. */
   withdrawIfResolved(slot: NameSlot): void {
     const { name, sworm } = slot
-    if (this.#publishedNames.size === 0 || !this.#publishedNames.has(keyOf(sworm, name))) return
+    if (this.#publishedReasons.size === 0 || !this.#publishedReasons.has(keyOf(sworm, name))) return
     const top = slot.view.claims[0]
     const isWaiting = top !== undefined &&
       (top.claim.mode === "released" || this.#core.parts.members.isGone(top.section))
     if (isWaiting) return
-    this.#publishedNames.delete(keyOf(sworm, name))
+    this.#cutOffWaits.delete(slot)
+    this.#withdraw(sworm, name)
+  }
+
+  #withdraw(sworm: string, name: string): void {
+    this.#publishedReasons.delete(keyOf(sworm, name))
     this.#core.parts.sections.write(undecodableKey(sworm, name), undefined)
   }
 }

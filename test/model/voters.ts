@@ -131,7 +131,10 @@ function* next(rules: VoterRules, state: VoterState): Generator<Step<VoterState>
     if (changes > 0 && accepted === undefined && voters.includes(boot)) {
       for (const proposal of proposalsOf(rules, state, node)) {
         const proposed = rules.acknowledged ? change({ accepted: proposal }) : inEffect(proposal)
-        yield [`${boot} ${rules.acknowledged ? "proposes" : "switches to"} ${proposal}`, { ...proposed, changes: changes - 1 }]
+        yield [`${boot} ${rules.acknowledged ? "proposes" : "switches to"} ${proposal}`, {
+          ...proposed,
+          changes: changes - 1
+        }]
       }
     }
     if (accepted !== undefined) {

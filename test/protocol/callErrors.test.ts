@@ -32,6 +32,7 @@ it("reason is the coarser form of the code, as a property and in JSON", () => {
   const reasons: Partial<Record<SwormError.CallCode, string>> = {
     Overloaded: "MailboxFull",
     StoreUnavailable: "Timeout",
+    StateUnreachable: "Timeout",
     KeyReused: "Encoding",
     Forbidden: "UnknownMessage"
   }

@@ -48,6 +48,8 @@ export interface EvictionParts {
   readonly fork: (effect: Effect.Effect<void>) => void
   /** Ends this node's session in the store, because its lease is gone. */
   readonly onLost: () => void
+  /** Called when this node has a proof that a member's program has ended. A suspicion is no proof. */
+  readonly onProof: (section: SectionId) => void
 }
 
 /**
@@ -104,7 +106,7 @@ export class Eviction {
 
   presenceChanged(section: SectionId, removed: StoredPresence | undefined): void {
     const { mirror, onLost, self } = this.#parts
-    if (section !== self) return removed && this.#cleanUp(removed)
+    if (section !== self) return removed && this.#cleanUp(section, removed)
     const ownPresence = mirror.presences.get(self)
     if (ownPresence === undefined) onLost()
     else if (ownPresence.isSuspected) this.#renewPresence()
@@ -155,10 +157,14 @@ export class Eviction {
   }
 
   /** Removes what a dead member has left behind on this machine, regardless of how its lease has ended. */
-  #cleanUp({ port }: StoredPresence): void {
-    const { fork, transport: { deathProofs } } = this.#parts
+  #cleanUp(section: SectionId, { port }: StoredPresence): void {
+    const { fork, onProof, transport: { deathProofs } } = this.#parts
     if (deathProofs === undefined) return
-    fork(Effect.map(deathProofs.isAbandoned(port), (isDead) => isDead ? deathProofs.forget(port) : undefined))
+    fork(Effect.map(deathProofs.isAbandoned(port), (isDead) => {
+      if (!isDead) return
+      onProof(section)
+      deathProofs.forget(port)
+    }))
   }
 
   #connectedSections(): ReadonlySet<SectionId> {
@@ -173,6 +179,7 @@ export class Eviction {
     const hasExited = this.#exitedLeases.get(section) === presence.lease
     if (hasExited || (deathProofs !== undefined && (yield* deathProofs.isAbandoned(presence.port)))) {
       const why = hasExited ? "its program has exited" : "its program has ended, since its port is free"
+      this.#parts.onProof(section)
       yield* this.#evict(section, presence, why)
     } else if (presences.every((other) => other?.evictsOnSuspicion) && this.#disconnectedMembers.has(section)) {
       if (yield* this.#isGoneFromAddress(section)) yield* this.#suspectAndEvict(section)

@@ -7,6 +7,7 @@ import type { MemberChange } from "../../Membership.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { bootOf, nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { type Announcement, isGone, type MemberRecord } from "../../protocol/rules/members.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { publish } from "../../util/concurrency/publish.ts"
 import type { EngineEvents, Members as Contract, View } from "../backend.ts"
 import { MemberViews, publicMember } from "../memberViews.ts"
@@ -36,6 +37,7 @@ export class StoreMembers implements Contract {
   readonly #membersById = new Map<string, MemberRecord>()
   /** The nodes that have a member key in the store, by node id and boot. */
   readonly #presentBoots = new Map<SectionId, MemberRecord>()
+  readonly #provedDeadBoots = new OrderedMap<SectionId, true>(MAX_GONE)
   readonly #views: MemberViews
   readonly changes: Stream.Stream<MemberChange>
   readonly outside: Contract["outside"]
@@ -71,10 +73,16 @@ export class StoreMembers implements Contract {
       const otherBoot = [...this.#presentBoots.values()].find(({ id }) => id === known.id)
       return this.#setMember(otherBoot ?? { ...known, status: known.status === "leaving" ? "left" : "dead" })
     }
+    // A node whose exit was cancelled returns with a new member key.
+    if (!this.#presentBoots.has(section)) this.#provedDeadBoots.delete(section)
     this.#presentBoots.set(section, member)
     if (member.id === this.#self.id) return
     if (known !== undefined && known.boot > member.boot && !isGone(known.status)) return
     this.#setMember(member)
+  }
+
+  recordProofOfDeath(section: SectionId): void {
+    this.#provedDeadBoots.set(section, true)
   }
 
   markLoaded(): void {
@@ -120,6 +128,8 @@ export class StoreMembers implements Contract {
   readonly member = (id: string): MemberRecord | undefined => this.#membersById.get(id)
 
   readonly everyone = (): ReadonlyArray<MemberRecord> => [...this.#membersById.values()]
+
+  readonly isProvedDead = (section: SectionId): boolean => this.#provedDeadBoots.has(section)
 
   /** Whether a member's key is gone. A member stops its processes before its key disappears. */
   readonly isGone = (section: SectionId): boolean =>

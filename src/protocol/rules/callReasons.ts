@@ -3,6 +3,7 @@
 const COARSER_REASONS = {
   Overloaded: "MailboxFull",
   StoreUnavailable: "Timeout",
+  StateUnreachable: "Timeout",
   KeyReused: "Encoding",
   Forbidden: "UnknownMessage"
 } as const

@@ -16,6 +16,11 @@ export const LOST_QUORUM_ADVICE: Readonly<Record<LostQuorum["kind"], string>> = 
   "lost quorum": "restore the network, or start those nodes or others that host the sworm"
 }
 
+/** The advice for a process that waits because only dead nodes may have its state. */
+export const CUT_OFF_ADVICE: string =
+  "restore the network, or start those nodes again with their ids or addresses. If you have confirmed that their " +
+  "machines have stopped, run sworm forget for each of them. The process then starts without the state that they had"
+
 export const describeLostQuorum = ({ kind, sworm, unreachableIds }: LostQuorum, self: string): string => {
   const named = unreachableIds.slice(0, MAX_NAMED_MEMBERS).map((id) => `"${id}"`).join(", ")
   const unnamedCount = unreachableIds.length - MAX_NAMED_MEMBERS

@@ -27,4 +27,4 @@ export const asMayHaveRun = <E>(error: E): E =>
 
 /** Whether the code of a `CallError` says that no response has arrived, so that a retry may get one. */
 export const isUnanswered = (code: string): boolean =>
-  code === "Timeout" || code === "StoreUnavailable" || code === "OutcomeUnknown"
+  code === "Timeout" || code === "StoreUnavailable" || code === "StateUnreachable" || code === "OutcomeUnknown"

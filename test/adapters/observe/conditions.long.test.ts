@@ -5,6 +5,7 @@ import { Effect, Layer, Scope } from "effect"
 import { Handoff, Placement } from "@sworm/sworm"
 import { type ConditionName, CONDITIONS } from "../../../adapters/observe/conditions.ts"
 import { billing, MemoryTable } from "../projection/billing.ts"
+import { makeLists } from "../../engine/appendOnlyLists.ts"
 import { atOnce, inside, namesOf } from "../../engine/load/plant.ts"
 import { countersOf } from "../../support/counters.ts"
 import { forget } from "../../support/operator.ts"
@@ -21,6 +22,8 @@ interface Case {
 }
 
 const withMajority = countersOf({ durable: false, placement: Placement.keepMajority() })
+const onHighestId = Placement.make("highest-id", (_, hosts) => hosts.toSorted((a, b) => a.id < b.id ? 1 : -1)[0])
+const lists = makeLists({ placement: Placement.keepMajority(onHighestId) })
 const bug = () => Effect.die("a bug")
 const addToAll = (count: number) => Effect.forEach(namesOf(count), (name) => Effect.exit(add(name)), atOnce)
 const restart = (cluster: WatchedCluster) => cluster.get(Effect.flatMap(inside, (node) => node.restart("Carts", "one")))
@@ -73,6 +76,25 @@ const cases: ReadonlyArray<Case> = [
       assert.include(await cluster.read("/metrics"), "\nsworm_dead_voters 3\n")
     },
     remedy: (cluster) => cluster.get(Effect.forEach(["c", "d"], forget))
+  },
+  {
+    condition: "StateUnreachable",
+    by: "the loss of a process's node and its replica",
+    backend: "gossip",
+    cause: async (cluster) => {
+      for (const id of "cde") cluster.start(id)
+      await cluster.pass(5000)
+      const host = (id: string) => cluster.get(Layer.buildWithScope(lists.program(id), Scope.makeUnsafe()), id)
+      for (const id of "abce") await host(id)
+      const services = await host("d")
+      await cluster.pass(2000)
+      const append = lists.Lists.use((client) => client.ensure(lists.List, "one", {}).Append({ value: 1 }))
+      await cluster.get(Effect.provide(append, services), "d")
+      for (const id of "de") cluster.world.crash(id)
+      await cluster.pass(15_000)
+      assert.match(await cluster.read("/doctor"), /waits for its state on \\"d\\", \\"e\\".*sworm forget/)
+    },
+    remedy: (cluster) => cluster.get(Effect.forEach(["d", "e"], forget))
   },
   {
     condition: "StoreOverloaded",

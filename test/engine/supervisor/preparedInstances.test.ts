@@ -1,6 +1,6 @@
 // The source of a move is lost before it has released the name, so the target's prepared state may be outdated.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Fiber, Option } from "effect"
+import { Effect, Exit, Fiber, Option } from "effect"
 import { Placement } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { variants } from "../../support/variants.ts"
@@ -11,8 +11,9 @@ const NAME = "one@a"
 const settings = { handoffTimeout: "300 millis" } as const
 
 /**
- * Leaves the list `[1]` prepared on "c", while "a" resumes the list, acknowledges the value 2 and is killed. "c" doesn't
+ * Leaves the list `[1]` prepared on "c", while "a" resumes the list, replicates the value 2 and is killed. "c" doesn't
  * learn in time that the move has failed, and has no link to the nodes in `cutOff` meanwhile. Returns the last epoch of "a".
+ * Only on gossip is the value certainly acknowledged, since a strict backend would first have to store the new epoch.
  */
 const loseResumedSource = Effect.fnUntraced(
   function* (cluster: ListCluster, lists: ListFixture, backend: TestCluster.BackendName, cutOff = ["a"]) {
@@ -31,7 +32,8 @@ const loseResumedSource = Effect.fnUntraced(
       world.stores.change({ away: "silent" }, { store: "strict", node: "a" })
     }
     yield* Fiber.join(move)
-    expect(yield* lists.append(cluster, "a", NAME, 2)).toEqual([1, 2])
+    const appending = yield* Effect.forkChild(Effect.exit(lists.append(cluster, "a", NAME, 2)))
+    if (backend === "gossip") expect(yield* Fiber.join(appending)).toEqual(Exit.succeed([1, 2]))
     const { epoch } = Option.getOrThrow(yield* cluster.client(lists.Lists, "a").whereis(NAME))
     // A periodic snapshot is taken meanwhile.
     yield* cluster.advance(250)

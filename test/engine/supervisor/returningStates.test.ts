@@ -1,29 +1,26 @@
-// A failover gives up on a living node that has the only snapshot, and that snapshot returns later.
+// A failover without a quorum gives up on the node that has the only snapshot, and that snapshot returns later.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestCluster } from "@sworm/sworm/testing"
 import { type ListCluster, type ListFixture, makeLists, warningsOf } from "../appendOnlyLists.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
-/** The registrar of this name is not "b", so the name can be registered while "b" is cut off. */
 const NAME = "five@d"
-const options = { backend: "etcd", database: false, nodes: ["b", "c", "d"] } as const
+const options = { database: false, nodes: ["b", "c", "d"] } as const
 
-/** Leaves the list `[1]` on "b", which no claim lists as a replica. "a" takes the list over while "b" is cut off. */
+/** Leaves the list `[1]` on the replica "b". "a" takes the list over while "b" stalls and counts as dead. */
 const failOverWithoutReplica = Effect.fnUntraced(function* (cluster: ListCluster, lists: ListFixture) {
-  yield* cluster.client(lists.Lists, "c").register(NAME, lists.List, {})
-  yield* cluster.partition(["d"], ["database"])
-  // Only etcd stays unreachable.
-  cluster.world.stores.heal()
   yield* lists.append(cluster, "c", NAME, 1)
+  yield* cluster.advance("1 second")
+  cluster.world.hold("b", true)
   yield* cluster.kill("d")
   yield* cluster.add("a")
-  yield* cluster.partition(["b"], ["a", "c"])
   expect(yield* cluster.nodeOf(lists.Lists, NAME)).toBe("a")
 })
 
-/** Heals the network, and waits for longer than a replica needs to return its snapshot. */
-const letStateReturn = (cluster: ListCluster) => Effect.andThen(cluster.heal, cluster.advance("15 seconds"))
+/** Resumes the replica, and waits for longer than it needs to return its snapshot. */
+const letStateReturn = (cluster: ListCluster) =>
+  Effect.andThen(Effect.sync(() => cluster.world.hold("b", false)), cluster.advance("15 seconds"))
 
 describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () => {
   it("is reported, and wins when it returns, because its lineage is older", () => {
@@ -32,16 +29,11 @@ describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () 
       yield* failOverWithoutReplica(cluster, lists)
       expect(yield* lists.append(cluster, "a", NAME, 2)).toEqual([2])
       expect(lists.eventsOf("StateUnreachable")).toMatchObject([{ ref: { name: NAME, node: "a" } }])
-      expect(warningsOf(cluster, /starts from its args, and may lack acknowledged changes.*respond: b\./)).toHaveLength(
-        1
-      )
 
       yield* letStateReturn(cluster)
       expect(yield* lists.read(cluster, "a", NAME)).toEqual([1])
       expect(lists.eventsOf("StateDropped")).toHaveLength(1)
-      const [warning] = warningsOf(cluster, /changes that only "a" has acknowledged are lost/)
-      expect(warning).toContain("A durable sworm prevents that")
-      expect(warning).not.toMatch(/ran twice|resolveConflict/)
+      expect(warningsOf(cluster, /changes that only "a" has acknowledged are lost/)).toHaveLength(1)
     })
   })
 
@@ -52,7 +44,7 @@ describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () 
       yield* cluster.advance("1 second")
       yield* cluster.partition(["b"], ["a", "d"])
       yield* cluster.eventually(lists.append(cluster, "b", NAME, 2))
-      yield* letStateReturn(cluster)
+      yield* Effect.andThen(cluster.heal, cluster.advance("15 seconds"))
       expect(yield* lists.read(cluster, "b", NAME)).toEqual([1])
       expect(warningsOf(cluster, /ran twice.*only "b" has acknowledged are lost\. A resolveConflict/)).toHaveLength(1)
     })

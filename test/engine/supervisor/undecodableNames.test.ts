@@ -13,7 +13,8 @@ it("an outage is published once, and withdrawn once when the process runs on a l
         members: { isGone: (section: string) => section === "dead" },
         sections: { write: (_: string, why?: string) => written.push(why) }
       }
-    })
+    }),
+    () => {}
   )
   const slotOf = (mode: string, section: string) =>
     stub<NameSlot>({ sworm: "s", name: "p", view: { claims: [{ claim: { mode }, section }] } })

@@ -1,4 +1,4 @@
-// [H23] A call is acknowledged before other nodes know its replica, so a failover must not overlook a slow member.
+// [H23] A failover must not overlook a slow member that has the state, nor wait too long for one that has none.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -30,14 +30,12 @@ describe("on etcd without a database, a failover", { timeout: TIMEOUT_MS }, () =
   const addToAll = (counters: Counters["Service"], names: ReadonlyArray<string>) =>
     Effect.forEach(names, (name) => counters.client(Counter, name).Add(), { concurrency: "unbounded" })
 
-  it("waits for a stalled replica that etcd doesn't list yet", () =>
+  it("waits for a stalled replica", () =>
     TestCluster.run(Live, options, function* (cluster) {
       const counters = cluster.client(Counters, "a")
       const names = yield* registerOnC(counters)
-      yield* cluster.partition(["c"], ["database"])
       yield* addToAll(counters, names)
       yield* cluster.kill("c")
-      yield* cluster.heal
       const waitingCalls = yield* Effect.forkChild(addToAll(counters, names))
       // The new node takes over processes whose replica is "b". That replica stalls while the lease of "c" ends.
       yield* Effect.forkChild(cluster.add("d"))
