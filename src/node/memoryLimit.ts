@@ -66,7 +66,9 @@ export class MemoryLimit {
   }
 
   #usageRatioWithExtraBytes(extraBytes: number): number {
-    return Math.max(0, ...this.#measurements.map((use) => (use.usedBytes + extraBytes) / this.#limitOf(use)))
+    let ratio = 0
+    for (const use of this.#measurements) ratio = Math.max(ratio, (use.usedBytes + extraBytes) / this.#limitOf(use))
+    return ratio
   }
 
   /** Whether the runtime reports memory use at all. */

@@ -1,5 +1,5 @@
 /** Holds the snapshots that other nodes have replicated to this node, and drops those that are no longer needed. */
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { awaitsFailover, hasHolderStopped } from "../kinds/formerHolders.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
@@ -16,6 +16,7 @@ import { PatchedBytes } from "../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../protocol/wire/patches.ts"
 import type { Peer } from "../Transport.ts"
 import { makeRescan } from "../util/pacing/timeSlicing.ts"
+import { Alarms, later } from "../util/time/alarms.ts"
 import type { OrphanedSnapshots } from "./orphanedSnapshots.ts"
 import type { ReplicaRoom } from "./replicaRoom.ts"
 
@@ -46,6 +47,7 @@ export class HeldReplicas {
   readonly #orphaned: OrphanedSnapshots
   readonly #room: ReplicaRoom
   readonly #mergeSnapshot: MergeSnapshot
+  readonly #alarms: Alarms
   /**
    * The names for which this node is telling the process's node about a snapshot that the process may not have merged.
    */
@@ -59,15 +61,16 @@ export class HeldReplicas {
     this.table = table
     this.#orphaned = orphaned
     this.#room = room
+    this.#alarms = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
     this.look = makeRescan(() => this.table.names(), (name) => this.#checkName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(Method.keep, (body, from) => this.#onKeep(body, from))
-    requests.answer(Method.spare, (body) => Effect.sync(() => this.#onSpare(body)))
-    requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
-    requests.answer(Method.patchParts, (body) => Effect.sync(() => this.#onPatch(body)))
+    requests.answer(Method.spare, (body) => Exit.succeed(this.#onSpare(body)))
+    requests.answer(Method.patch, (body) => Exit.succeed(this.#onPatch(body)))
+    requests.answer(Method.patchParts, (body) => Exit.succeed(this.#onPatch(body)))
     requests.answer(
       Method.recall,
-      ({ epoch, name, sworm }) => Effect.sync(() => this.table.promise(keyOf(sworm, name), epoch))
+      ({ epoch, name, sworm }) => Exit.succeed(this.table.promise(keyOf(sworm, name), epoch))
     )
   }
 
@@ -77,12 +80,12 @@ export class HeldReplicas {
    */
   #onKeep({ name, snapshot, sworm }: BodyOf<typeof Method.keep>, from: Peer): Effect.Effect<ReplicaReply> {
     const isFromReplica = sectionId(from.id, from.boot) !== snapshot.holder
-    const hold = Effect.sync(() => this.#onSnapshot(sworm, name, snapshot, isFromReplica))
-    if (isFromReplica) return hold
+    const hold = () => Exit.succeed(this.#onSnapshot(sworm, name, snapshot, isFromReplica))
+    if (isFromReplica) return hold()
     // The refusal is a failed request, so that the sender retries it.
     return Effect.flatMapEager(
       this.#core.readiness.mayTakeState(sworm, from.id),
-      (mayTake) => mayTake ? hold : Effect.die("not all members know this node yet")
+      (mayTake) => mayTake ? hold() : Effect.die("not all members know this node yet")
     )
   }
 
@@ -221,8 +224,7 @@ export class HeldReplicas {
     if (this.#notifyingKeys.has(key)) return
     this.#notifyingKeys.add(key)
     const { directory, fork, node, requests } = this.#core.parts
-    fork(Effect.gen({ self: this }, function* () {
-      yield* Effect.sleep(NOTIFY_DELAY_MS)
+    this.#alarms.in(NOTIFY_DELAY_MS, () => {
       const slot = directory.slot(sworm, name)
       const topClaim = slot?.view.claims[0]
       const unmerged = this.table.of(key).find((heldSnapshot) =>
@@ -231,13 +233,13 @@ export class HeldReplicas {
       if (topClaim === undefined || unmerged === undefined) return void this.#notifyingKeys.delete(key)
       const { epoch, holder, seq } = unmerged
       const notifyHolder: Effect.Effect<unknown, unknown> = topClaim.section === node.section
-        ? this.#mergeSnapshot(sworm, name, unmerged)
+        ? Effect.suspend(() => this.#mergeSnapshot(sworm, name, unmerged))
         : requests.ask(nodeOf(topClaim.section), Method.owed, { sworm, name, holder, epoch, seq }, NOTIFY_TIMEOUT_MS)
       const checkAgain = Effect.sync(() => {
         this.#notifyingKeys.delete(key)
         this.#checkName(sworm, name)
       })
-      yield* Effect.ensuring(Effect.ignore(notifyHolder), checkAgain)
-    }))
+      fork(Effect.ensuring(Effect.ignore(notifyHolder), checkAgain))
+    })
   }
 }

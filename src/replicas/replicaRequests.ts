@@ -3,13 +3,15 @@
  * is gone, or reaches the backstop. The result lists the nodes that were still silent, so that a failover can report
  * them.
  */
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { withProgressTimeout } from "../membership/strict/progressTimeout.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import * as Fiberless from "../util/effect/fiberless.ts"
 import type { Alarms } from "../util/time/alarms.ts"
+import { runAbortable } from "../util/time/timeLimit.ts"
 
 /** How long a request for snapshots waits for a member that can't be a replica of the process. */
 const MEMBER_TIMEOUT_MS = 1000
@@ -55,7 +57,9 @@ export class ReplicaRequests {
    * node passes its snapshots on, perhaps to a node that has already responded.
    */
   askAll(nodes: AskedNodes, body: Recall): Effect.Effect<Recalled> {
-    const requests = Effect.forEach(nodes.all, (node) => this.#ask(node, nodes, body), { concurrency: "unbounded" })
+    const requests = Effect.forEach(nodes.all, (node) => this.#ask(node, nodes, body), {
+      concurrency: nodes.all.length > 1 ? "unbounded" : 1
+    })
     return Effect.flatMap(requests, (outcomes) => {
       const found = outcomes.flatMap((outcome) => typeof outcome === "string" ? [] : outcome)
       const silent = nodes.all.filter((_, at) => outcomes[at] === "silent")
@@ -87,9 +91,16 @@ export class ReplicaRequests {
     const { members, nowMs, options } = this.#core.parts
     const untilMs = nowMs() + Math.max(options.handoffTimeoutMs, this.#core.parts.members.backstopMs)
     const isGone = (): boolean => members.isGone(section)
-    const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RECALL_RETRY_MS), { until: isGone }), "gone" as const)
+    const watchUntilGone = (abort: (outcome: Effect.Effect<RecallOutcome>) => void): () => void => {
+      const check = (): void => {
+        if (isGone()) abort(Exit.succeed("gone"))
+        else alarm = this.#deadlines.in(RECALL_RETRY_MS, check)
+      }
+      let alarm = this.#deadlines.in(RECALL_RETRY_MS, check)
+      return () => this.#deadlines.cancel(alarm)
+    }
     const attempt: Effect.Effect<RecallOutcome> = Effect.catch(
-      Effect.raceFirst(this.#request(section, body, RECALL_TIMEOUT_MS), awaitGone),
+      runAbortable<RecallOutcome, unknown, never>(this.#request(section, body, RECALL_TIMEOUT_MS), watchUntilGone),
       (): Effect.Effect<RecallOutcome> =>
         isGone()
           ? Effect.succeed("gone")
@@ -102,7 +113,10 @@ export class ReplicaRequests {
 
   #request(section: SectionId, body: Recall, timeoutMs: number): Effect.Effect<ReadonlyArray<Snapshot>, unknown> {
     const response = this.#core.parts.requests.ask(nodeOf(section), Method.recall, body, timeoutMs)
-    return Effect.tap(response, () => Effect.sync(() => this.#countResponse(section)))
+    return Fiberless.flatMap(response, (snapshots) => {
+      this.#countResponse(section)
+      return Exit.succeed(snapshots)
+    })
   }
 
   #countResponse(section: SectionId): void {

@@ -4,6 +4,7 @@
  * (`stateRestorer.ts`), even if the members have changed since (failure history H23 in protocol.md).
  */
 import { Effect, Exit, Metric } from "effect"
+import type { ReplicaReply } from "../messaging/requests/messages/images.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import type { Host } from "../node/placement/hosts.ts"
@@ -15,6 +16,7 @@ import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { areSameItems } from "../util/areSameItems.ts"
+import * as Fiberless from "../util/effect/fiberless.ts"
 import { makeRescan } from "../util/pacing/timeSlicing.ts"
 import { FullReplicas } from "./fullReplicas.ts"
 import { describeFullReplica, type ReplicaRoom } from "./replicaRoom.ts"
@@ -40,6 +42,13 @@ export const SKIP_REPLICA_MS = 10_000
 
 interface AvoidedNode {
   readonly untilMs: number
+}
+
+/** A snapshot of this size that is on its way to one replica. */
+interface Delivery {
+  readonly process: LocalProcess
+  readonly section: SectionId
+  readonly bytes: number
 }
 
 /** Selects the replicas of this node's processes, and sends the snapshots to them. */
@@ -80,19 +89,20 @@ export class SnapshotReplication {
   ): Effect.Effect<CommitOutcome> {
     if (replicas.length === 0) return Exit.succeed(STORED)
     const sending = prepareSending(process, snapshot, taken)
-    const sendToAll = Effect.forEach(replicas, (replica) => this.#sendToReplica(process, replica, sending), {
-      concurrency: "unbounded"
-    })
-    return Effect.flatMap(
-      Effect.andThen(recordSentMetrics(replicas.length, taken.state.byteLength), sendToAll),
-      (outcomes) => {
-        if (outcomes.every((outcome) => outcome === STORED)) {
-          this.#room.noteReplicated(process)
-          return Exit.succeed(STORED)
-        }
-        return Effect.as(Metric.update(notReplicated, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
-      }
-    )
+    const { context } = this.#core.parts
+    sentCounter.updateUnsafe(replicas.length, context)
+    sentBytesCounter.updateUnsafe(replicas.length * sending.bytes, context)
+    // One replica is the default, and needs no fiber.
+    const sent = replicas.length === 1
+      ? this.#sendToReplica(process, replicas[0]!, sending)
+      : this.#sendToReplicas(process, replicas, sending)
+    return Fiberless.andThen(sent, this, this.#onReplicated, process)
+  }
+
+  #onReplicated(outcome: CommitOutcome, process: LocalProcess): Effect.Effect<CommitOutcome> {
+    if (outcome === STORED) this.#room.noteReplicated(process)
+    else notReplicated.updateUnsafe(1, this.#core.parts.context)
+    return Exit.succeed(outcome)
   }
 
   /** Returns the replicas for the next commit, whose state has this size. */
@@ -151,21 +161,35 @@ export class SnapshotReplication {
       candidates[0]!
   }
 
+  #sendToReplicas(
+    process: LocalProcess,
+    replicas: ReadonlyArray<SectionId>,
+    sending: SnapshotSending
+  ): Effect.Effect<CommitOutcome> {
+    const sendTo = (replica: SectionId) => this.#sendToReplica(process, replica, sending)
+    return Effect.map(Effect.forEach(replicas, sendTo, { concurrency: "unbounded" }), worstOf)
+  }
+
   #sendToReplica(process: LocalProcess, section: SectionId, sending: SnapshotSending): Effect.Effect<CommitOutcome> {
-    const node = nodeOf(section)
     if (this.#lacksRoom(process, section, sending.bytes)) {
       this.#room.noteWaiting(process)
-      return Effect.succeed(FAILED)
+      return Exit.succeed(FAILED)
     }
-    return Effect.map(this.#sender.send(section, sending), ({ outcome, promised }) => {
-      if (outcome === "full") this.#noteFull(node, process, sending.bytes)
-      if (outcome === "promised") return this.#raiseEpoch(process, promised) ? FAILED : SUPERSEDED
-      return outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED
-    }).pipe(Effect.catchCause(() => {
-      if (this.#core.parts.authority === undefined) this.#avoid(node)
-      else this.#avoidWhileSilent(section)
-      return Effect.succeed(FAILED)
-    }))
+    const sent = this.#sender.send(section, sending)
+    const answered = Fiberless.andThen(sent, this, this.#onReply, { process, section, bytes: sending.bytes })
+    return Fiberless.orElse(answered, this, this.#onNoResponse, section)
+  }
+
+  #onReply({ outcome, promised }: ReplicaReply, { bytes, process, section }: Delivery): Effect.Effect<CommitOutcome> {
+    if (outcome === "full") this.#noteFull(nodeOf(section), process, bytes)
+    if (outcome === "promised") return Exit.succeed(this.#raiseEpoch(process, promised) ? FAILED : SUPERSEDED)
+    return Exit.succeed(outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED)
+  }
+
+  #onNoResponse(_: unknown, section: SectionId): Effect.Effect<CommitOutcome> {
+    if (this.#core.parts.authority === undefined) this.#avoid(nodeOf(section))
+    else this.#avoidWhileSilent(section)
+    return Exit.succeed(FAILED)
   }
 
   #avoid(node: string): void {
@@ -247,5 +271,5 @@ export class SnapshotReplication {
   }
 }
 
-const recordSentMetrics = (count: number, bytes: number): Effect.Effect<void> =>
-  Effect.andThen(Metric.update(sentCounter, count), Metric.update(sentBytesCounter, count * bytes))
+const worstOf = (outcomes: ReadonlyArray<CommitOutcome>): CommitOutcome =>
+  outcomes.every((outcome) => outcome === STORED) ? STORED : outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED

@@ -2,7 +2,7 @@
  * Sends snapshots to replicas. For a large state, only a patch against the previous snapshot is sent, if the replica
  * has that snapshot and supports patches.
  */
-import { Effect } from "effect"
+import { Cause, type Effect, Exit } from "effect"
 import type { PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
 import type { NoResponse, Requests } from "../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
@@ -12,6 +12,7 @@ import type { TakenSnapshot } from "../process/state/storage.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { estimateBytes } from "../protocol/wire/estimateBytes.ts"
+import * as Fiberless from "../util/effect/fiberless.ts"
 import { type Transfer, TransferWindow } from "./transferWindow.ts"
 
 const MIB = 1024 * 1024
@@ -97,22 +98,41 @@ export class SnapshotSender {
   }
 
   send(section: SectionId, sending: SnapshotSending): Effect.Effect<ReplicaReply, NoResponse> {
-    const { changes } = sending
     const node = nodeOf(section)
-    const sendWhole = this.#sendWhole(node, sending)
-    if (changes === undefined) return sendWhole
+    return sending.changes === undefined
+      ? this.#sendWhole(node, sending)
+      : this.#sendPatch(node, sending, sending.changes)
+  }
+
+  /** Sends a patch. A replica that can't apply it gets the whole state, which doesn't depend on an earlier snapshot. */
+  #sendPatch(
+    node: string,
+    sending: SnapshotSending,
+    changes: PatchedSnapshot
+  ): Effect.Effect<ReplicaReply, NoResponse> {
     const { patch } = changes
     const timeoutMs = timeoutFor(sending.bytes)
     const ask = (): Effect.Effect<ReplicaReply, NoResponse> =>
       "at" in patch
         ? this.#requests.ask(node, Method.patchParts, { ...changes, patch }, timeoutMs)
         : this.#requests.ask(node, Method.patch, { ...changes, patch }, timeoutMs)
-    return Effect.matchEffect(this.#transfer({ node, bytes: estimateBytes(patch), ask }), {
-      // A replica that couldn't apply the patch gets the whole state, which doesn't depend on an earlier snapshot.
-      onFailure: (error) => error.reason === "Died" ? sendWhole : Effect.fail(error),
-      onSuccess: (reply) => reply.outcome === "no base" ? sendWhole : Effect.succeed(reply)
-    })
+    const sent = Fiberless.orElse(
+      this.#transfer({ node, bytes: estimateBytes(patch), ask }),
+      undefined,
+      asNoBase,
+      undefined
+    )
+    return Fiberless.flatMap(
+      sent,
+      (reply) => reply.outcome === "no base" ? this.#sendWhole(node, sending) : Exit.succeed(reply)
+    )
   }
 }
+
+/** Treats a patch on which the replica has failed like one for which it has no base. */
+const asNoBase = (cause: Cause.Cause<NoResponse>): Effect.Effect<ReplicaReply, NoResponse> =>
+  cause.reasons.some((reason) => Cause.isFailReason(reason) && reason.error.reason === "Died")
+    ? Exit.succeed({ outcome: "no base", promised: 0 })
+    : Exit.failCause(cause)
 
 const timeoutFor = (stateBytes: number): number => stateBytes < MIB ? REPLICA_TIMEOUT_MS : LARGE_TIMEOUT_MS
