@@ -9,6 +9,27 @@ import * as Trials from "../protocol/rules/trialMoves.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
+/** How often an overdue trial looks for calls that are about to time out. */
+const CALL_CHECK_MS = 100
+
+/**
+ * Waits until a trial has reached its limit, and then fails with the reason. `acquire` is never interrupted, because it
+ * may have to wait for the resource of the old instance.
+ */
+const awaitLimit = Effect.fnUntraced(function* (
+  process: LocalProcess,
+  { minStartMs, needsUrgentCall, returnMs }: Trials.TrialLimit,
+  isAcquiring: () => boolean
+): Effect.fn.Return<never, string> {
+  const hasUrgentCall = (): boolean =>
+    process.queued.some(({ deadlineMs = Infinity }) => deadlineMs - process.nowMs() <= returnMs)
+  yield* Effect.sleep(minStartMs)
+  while (isAcquiring() || (needsUrgentCall && !hasUrgentCall())) yield* Effect.sleep(CALL_CHECK_MS)
+  return yield* Effect.fail(
+    `init took longer than ${minStartMs} ms, which is as long as calls can wait (see callTimeout)`
+  )
+})
+
 /** The trial moves of one process type to this node. */
 export class TypeTrials {
   readonly #core: Core
@@ -67,9 +88,11 @@ export class TypeTrials {
     this.#apply({ _tag: "Accepted" })
     this.#beganMs = Infinity
     const { directory, dispatch: { timeoutMs: callTimeoutMs = 0 }, options: { handoffTimeoutMs } } = this.#core.parts
-    const hasAcquire = type.implementation?.acquire !== undefined
+    const limit = Trials.trialLimit(this.#state, withinMs, { callTimeoutMs, handoffTimeoutMs })
+    let isAcquiring = type.implementation?.acquire !== undefined
     process.incomingMove.observeStart({
-      limitMs: Trials.trialLimitMs(this.#state, withinMs, hasAcquire, { callTimeoutMs, handoffTimeoutMs }),
+      awaitLimit: awaitLimit(process, limit, () => isAcquiring),
+      onAcquired: () => void (isAcquiring = false),
       onBegan: () => {
         this.#beganMs = process.nowMs()
         this.#apply({ _tag: "Began", withinMs })

@@ -74,13 +74,12 @@ it.each<[string, boolean, History]>([
   expect(Trials.isStalled(...replay(history))).toBe(expected)
 })
 
-it.each<[string, number, History, number, boolean]>([
-  ["the first trial of a quick type", 17_000, [], 500, false],
-  ["the first trial of a slow type", 22_000, [], 6000, false],
-  ["a trial after a failure", Infinity, returned(), 500, false],
-  ["a trial with `acquire`", Infinity, [], 500, true]
-])("%s has a time limit of %d ms", (_, expected, history, slowestStartMs, hasAcquire) => {
+it.each<[string, History, number, Trials.TrialLimit]>([
+  ["the first trial of a quick type", [], 500, { minStartMs: 17_000, returnMs: 3000, needsUrgentCall: false }],
+  ["the first trial of a slow type", [], 6000, { minStartMs: 22_000, returnMs: 14_000, needsUrgentCall: false }],
+  ["a trial after a failure", returned(), 500, { minStartMs: 17_000, returnMs: 3000, needsUrgentCall: true }]
+])("%s leaves time for a start on the source", (_, history, slowestStartMs, expected) => {
   const timeouts = { callTimeoutMs: 20_000, handoffTimeoutMs: 10_000 }
   const withinMs = Trials.expectedStartMs(timeouts.handoffTimeoutMs, slowestStartMs)
-  expect(Trials.trialLimitMs(replay(history)[0], withinMs, hasAcquire, timeouts)).toBe(expected)
+  expect(Trials.trialLimit(replay(history)[0], withinMs, timeouts)).toEqual(expected)
 })

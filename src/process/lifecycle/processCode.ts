@@ -195,6 +195,7 @@ export class ProcessCode {
     return Effect.flatMap(acquiring, (held) => {
       this.#acquiredValue = held
       this.#isSelfIncomplete = this.#isFirstStart
+      this.#process.deferredStart?.observer?.onAcquired?.()
       return init({ ...context, held })
     })
   }
@@ -203,8 +204,10 @@ export class ProcessCode {
     const process = this.#process
     const init = this.#openResources!.runAsInitCode(initEffect)
     const sinceMs = process.nowMs()
-    const duration = Math.min(process.options.startTimeoutMs, process.deferredStart?.observer?.limitMs ?? Infinity)
+    const duration = process.options.startTimeoutMs
+    const awaitLimit = process.deferredStart?.observer?.awaitLimit
     const limitedInit = withOwnServices(inContext(process.type.enterLayerContext, init), this.context!).pipe(
+      (start) => awaitLimit === undefined ? start : Effect.raceFirst(start, awaitLimit),
       Effect.timeoutOrElse({ duration, orElse: () => Effect.fail(`init took longer than ${duration} ms`) })
     )
     return process.loadMonitor.pacer.lifecycleTurn.pipe(

@@ -120,19 +120,25 @@ export const isStalled = ({ current, failed, postponedAtMs }: TrialState, nowMs:
 export const expectedStartMs = (handoffTimeoutMs: number, slowestStartMs: number): number =>
   Math.ceil(handoffTimeoutMs + 2 * slowestStartMs)
 
+/** When a trial's `init` is interrupted, so that the process returns to its source before a call times out. */
+export interface TrialLimit {
+  /** The start is not interrupted before this time, not even for a call with a short timeout. */
+  readonly minStartMs: number
+  /** The time that the process needs to return and start again. A waiting call with less time left is urgent. */
+  readonly returnMs: number
+  /** Whether only an urgent call interrupts the start. */
+  readonly needsUrgentCall: boolean
+}
+
 /**
- * The time after which a trial's start is interrupted, so that the process returns before its calls time out. That time
- * is as late as possible, because a healthy start may be much slower than any that the source has seen. For the same
- * reason, only the first trial has this limit. `acquire` has no such limit, because it may have to wait for the resource
- * of the old instance.
+ * Returns the limit of a trial. A healthy start may be much slower than any that the source has seen, so the limit is as
+ * late as possible. For the same reason, a trial after a failure gets all the time that its callers can spare.
  */
-export const trialLimitMs = (
+export const trialLimit = (
   { failed }: TrialState,
   withinMs: number,
-  hasAcquire: boolean,
   { callTimeoutMs, handoffTimeoutMs }: { readonly callTimeoutMs: number; readonly handoffTimeoutMs: number }
-): number => {
-  if (failed !== undefined || hasAcquire) return Infinity
-  const startOnSourceMs = Math.max(0, withinMs - handoffTimeoutMs)
-  return Math.max(withinMs, callTimeoutMs - MOVE_BACK_RESERVE_MS - startOnSourceMs)
+): TrialLimit => {
+  const returnMs = MOVE_BACK_RESERVE_MS + Math.max(0, withinMs - handoffTimeoutMs)
+  return { minStartMs: Math.max(withinMs, callTimeoutMs - returnMs), returnMs, needsUrgentCall: failed !== undefined }
 }

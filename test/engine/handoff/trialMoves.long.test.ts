@@ -120,6 +120,20 @@ describe.each([true, false])("rebalancing to a new node (strict backend: %s)", {
     }
   )
 
+  it.each(["init", "acquire"] as const)(
+    "if `init` hangs on the new node, no trial fails a call, however many follow (resource in %s)",
+    async (refresher) => {
+      const tried: Array<string> = []
+      const load: Load = (node, name) => Effect.suspend(() => (tried.push(name), hangs(node, name)))
+      const { cluster, countDown } = await addNode(onNewNode(load), { refresher })
+      while (tried.length < 4) {
+        expect(await countDown()).toBe(0)
+        await cluster.pass(3000)
+      }
+      expect(await countDown()).toBe(0)
+    }
+  )
+
   it("if the only process fails to start, the new node stays ready", async () => {
     const { app, cluster, isReady } = await addNode(fails, { size: 1 })
     await cluster.always("the node is ready", () => isReady() !== false, UNREADY_WITHIN_MS)
