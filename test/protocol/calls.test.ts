@@ -181,6 +181,30 @@ describe("CallTable", () => {
     assert.strictEqual(table.receive(caller, 7, "p", 1000)?._tag, "Answered")
   })
 
+  it("does the same work for each arriving process, however many responses their caller has yet to confirm", () => {
+    const countWritesPerProcess = (count: number): number => {
+      const table = new CallTable()
+      const { set } = Map.prototype
+      let writes = 0
+      Map.prototype.set = function (key, value) {
+        writes++
+        return set.call(this, key, value)
+      }
+      try {
+        for (let index = 0; index < count; index++) {
+          table.mergeMoved(`p${index}`, [{ caller, seq: 2 * count - index, deadlineMs: 1000, reply: index }])
+          table.raiseWatermark(caller, index + 1)
+        }
+        table.raiseWatermark(caller, 2 * count)
+      } finally {
+        Map.prototype.set = set
+      }
+      assert.strictEqual(table.size, 1)
+      return Math.round(writes / count)
+    }
+    assert.strictEqual(countWritesPerProcess(1000), countWritesPerProcess(100))
+  })
+
   it("[H21] drops a moved response if its caller has settled that call here", () => {
     const table = new CallTable()
     table.raiseWatermark(caller, 3)

@@ -41,6 +41,11 @@ interface StoredCall {
 /** The calls that this node has received from one other node, and that caller's watermarks. */
 interface CallerRecord {
   readonly calls: Map<number, StoredCall>
+  /**
+   * The lowest number among the responses that have arrived with moved processes since `calls` was last sorted, or
+   * `Infinity`. Sorting waits until the watermark passes it, since a sort for each arriving process would be quadratic.
+   */
+  lowestUnsorted: number
   /** The caller's low watermark: the caller waits for no call with a lower number than this. */
   watermark: number
   /** The highest number among the calls that have left or reached this node together with their process. */
@@ -84,6 +89,13 @@ const isCallBelowWatermark = ({ watermark, processWatermarks }: CallerRecord, pr
   seq < watermark ||
   (processWatermarks.size > 0 && isCallNoLongerOpen(processWatermarks.get(process)?.calls ?? [], seq))
 
+const sortCalls = (record: CallerRecord): void => {
+  const sorted = [...record.calls].sort(([a], [b]) => a - b)
+  record.calls.clear()
+  for (const [seq, call] of sorted) record.calls.set(seq, call)
+  record.lowestUnsorted = Infinity
+}
+
 /** The one `CallRecord` that represents every call that this node has rejected because it was overloaded. */
 const REJECTED_CALL_RECORD: CallRecord = {
   _tag: "Answered",
@@ -108,7 +120,14 @@ export class CallTable {
   #callerRecord(id: SectionId): CallerRecord {
     let caller = this.#callers.get(id)
     if (caller === undefined) {
-      caller = { calls: new Map(), watermark: 0, lastMoved: 0, processWatermarks: new Map(), emptySinceMs: undefined }
+      caller = {
+        calls: new Map(),
+        lowestUnsorted: Infinity,
+        watermark: 0,
+        lastMoved: 0,
+        processWatermarks: new Map(),
+        emptySinceMs: undefined
+      }
       this.#callers.set(id, caller)
     }
     return caller
@@ -222,6 +241,7 @@ export class CallTable {
       record.watermark = watermark
       record.emptySinceMs = undefined
     }
+    if (watermark > record.lowestUnsorted) sortCalls(record)
     for (const [seq, call] of record.calls) {
       if (seq >= watermark) break
       if (call._tag === "Answered") this.#drop(record, caller, seq)
@@ -306,7 +326,6 @@ export class CallTable {
 
   /** Adds the responses and watermarks that have arrived with a process that has moved to this node. */
   mergeMoved(process: string, movedCalls: ReadonlyArray<MovedCall>): void {
-    const changedCallers = new Set<CallerRecord>()
     for (const { caller: id, deadlineMs, reply, seq } of movedCalls) {
       const caller = this.#callerRecord(id)
       if (seq === WATERMARK_SEQ) {
@@ -316,12 +335,7 @@ export class CallTable {
       this.#drop(caller, id, seq)
       caller.calls.set(seq, { _tag: "Answered", process, deadlineMs, reply })
       this.#addToIndex(process, id, seq)
-      changedCallers.add(caller)
-    }
-    for (const { calls } of changedCallers) {
-      const sorted = [...calls].sort(([a], [b]) => a - b)
-      calls.clear()
-      for (const [seq, call] of sorted) calls.set(seq, call)
+      caller.lowestUnsorted = Math.min(caller.lowestUnsorted, seq)
     }
   }
 
