@@ -6,7 +6,7 @@ import { failureOf } from "../engineCluster.ts"
 import { JournalCluster, type JournalOptions, NAME, unreadableOn } from "./journals.ts"
 
 const inMemory = { durable: false, snapshot: "eachCall", restartLimit: { max: 0, within: "1 minute" } } as const
-const withoutSnapshots = { ...inMemory, snapshot: undefined } as const
+const withoutSnapshots = { ...inMemory, snapshot: false } as const
 const durable = { ...inMemory, durable: true } as const
 
 const openWithStore = async (options: JournalOptions, ...nodes: ReadonlyArray<string>) => {

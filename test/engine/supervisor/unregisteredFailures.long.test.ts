@@ -12,6 +12,7 @@ const TOMB_AGE_MS = 2000
 
 const Feed = Process.make("Feed", {
   state: Schema.Int,
+  snapshot: false,
   restartLimit: { max: 0, within: "1 minute" },
   protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Die")]
 })
