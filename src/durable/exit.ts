@@ -20,6 +20,7 @@ export const durableExit = (inMemory: FinalStateKeeper, sleepScheduler: SleepSch
   onPassive: (process) => sleepScheduler.note(process),
   entrust: (process) => hasNoRow(process) ? inMemory.entrust(process) : Effect.void,
   hasUnclaimedStates: (sworm) => inMemory.hasUnclaimedStates(sworm),
+  bequeath: () => undefined,
   abandon: (sworm) => inMemory.abandon(sworm),
   passOn: Effect.void
 })

@@ -231,15 +231,24 @@ export const makeHandOffAll = (
       ? warnOfUnencodableState(core, willingProcesses)
       : withinBudget(() => "replicas to take the states that no other node can decode", () =>
         Effect.forEach(undecodableProcesses, entrust, { concurrency: CONCURRENT_ENTRUSTS, discard: true }))
+    // An encoded copy of each state could exhaust a full heap.
+    const shouldPark = (process: LocalProcess): boolean =>
+      !obstacles.has(process.key) && process.options.handoff && !memory.isFull() &&
+      core.hosts.of(process.sworm).length > 0 && kinds.of(process.hosted).exit.backupOf(process) !== "complete"
     // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
     const closed = Effect.andThen(
-      closeInOrder(core, kinds.exits, unmovedProcesses),
+      closeInOrder(core, kinds.exits, unmovedProcesses, shouldPark),
       core.closingProcesses.awaitAllClosed(sworm)
     )
     const describeClosing = (): string =>
       "the last commits, the `stop` hooks and the finalizers" +
       (unmovedProcesses.length === 0 ? "" : ` of ${describeProcesses(unmovedProcesses)}`)
     yield* withinBudget(describeClosing, () => Effect.timeoutOption(closed, options.standstillMs))
+    for (const { exit } of kinds.all) {
+      const bequeath = exit.bequeath(sworm)
+      if (bequeath === undefined) continue
+      yield* withinBudget(() => "another host to take the states that only this node has", () => bequeath)
+    }
     const count = unmovedProcesses.filter((process) => isLastNode || !obstacles.has(process.key)).length
     const losses = kinds.all.flatMap(({ exit }) => exit.abandon(sworm))
     yield* reportLosses(core, losses, { count, isLast: isLastNode, obstacles })

@@ -37,6 +37,8 @@ export const CLOSE_POLICIES = {
   leaving: { reason: "Shutdown", commits: true, image: "dropped", claim: "released after the close", why: NODE_LEFT_REASON },
   /** The node has used up its `shutdownTimeout`. */
   outOfTime: { reason: "Shutdown", commits: false, image: "dropped", claim: "released", why: NODE_LEFT_REASON },
+  /** Like `leaving`, but other hosts remain, and this node has the only copy of the latest state. */
+  unmoved: { reason: "Shutdown", commits: true, image: "parked", claim: "released after the close", why: NODE_LEFT_REASON },
   /**
    * The quorum was lost because nodes left gracefully, so no other side of a network partition can start the process
    * yet.

@@ -25,6 +25,11 @@ export interface FinalStateKeeper {
   hasUnclaimedStates(sworm: string): boolean
   /** Saves the state of a process that no other node can decode, before this node leaves. */
   entrust(process: LocalProcess): Effect.Effect<void>
+  /**
+   * Passes the states that this node keeps for a sworm, or for all sworms, to other hosts. The effect waits for silent
+   * hosts without a limit, and is `undefined` if there is no such state.
+   */
+  bequeath(sworm?: string): Effect.Effect<void> | undefined
   /** Drops the states that this node keeps for a sworm, or for all sworms, and returns those that are lost. */
   abandon(sworm?: string): ReadonlyArray<Loss>
   /** Waits, for a limited time, until a leaving node has passed on the states that it keeps for other nodes. */

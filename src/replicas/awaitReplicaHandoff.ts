@@ -22,7 +22,7 @@ const CONCURRENCY = 16
 /**
  * Waits until other nodes have replaced this leaving node as a replica, or until the time limit. Processes for which
  * too few other nodes exist are not waited for. A holder that has crashed replaces no replica, so this node waits until
- * that holder counts as dead, and then passes the snapshots on itself.
+ * that holder counts as dead or stays silent, and then passes the snapshots on itself.
  */
 export const awaitReplicaHandoff = Effect.fnUntraced(
   function* (core: Core, table: SnapshotTable): Effect.fn.Return<void> {
@@ -37,7 +37,10 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
     const handOverIfGone = (holder: SectionId): Effect.Effect<void> =>
       Effect.flatMap(
         awaitAliveOrGone(core, holder),
-        () => core.parts.directory.isGone(holder) ? handOverSnapshotsWithoutInstance(core, table, sent) : Effect.void
+        (isAlive) =>
+          isAlive && !core.parts.directory.isGone(holder)
+            ? Effect.void
+            : handOverSnapshotsWithoutInstance(core, table, sent, holder)
       )
     yield* Effect.forEach(holders, handOverIfGone, { concurrency: "unbounded" })
   }
@@ -62,16 +65,18 @@ const awaitReplacement = Effect.fnUntraced(function* (core: Core, table: Snapsho
 /**
  * Sends to another node the snapshots of processes that wait for their failover, or for a node that can decode their
  * state. Such a process has no instance that would replicate these snapshots again. Calls that share `sent` send each
- * snapshot once.
+ * snapshot once. The processes of `silentHolder` count as having no instance.
  */
 const handOverSnapshotsWithoutInstance = (
   core: Core,
   table: SnapshotTable,
-  sent = new Set<Snapshot>()
+  sent = new Set<Snapshot>(),
+  silentHolder?: SectionId
 ): Effect.Effect<void> => {
   const { directory, members, node, requests } = core.parts
   const names = [...table.names()].filter(([sworm, name]) =>
-    directory.whyNot(sworm, name) !== undefined || awaitsFailover(directory, directory.view(sworm, name))
+    directory.whyNot(sworm, name) !== undefined || awaitsFailover(directory, directory.view(sworm, name)) ||
+    (silentHolder !== undefined && directory.view(sworm, name).claims[0]?.section === silentHolder)
   )
   const others = members.view().active.filter(({ id }) => id !== node.id)
   if (names.length === 0 || others.length === 0) return Effect.void
@@ -111,18 +116,19 @@ const remoteHolders = ({ parts: { directory, members, node } }: Core, table: Sna
 }
 
 /**
- * Waits until a node responds or counts as gone. The request about no member's silence has no other effect. A response
+ * Waits until a node responds or counts as gone, and returns whether it has responded. Without a lease, this node
+ * wouldn't learn of a death, so it waits only briefly. The request about no member's silence has no other effect. A response
  * from a later boot doesn't count, since the lease of a node that has restarted with its id outlives its processes.
  */
 const awaitAliveOrGone = (
-  { parts: { connectedBootOf, directory, requests } }: Core,
+  { parts: { authority, connectedBootOf, directory, requests } }: Core,
   section: SectionId
-): Effect.Effect<unknown> =>
+): Effect.Effect<boolean> =>
   requests.ask(nodeOf(section), Method.silence, [], PROBE_MS).pipe(
     Effect.filterOrFail(() => connectedBootOf(nodeOf(section)) === bootOf(section)),
     Effect.retry({ until: () => directory.isGone(section), schedule: Schedule.spaced(PROBE_MS) }),
-    Effect.timeout(SILENT_HOLDER_TIMEOUT_MS),
-    Effect.ignore
+    Effect.timeout(authority?.holds() === false ? TIMEOUT_MS : SILENT_HOLDER_TIMEOUT_MS),
+    Effect.isSuccess
   )
 
 /**

@@ -6,7 +6,8 @@
  * once: the next instance has continued from the state, or the process was deleted, or the state is reported as lost.
  * The state of an instance that had to stop without a lease or a quorum is _parked_: the next node that starts the
  * process can fetch the state (`snapshotCollector.ts`). A network partition or an outage therefore loses no state
- * unless another node has taken the process over.
+ * unless another node has taken the process over. A leaving node also parks the states that it couldn't move, and
+ * passes all its parked states to other hosts, which keep them like their own (`heirs.ts`).
  */
 import { Effect } from "effect"
 import type { ClosePolicy } from "../kinds/closePolicies.ts"
@@ -14,19 +15,22 @@ import type { Departure, FinalStateKeeper } from "../kinds/finalStateKeeper.ts"
 import { mayReturn } from "../kinds/formerHolders.ts"
 import { finalSnapshot } from "../kinds/snapshots.ts"
 import { type Backup, finalImage, holdsState, type Loss, reportLoss, type Survivor } from "../kinds/stateLoss.ts"
+import type { Bequest, ReplicaReply } from "../messaging/requests/messages/images.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { HostedType } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import { haveSameState, type PackedState } from "../process/image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Held } from "../protocol/rules/claims.ts"
-import { claimId, type RegistrationId, type SectionId, sectionOfClaim } from "../protocol/rules/ids.ts"
+import { claimId, nodeOf, type RegistrationId, type SectionId, sectionOfClaim } from "../protocol/rules/ids.ts"
 import { overlap } from "../protocol/rules/lives.ts"
 import type { Snapshot, SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { inSlices } from "../util/pacing/timeSlicing.ts"
 import { polling } from "../util/time/pollingLoops.ts"
 import { awaitReplicaHandoff } from "./awaitReplicaHandoff.ts"
+import { bequeathStates, type PendingBequest } from "./bequeathStates.ts"
+import type { Heirs } from "./heirs.ts"
 import type { SnapshotSender } from "./snapshotSender.ts"
 import { replicateFinalState } from "./undecodableStates.ts"
 
@@ -43,10 +47,12 @@ interface FinalState extends Loss {
   readonly registrations: ReadonlyArray<RegistrationId>
   /**
    * The source node of an unfinished move, if the instance closed during one. The other node of that move may have the
-   * same state. The value is this node if the instance was moving away.
+   * same state. The value is the instance's own node if the instance was moving away.
    */
   readonly source: SectionId | undefined
   wasFetched: boolean
+  /** Whether an heir has accepted the state, and reports its loss from now on. */
+  isBequeathed: boolean
 }
 
 /**
@@ -72,6 +78,7 @@ export class FinalStates implements FinalStateKeeper {
   readonly #core: Core
   readonly #table: SnapshotTable
   readonly #sender: SnapshotSender
+  readonly #heirs: Heirs
   readonly #states = new Map<string, FinalState>()
   readonly #poll = polling(
     CHECK_INTERVAL_MS,
@@ -79,12 +86,14 @@ export class FinalStates implements FinalStateKeeper {
     () => inSlices(this.#states.values(), this.#removeIfFateIsKnown)
   )
 
-  constructor(core: Core, table: SnapshotTable, sender: SnapshotSender) {
+  constructor(core: Core, table: SnapshotTable, sender: SnapshotSender, heirs: Heirs) {
+    this.#heirs = heirs
     this.#core = core
     this.#table = table
     const { requests } = core.parts
     this.#sender = sender
     requests.answer(Method.parked, ({ epoch, name, sworm }) => Effect.sync(() => this.take(sworm, name, epoch)))
+    requests.answer(Method.bequeath, (bequest) => Effect.sync(() => ({ outcome: this.#inherit(bequest), promised: 0 })))
   }
 
   /** Without `packed`, a periodic snapshot is assumed to be out of date. */
@@ -96,6 +105,8 @@ export class FinalStates implements FinalStateKeeper {
     // Nothing is lost if the instance has no state of its own, or has handed its final state to replicas. The same
     // holds for an `"eachCall"` process before its first snapshot, because it has acknowledged nothing.
     if (!(packed ?? holdsState(process)) || isHandedToReplicas || (isAtomic && stored === undefined)) return "complete"
+    // A shutdown takes a snapshot even of a process that was never called, whose state `init` creates again.
+    if (isAtomic && process.image.isInitial(process.handlers.settledState)) return "complete"
     const isReachableReplica = (replica: SectionId): boolean =>
       replica !== node.section &&
       (hosts.of(sworm).some(({ section }) => section === replica) || mayReturn(members, replica))
@@ -149,7 +160,7 @@ export class FinalStates implements FinalStateKeeper {
     if (earlierState !== undefined && this.#isLost(earlierState) !== false) reportLoss(core, earlierState)
     if (shouldPark && isHost && this.#states.size === 0) core.reports.warn(`Processes of "${sworm}" ${PARKING_WARNING}`)
     const source = isFrozen ? holder : leavingSource
-    this.#states.set(key, { ref, backup, why, snapshot, registrations, source, wasFetched: false })
+    this.#states.set(key, { ref, backup, why, snapshot, registrations, source, wasFetched: false, isBequeathed: false })
     this.#poll(fork)
   }
 
@@ -167,33 +178,70 @@ export class FinalStates implements FinalStateKeeper {
 
   /**
    * Returns the state that this node has parked for a process, to the node that starts the process next. Returns
-   * nothing if the state is older than `epoch`, the epoch of this node's claim.
+   * nothing if the state is older than `epoch`, the epoch of its instance's claim, or if `wantedHolder` hasn't parked it.
    */
-  take(sworm: string, name: string, epoch: number): ReadonlyArray<Snapshot> {
-    const { authority, changed, directory, node, processes } = this.#core.parts
+  take(sworm: string, name: string, epoch: number, wantedHolder?: SectionId): ReadonlyArray<Snapshot> {
+    const { authority, changed, directory, processes } = this.#core.parts
     // If this node has lost its lease and the process still runs, the process is stopped here, which parks its state.
     // After a stall, this request may be handled before the timer that normally does that.
     if (authority?.holds() === false && (processes.get(sworm, name)?.status ?? "closed") !== "closed") changed.emit()
     const state = this.#states.get(keyOf(sworm, name))
     if (state?.snapshot === undefined || state.snapshot.epoch < epoch) return []
+    const { holder } = state.snapshot
+    if ((wantedHolder ?? holder) !== holder) return []
     // The state of an instance that never finished moving here is returned only if no other live node has a claim for
     // the name. The source of that move may have resumed, or have chosen another target.
-    const isOtherLiveClaim = ({ section }: Held): boolean => section !== node.section && !directory.isGone(section)
-    if ((state.source ?? node.section) !== node.section && directory.view(sworm, name).claims.some(isOtherLiveClaim)) {
+    const isOtherLiveClaim = ({ section }: Held): boolean => section !== holder && !directory.isGone(section)
+    if ((state.source ?? holder) !== holder && directory.view(sworm, name).claims.some(isOtherLiveClaim)) {
       return []
     }
     state.wasFetched = true
     return [state.snapshot]
   }
 
+  bequeath(sworm?: string): Effect.Effect<void> | undefined {
+    const pending: Array<PendingBequest> = []
+    for (const state of this.#states.values()) {
+      const { backup, ref, registrations, snapshot, source, wasFetched, why } = state
+      const isNeeded = (): boolean => !state.isBequeathed && this.#isLost(state) === undefined
+      if (snapshot === undefined || (sworm ?? ref.sworm) !== ref.sworm || !isNeeded()) continue
+      pending.push({
+        bequest: { sworm: ref.sworm, name: ref.name, snapshot, registrations, source, backup, why, wasFetched },
+        isNeeded,
+        isOnlyCopy: () => backup !== "complete" && !state.wasFetched,
+        onAccepted: () => void (state.isBequeathed = true)
+      })
+    }
+    return pending.length === 0 ? undefined : bequeathStates(this.#core, this.#sender, pending)
+  }
+
+  /** Keeps the parked state of a leaving node. A node that leaves itself may have passed its states on already. */
+  #inherit({ name, snapshot, sworm, ...rest }: Bequest): ReplicaReply["outcome"] {
+    const { hosts, parts: { fork, memory } } = this.#core
+    if (hosts.own(sworm) === undefined || memory.isFull(snapshot.state.byteLength)) return "full"
+    const key = keyOf(sworm, name)
+    const earlier = this.#states.get(key)
+    // Both nodes of an unfinished move may have parked a state, and the failover chooses between them.
+    if (earlier?.snapshot !== undefined && this.#isLost(earlier) === undefined) {
+      return earlier.snapshot.holder === snapshot.holder && earlier.snapshot.epoch >= snapshot.epoch ? "kept" : "full"
+    }
+    if (earlier !== undefined && this.#isLost(earlier) === true) reportLoss(this.#core, earlier)
+    const ref = { sworm, name, node: nodeOf(snapshot.holder), epoch: snapshot.epoch }
+    this.#states.set(key, { ...rest, ref, snapshot, isBequeathed: false })
+    this.#heirs.noteInherited(snapshot.holder)
+    this.#poll(fork)
+    return "kept"
+  }
+
   /**
    * Drops the final states of a sworm that this node stops hosting, or of all sworms. Returns the lost states, which
-   * the caller must report.
+   * the caller must report. A state whose fate is unknown isn't lost if another node has it.
    */
   abandon(sworm?: string): ReadonlyArray<Loss> {
     const abandonedStates = [...this.#states].filter(([, { ref }]) => sworm === undefined || ref.sworm === sworm)
     for (const [key] of abandonedStates) this.#states.delete(key)
-    return abandonedStates.flatMap(([, state]) => this.#isLost(state) === false ? [] : [state])
+    return abandonedStates.map(([, state]) => state)
+      .filter((state) => !state.isBequeathed && (this.#isLost(state) ?? !state.wasFetched))
   }
 
   /**

@@ -203,7 +203,8 @@ export class HeldReplicas {
     // The process's node has turned out to be alive. That node never updates a spare copy, which a later failover
     // could take for the latest state.
     if (this.table.isSpare(heldSnapshot)) return listedReplicas.nodes.some((replica) => !directory.isGone(replica))
-    return !isNewer(heldSnapshot, listedReplicas) && !listedReplicas.nodes.includes(node.section)
+    // A leaving replica may have passed on the listed snapshot itself.
+    return isNewer(listedReplicas, heldSnapshot) && !listedReplicas.nodes.includes(node.section)
   }
 
   /**

@@ -12,6 +12,7 @@ import type { SnapshotQueue } from "../process/state/snapshotQueue.ts"
 import { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { Unavailable } from "../SwormError.ts"
 import { FinalStates } from "./finalStates.ts"
+import { Heirs } from "./heirs.ts"
 import { HeldReplicas } from "./heldReplicas.ts"
 import { OrphanedSnapshots } from "./orphanedSnapshots.ts"
 import { ReplicaCommitter } from "./replicaCommitter.ts"
@@ -37,8 +38,9 @@ export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQu
   const table = new SnapshotTable(snapshotBytesOf(core))
   const sender = new SnapshotSender(requests)
   const room = new ReplicaRoom(core, table)
-  const finalStates = new FinalStates(core, table, sender)
-  const collector = new SnapshotCollector(core, table, finalStates)
+  const heirs = new Heirs(core)
+  const finalStates = new FinalStates(core, table, sender, heirs)
+  const collector = new SnapshotCollector(core, table, finalStates, heirs)
   const merger = new SnapshotMerger(core, exits, collector)
   const orphaned = new OrphanedSnapshots(core, table, sender)
   const heldReplicas = new HeldReplicas(

@@ -2,7 +2,7 @@
  * Collects the snapshots of a name from other nodes. It waits longer for the nodes that may be its
  * replicas, and each node that responds rejects snapshots of earlier epochs from then on. It asks other nodes too, since
  * the replicas may have been chosen under another view of the members (failure history H23 in protocol.md).
- * It also fetches the state that the last instance has parked on its node (`finalStates.ts`).
+ * It also fetches the state that the last instance has parked (`finalStates.ts`), from its node or an heir of that node.
  */
 import { Effect } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"
@@ -17,6 +17,7 @@ import type { Snapshot, SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { Alarms, later } from "../util/time/alarms.ts"
 import { type FinalStates, isParkable } from "./finalStates.ts"
+import type { Heirs } from "./heirs.ts"
 import { RECALL_RETRY_MS, RECALL_TIMEOUT_MS, type Recalled, ReplicaRequests } from "./replicaRequests.ts"
 
 /**
@@ -49,6 +50,7 @@ interface Skip {
 export class SnapshotCollector {
   readonly #core: Core
   readonly #finalStates: FinalStates
+  readonly #heirs: Heirs
   readonly #table: SnapshotTable
   readonly #deadlines: Alarms
   readonly #skips = new Map<SectionId, Skip>()
@@ -59,7 +61,8 @@ export class SnapshotCollector {
   /** When this node last joined the cluster, which includes acquiring its first lease. */
   #joinedMs = -Infinity
 
-  constructor(core: Core, table: SnapshotTable, finalStates: FinalStates) {
+  constructor(core: Core, table: SnapshotTable, finalStates: FinalStates, heirs: Heirs) {
+    this.#heirs = heirs
     this.#core = core
     this.#finalStates = finalStates
     this.#deadlines = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
@@ -119,24 +122,31 @@ export class SnapshotCollector {
    */
   holdersOf(slot: NameSlot): ReadonlyArray<Held> {
     const { name, sworm, view } = slot
-    const { authority, members, node, processes } = this.#core.parts
+    const { node, processes } = this.#core.parts
     const hosted = processes.hosted(sworm)
-    if (hosted === undefined || !this.#core.quorum.needsCheck(hosted)) return []
     const lastClaim = view.claims.find(({ claim }) => claim.mode !== "prepared")
+    // Without a lease or a quorum to lose, only a leaving node parks a state, and it releases the name to no node.
+    const isUnmoved = lastClaim?.claim.mode === "released" && lastClaim.claim.successor === undefined
+    if (hosted === undefined || !(isUnmoved || this.#core.quorum.needsCheck(hosted))) return []
     const type = hosted.types.get(lastClaim?.claim.spec?.type ?? "")
     if (lastClaim === undefined || type === undefined || !isParkable(type)) return []
     const isSameLineage = ({ claim }: Held): boolean => claim.continuity === lastClaim.claim.continuity
     // The target of an unfinished move may have failed the process over before the store had its live claim.
     const laterClaims = view.claims.slice(0, view.claims.indexOf(lastClaim) + 1)
     const candidates = (lastClaim.claim.mode === "released" ? view.claims : laterClaims).filter(isSameLineage)
-    return candidates.filter(({ claim, section }) => {
-      if (section === node.section) return this.#finalStates.has(sworm, name)
-      // An unknown node that has released its claim is skipped. A node can't release a claim without a lease, so that
-      // node has stopped gracefully.
-      if (claim.mode === "released" && members.member(nodeOf(section)) === undefined) return false
-      // A node that counts as gone is still asked on a strict backend, where the node may merely have lost its lease.
-      return (authority !== undefined || !members.isGone(section)) && this.#mayRespond(slot, section)
-    })
+    return candidates.filter((held) =>
+      this.#finalStates.has(sworm, name) ||
+      (held.section !== node.section && (this.#mayAskHolder(slot, held) || !this.#heirs.hasNone(held.section)))
+    )
+  }
+
+  #mayAskHolder(slot: NameSlot, { claim, section }: Held): boolean {
+    const { authority, members } = this.#core.parts
+    // An unknown node that has released its claim is skipped. A node can't release a claim without a lease, so that
+    // node has stopped gracefully.
+    if (claim.mode === "released" && members.member(nodeOf(section)) === undefined) return false
+    // A node that counts as gone is still asked on a strict backend, where the node may merely have lost its lease.
+    return (authority !== undefined || !members.isGone(section)) && this.#mayRespond(slot, section)
   }
 
   /** Whether a node without a lease is still connected, and no living node has a snapshot of the process. */
@@ -193,15 +203,34 @@ export class SnapshotCollector {
 
   #latestParked(slot: NameSlot, [latest, ...earlier]: ReadonlyArray<Held>): Effect.Effect<Snapshots> {
     if (latest === undefined) return Effect.succeed([])
-    const [{ name, sworm }, { claim: { epoch }, section }] = [slot, latest]
-    const parked = section === this.#core.parts.node.section
-      ? Effect.sync(() => this.#finalStates.take(sworm, name, epoch))
-      : this.#requestFromFormerHolder(slot, section, Method.parked, { sworm, name, epoch })
-    return Effect.flatMap(parked, (found) => {
-      const ownSnapshots = found.filter(({ holder }) => holder === section)
-      return ownSnapshots.length > 0 ? Effect.succeed(ownSnapshots) : this.#latestParked(slot, earlier)
-    })
+    return Effect.flatMap(
+      this.#parkedOf(slot, latest),
+      (parked) => parked.length > 0 ? Effect.succeed(parked) : this.#latestParked(slot, earlier)
+    )
   }
+
+  /** Fetches the parked state of one instance: from this node, from the instance's node, or from an heir of that node. */
+  readonly #parkedOf = Effect.fnUntraced({ self: this }, function* (
+    this: SnapshotCollector,
+    slot: NameSlot,
+    held: Held
+  ): Effect.fn.Return<Snapshots> {
+    const [{ name, sworm }, { claim: { epoch }, section }] = [slot, held]
+    const takeHere = (): Snapshots => this.#finalStates.take(sworm, name, epoch, section)
+    const fetchFrom = (keeper: SectionId): Effect.Effect<Snapshots> =>
+      Effect.map(
+        this.#requestFromFormerHolder(slot, keeper, Method.parked, { sworm, name, epoch }),
+        (found) => found.filter(({ holder }) => holder === section)
+      )
+    let parked = takeHere()
+    if (parked.length > 0 || section === this.#core.parts.node.section) return parked
+    if (this.#mayAskHolder(slot, held)) parked = yield* fetchFrom(section)
+    if (parked.length > 0) return parked
+    const heirs = yield* this.#mayAskHolder(slot, held) ? this.#heirs.of(section) : this.#heirs.ofAbsent(section)
+    for (const heir of heirs) if (parked.length === 0) parked = yield* fetchFrom(heir)
+    // This node may have inherited the state in the meantime.
+    return parked.length > 0 ? parked : takeHere()
+  })
 
   #requestFromFormerHolder(
     slot: NameSlot,

@@ -3,7 +3,7 @@
  * has that snapshot and supports patches.
  */
 import { Cause, type Effect, Exit } from "effect"
-import type { PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
+import type { Bequest, PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
 import type { NoResponse, Requests } from "../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
 import { bytesOf, diffOf } from "../process/image/packedState.ts"
@@ -95,6 +95,15 @@ export class SnapshotSender {
     body: BodyOf<typeof Method.keep>
   ): Effect.Effect<ReplicaReply, NoResponse> {
     return this.#sendWhole(node, { bytes: body.snapshot.state.byteLength, whole: () => body }, method)
+  }
+
+  bequeath(node: string, bequest: Bequest): Effect.Effect<ReplicaReply, NoResponse> {
+    const bytes = bequest.snapshot.state.byteLength
+    return this.#transfer({
+      node,
+      bytes,
+      ask: () => this.#requests.ask(node, Method.bequeath, bequest, timeoutFor(bytes))
+    })
   }
 
   send(section: SectionId, sending: SnapshotSending): Effect.Effect<ReplicaReply, NoResponse> {

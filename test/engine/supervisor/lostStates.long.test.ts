@@ -30,7 +30,7 @@ describe("an event and the log report the lost state of a process", () => {
   })
 
   it("whose node loses its quorum while the other side takes over", async () => {
-    const feeds = await startFeeds({ placement: Placement.quorum(2), durable: undefined })
+    const feeds = await startFeeds({ placement: Placement.quorum(2), durable: undefined, snapshot: false })
     const [held, reports] = [feeds.heldBy("c"), reportsOn(feeds, "c")]
     await feeds.cluster.part(["a", "b"], ["c"])
     await feeds.cluster.untilLasting(
@@ -43,10 +43,11 @@ describe("an event and the log report the lost state of a process", () => {
     assert.include(reports.log(), "has lost its state: its sworm has lost its quorum")
   })
 
-  it("whose node leaves during an outage of a strict backend", async () => {
-    const feeds = await startFeeds({ durable: undefined }, { strict })
+  it("whose node leaves during an outage of a strict backend, and reaches no other node", async () => {
+    const feeds = await startFeeds({ durable: undefined, snapshot: false }, { strict })
     const [held, reports] = [feeds.heldBy("c"), reportsOn(feeds, "c")]
     feeds.cluster.world.stores.change({ away: "refusing" }, { store: "strict" })
+    feeds.cluster.world.network.partition(["a", "b"], ["c"])
     await feeds.cluster.pass(8000)
     await feeds.cluster.leave("c")
     assert.include(reports.log(), "has lost its state")

@@ -36,7 +36,7 @@ it("a snapshot is a backup only if its holder survives", () => {
       names: { extras: () => ({ replicas: { epoch: 1, nodes: [replica] } }) }
     })
     return (["process", "cluster", "store", "nothing"] as const).filter((survivor) =>
-      new FinalStates(core, stub({}), stub({})).backupOf(process, undefined, survivor) === "earlier"
+      new FinalStates(core, stub({}), stub({}), stub({})).backupOf(process, undefined, survivor) === "earlier"
     )
   }
   expect(survivors("other")).toEqual(["process", "cluster"])

@@ -180,7 +180,7 @@ const rows: ReadonlyArray<Row> = [
       await cluster.pass(100)
       await cluster.leave(source)
     },
-    left: [NONE, NONE, KEPT, ALL]
+    left: [NONE, ALL, ALL, ALL]
   },
   {
     what: "a move whose source is lost before its target is prepared",
