@@ -8,13 +8,13 @@
  * removes its marker when another node of the same program gets its port, as happens under `bun --hot`.
  */
 import { Effect, type Scope } from "effect"
-import { existsSync, readFileSync, readlinkSync, unlinkSync, writeFileSync } from "node:fs"
+import { existsSync, readlinkSync, unlinkSync, writeFileSync } from "node:fs"
 import { isIP } from "node:net"
 import process from "node:process"
 import type { DeathProofs } from "../../src/Transport.ts"
 import { orUndefined } from "../../src/util/orUndefined.ts"
 import { type Address, formatAddress } from "./address.ts"
-import { hasAllPermissions } from "../../src/util/environment.ts"
+import { kernelBootId } from "./machineId.ts"
 import { canBind, sharesPorts } from "./openPort.ts"
 
 interface DescribedPort extends Address {
@@ -38,13 +38,11 @@ const parsePort = (text: string): DescribedPort | undefined => {
     : { namespace: namespace!, marker: marker!, host: host!, port: Number(port) }
 }
 
-/** Identifies the kernel's boot and the network namespace, on Linux. Deno opens `/proc` only with all permissions. */
-const ownNamespace = (): string | undefined =>
-  !hasAllPermissions()
-    ? undefined
-    : orUndefined(() =>
-      `${readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim()}/${readlinkSync("/proc/self/ns/net")}`
-    )
+/** Identifies the kernel's boot and the network namespace, on Linux. */
+const ownNamespace = (): string | undefined => {
+  const bootId = kernelBootId()
+  return bootId === undefined ? undefined : orUndefined(() => `${bootId}/${readlinkSync("/proc/self/ns/net")}`)
+}
 
 interface PortHolder {
   readonly address: string

@@ -24,6 +24,7 @@ import { listenToCommand } from "../internal/run/ipcChannel.ts"
 import { programEnd } from "../internal/signals/programEnd.ts"
 import { type Address, advertised, DEFAULT_PORT, formatAddress, isLoopback, parseAddress } from "./address.ts"
 import { makeDeathProofs } from "./deathProofs.ts"
+import { machineId } from "./machineId.ts"
 import { makeReadMemory } from "./memoryUsage.ts"
 import { type Secret, secretsOf } from "./secrets.ts"
 import { listen } from "./server.ts"
@@ -184,7 +185,7 @@ const make = Effect.fnUntraced(function* (
     yield* Effect.context<never>()
   )
   yield* Effect.addFinalizer(() => withShutdownClock(sockets.close))
-  const transport = { ...yield* Relaying.make(node.id, sockets), deathProofs }
+  const transport = { ...yield* Relaying.make(node.id, sockets), machine: machineId(), deathProofs }
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {
     cluster: node.cluster,

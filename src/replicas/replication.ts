@@ -1,7 +1,8 @@
 /**
- * Replicates the snapshots of this node's processes. The replicas of a name are the next nodes in its placement order.
- * Once all of them have a snapshot, the claim lists these nodes, so that a failover waits for their responses
- * (`stateRestorer.ts`), even if the members have changed since (failure history H23 in protocol.md).
+ * Replicates the snapshots of this node's processes. The replicas of a name are the next nodes in its placement order,
+ * on other machines if there are any. Once all of them have a snapshot, the claim lists these nodes, so that a failover
+ * waits for their responses (`stateRestorer.ts`), even if the members have changed since (failure history H23 in
+ * protocol.md).
  */
 import { Effect, Exit, Metric } from "effect"
 import type { ReplicaReply } from "../messaging/requests/messages/images.ts"
@@ -120,20 +121,24 @@ export class SnapshotReplication {
     const cachedSelection = this.#selectedReplicas.get(process)
     const hasRejections = this.#fullReplicas.hasRejections()
     if (cachedSelection?.[0] === hosts && this.#avoidedNodes.size === 0 && !hasRejections) return cachedSelection[1]
-    const { node, nowMs } = this.#core.parts
+    const { directory, machine, node, nowMs } = this.#core.parts
     for (const [id, { untilMs }] of this.#avoidedNodes) if (untilMs < nowMs()) this.#avoidedNodes.delete(id)
-    const others = hosts.filter(({ id }) => id !== node.id)
+    const machineOf = (section: SectionId): string => directory.offer(hosted.id, section)?.machine ?? section
     const chosenReplicas: Array<SectionId> = []
-    // If there are too few other nodes, cordoned nodes are used, and finally silent and full nodes.
+    const usedMachines = new Set([machine ?? node.section])
+    // If there are too few other nodes, cordoned nodes are used, then nodes on a machine that has the state already,
+    // and finally silent and full nodes.
     const penaltyOf = ({ id, isCordoned, section }: Host): number =>
-      (this.#avoidedNodes.has(id) || this.#lacksRoom(process, section, bytes) ? 2 : 0) + (isCordoned ? 1 : 0)
-    for (let rank = 0; rank < 4; rank++) {
-      let candidates = others.filter((other) => penaltyOf(other) === rank)
-      while (chosenReplicas.length < (snapshots?.plan.replicas ?? 0) && candidates.length > 0) {
-        const next = this.#pickNextReplica(process, name, candidates)
-        chosenReplicas.push(next.section)
-        candidates = candidates.filter((other) => other !== next)
-      }
+      (this.#avoidedNodes.has(id) || this.#lacksRoom(process, section, bytes) ? 4 : 0) +
+      (usedMachines.has(machineOf(section)) ? 2 : 0) + (isCordoned ? 1 : 0)
+    let others = hosts.filter(({ id }) => id !== node.id)
+    while (chosenReplicas.length < (snapshots?.plan.replicas ?? 0) && others.length > 0) {
+      const penalties = others.map(penaltyOf)
+      const lowest = Math.min(...penalties)
+      const next = this.#pickNextReplica(process, name, others.filter((_, at) => penalties[at] === lowest))
+      chosenReplicas.push(next.section)
+      usedMachines.add(machineOf(next.section))
+      others = others.filter((other) => other !== next)
     }
     if (this.#avoidedNodes.size === 0 && !hasRejections) this.#selectedReplicas.set(process, [hosts, chosenReplicas])
     return chosenReplicas

@@ -37,6 +37,8 @@ export interface EngineClusterOptions {
   readonly silenceTimeoutMs?: number
   /** The id of the node on a host, if it isn't the host's name: several can have one. */
   readonly idOn?: (host: string) => string
+  /** The machine that a node's transport reports. Default: none. */
+  readonly machineOf?: (id: string) => string
   /** Memory that a node has left. Default: unknown. */
   readonly memory?: (id: string) => ReadMemory
   /** Number of names from which on nodes keep them in cold storage. Default: as in a program. */
@@ -103,7 +105,10 @@ export class EngineCluster<Self, Client = ThingsClient> {
     this.world = new Simulation.World({ seed, node, weather, silenceTimeoutMs, promises: false })
     const { attach } = this.world.network
     const noting: typeof attach = (node, host) =>
-      Effect.tap(attach(node, host), (transport) => Effect.sync(() => this.transports.set(node.id, transport)))
+      Effect.map(attach(node, host), (transport) => {
+        this.transports.set(node.id, Object.assign(transport, { machine: options.machineOf?.(node.id) }))
+        return transport
+      })
     Object.assign(this.world.network, { attach: noting })
   }
 

@@ -122,7 +122,7 @@ const anyValue = Schema.Union([
   }),
   Schema.TaggedStruct("Hosts", {
     key: text,
-    offer: Schema.Struct({ types: list(text, 0, 3), placement: text, maxChildren: count })
+    offer: Schema.Struct({ types: list(text, 0, 3), placement: text, maxChildren: count, machine: text })
   }),
   Schema.TaggedStruct("Meta", { key: text, stamp: count, value: Schema.UndefinedOr(Schema.NullOr(text)) }),
   Schema.TaggedStruct("GivenUp", {

@@ -38,10 +38,19 @@ describe("docs/deploy.md", () => {
     expect(() => new Service({ spec: { ports: [{ port: "x" }] } } as never).validate()).toThrow()
   })
 
+  it("spreads the pods over machines", () => {
+    expect(pod.topologySpreadConstraints).toMatchObject([{
+      maxSkew: 1,
+      topologyKey: "kubernetes.io/hostname",
+      labelSelector: deployment.selector
+    }])
+  })
+
   it("meets the Pod Security Standard `restricted`", () => {
     // other fields, such as other kinds of volumes and the host's namespaces, have rules of their own
     expect(pod).toEqual({
       terminationGracePeriodSeconds: expect.any(Number),
+      topologySpreadConstraints: expect.any(Array),
       securityContext: { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } },
       containers: [container],
       volumes: [{ name: "tls", secret: { secretName: "counters-tls" } }]
