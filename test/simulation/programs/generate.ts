@@ -400,9 +400,7 @@ const themeOf = (seed: number, dice: Dice): Theme => {
 export const generate = (seed: number): P.Program => {
   // The choice of a scenario has its own dice, so that a new scenario doesn't change the programs of the other seeds.
   const scenarioDice = new Dice(`scenario ${seed}`)
-  if (scenarioDice.chance(SCENARIO_SHARE)) {
-    return P.withOptionsOfKind(scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed))
-  }
+  if (scenarioDice.chance(SCENARIO_SHARE)) return scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed)
   const dice = new Dice(seed)
   const theme = themeOf(seed, dice)
   const setup = P.withOptionsOfKind(setupOf(seed, theme, dice))

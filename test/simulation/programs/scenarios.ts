@@ -290,5 +290,6 @@ export const scenarioOf = (scenario: Scenario, seed: number): P.Program => {
   const dice = new Dice(seed)
   const backend = dice.pick(["alone", "strict", "gossip"])
   const setup = { seed, backend, durable: true, nodes: backend === "alone" ? 1 : 2, storeMs: dice.pick([2, 20]) }
-  return { ...setup, names: ["x", "y", "z"], options: {}, hooks: [], clients: [], ...scenario(dice) }
+  const outline = { names: ["x", "y", "z"], options: {}, hooks: [], clients: [], ...scenario(dice) }
+  return P.withOptionsOfKind({ ...setup, ...outline })
 }
