@@ -74,6 +74,18 @@ const sources: Readonly<Record<string, string>> = {
   start: "adapters/setup/options.ts#SetupStartOptions"
 }
 
+const SLEEPING_NAMES = { sleepingNames: { removed: "Leave it out: idle durable processes always sleep" } }
+/** The options that have been removed from each set. They are part of the sets, so that a page doesn't load their messages. */
+const REMOVED: Readonly<Record<string, OptionShape>> = {
+  sworm: { names: { removed: 'Replace names: "durable" by durable: true and names: "memory" by durable: false' } },
+  world: { transactions: { removed: "Leave it out: every store has transactions" } },
+  backend: SLEEPING_NAMES,
+  memory: SLEEPING_NAMES,
+  postgres: SLEEPING_NAMES,
+  postgresOnClient: SLEEPING_NAMES,
+  etcd: SLEEPING_NAMES
+}
+
 /** Options whose value has options of its own. */
 const NESTED = [
   "snapshot",
@@ -139,7 +151,7 @@ export const knownOptions = (): string => {
     "/** The options of each public function. Generated from their types by `node scripts/options.ts`. */",
     'import type { OptionShape } from "./optionMistakes.ts"\n',
     ...Object.entries(sources).map(([name, places]) => {
-      const shape = JSON.stringify(shapeOf(checker, placesOf(places).map(typeAt)))
+      const shape = JSON.stringify({ ...shapeOf(checker, placesOf(places).map(typeAt)), ...REMOVED[name] })
       return `export const ${name}: OptionShape = ${shape.replace(/"(\w+)":/g, "$1: ").replaceAll(",", ", ")}`
     })
   ].join("\n") + "\n"

@@ -5,6 +5,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
 import * as knownOptions from "../../src/util/options/knownOptions.ts"
+import { optionNames } from "../../src/util/options/optionMistakes.ts"
 
 const codeOf = (path: string): string =>
   readFileSync(new URL(path, import.meta.url), "utf8").replace(/\/\*[^]*?\*\/|\/\/ .*/g, "")
@@ -180,7 +181,7 @@ describe("the simulations", () => {
 
   it.for(optionSets)("set each option of %s that has no listed exemption", ([set, calls, exemptions]) => {
     const given = argumentsOf(calls)
-    const unused = Object.keys(knownOptions[set]).filter((option) =>
+    const unused = optionNames(knownOptions[set]).filter((option) =>
       !new RegExp(`[{,]\\s*${option}\\s*[:,}]`).test(given)
     )
     assert.sameMembers(unused, namesIn(exemptions), `unused: ${unused.join(" ")}`)

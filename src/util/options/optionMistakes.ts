@@ -10,6 +10,8 @@ interface Accepted {
   readonly fields?: OptionShape
   /** Whether the option accepts objects and functions beside its `words`, without having `fields`. */
   readonly takesObjects?: true
+  /** The upgrade step, if the option has been removed. */
+  readonly removed?: string
 }
 
 /** The options of a function, by their names. */
@@ -32,12 +34,9 @@ const sortedLetters = (name: string): string => [...name].sort().join("")
 /** Swapped letters are the likeliest typo, so `tsl` is closer to `tls` than to `ssl`. */
 const distanceOf = (a: string, b: string): number => sortedLetters(a) === sortedLetters(b) ? 0 : editDistance(a, b)
 
-/** The options that Sworm no longer has, each with its upgrade step. */
-const REMOVED_OPTIONS: Readonly<Record<string, string>> = {
-  names: 'Replace names: "durable" by durable: true, and names: "memory" by durable: false',
-  sleepingNames: "Leave it out: idle durable processes always sleep",
-  transactions: "Leave it out: every store has transactions"
-}
+/** Returns the names of the options that a program may use. */
+export const optionNames = (shape: OptionShape): ReadonlyArray<string> =>
+  Object.keys(shape).filter((name) => shape[name]!.removed === undefined)
 
 const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
   const distances = knownNames.map((other) => distanceOf(name.toLowerCase(), other.toLowerCase()))
@@ -89,11 +88,9 @@ export const mistakesIn = (
     if (value === undefined) continue
     const accepted = Object.hasOwn(shape, name) ? shape[name] : undefined
     if (accepted === undefined) {
-      const isRemoved = Object.hasOwn(REMOVED_OPTIONS, name) && (name !== "names" || "durable" in shape)
-      const text = isRemoved
-        ? `has been removed. ${REMOVED_OPTIONS[name]}`
-        : `is unknown. ${adviceFor(name, Object.keys(shape))}`
-      mistakes.push(`Option ${parentPath}${name} of ${owner} ${text}`)
+      mistakes.push(`Option ${parentPath}${name} of ${owner} is unknown. ${adviceFor(name, optionNames(shape))}`)
+    } else if (accepted.removed !== undefined) {
+      mistakes.push(`Option ${parentPath}${name} of ${owner} has been removed. ${accepted.removed}`)
     } else if (!isAccepted(accepted, value)) {
       const [given, allowed] = [describeValue(accepted, value), describeAccepted(accepted)]
       mistakes.push(`Option ${parentPath}${name} of ${owner} can't be ${given}. Give ${allowed}`)

@@ -5,6 +5,7 @@ import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import * as Known from "../../../../src/util/options/knownOptions.ts"
+import { optionNames } from "../../../../src/util/options/optionMistakes.ts"
 import { account, accounting } from "../../../support/account.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 
@@ -116,5 +117,5 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
 it("the tested variants include every option of a process type and a sworm", () => {
   const declarations = ["args", "state", "versions", "protocol", "processes", "durable", "key", "metadata"]
   const covered = [...declarations, ...variants.flatMap(({ sworm, type }) => Object.keys({ ...sworm, ...type }))]
-  expect(Object.keys({ ...Known.processType, ...Known.sworm }).filter((name) => !covered.includes(name))).toEqual([])
+  expect(optionNames({ ...Known.processType, ...Known.sworm }).filter((name) => !covered.includes(name))).toEqual([])
 })
