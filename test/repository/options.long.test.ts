@@ -74,7 +74,9 @@ describe("a docstring", () => {
     const options = [
       ...optionsOf("src/membership/options.ts", "EngineOptions"),
       ...optionsOf("adapters/gossip/Options.ts", "GossipOptions")
-    ].filter(({ name }) => name in applied || `${name}Ms` in applied).filter(({ name }) => name !== "maxMemoryBytes")
+    ].filter(({ name }) => name in applied || `${name}Ms` in applied)
+      // These defaults depend on the machine's memory.
+      .filter(({ name }) => name !== "maxMemoryBytes" && name !== "snapshotBytes")
     assert.isAbove(options.length, 18)
     assert.deepStrictEqual(
       options.map(({ default: text, name }) => [name, valueOf(text)]),
