@@ -32,10 +32,11 @@ needing(onNode).live(
   () =>
     Effect.gen(function* () {
       const sworm = "Majority"
-      const [a, b, c] = yield* startCluster(
-        ["node-a", "node-b", "node-c"],
-        (id) => ({ sworm, runtime: id === "node-b" ? bun : deno })
-      )
+      // The oldest node is the one that is killed later.
+      const [c] = yield* startCluster(["node-c"], () => ({ sworm, runtime: deno }))
+      const a = yield* startLibrary("node-a", { sworm, beside: [c], runtime: deno })
+      const b = yield* startLibrary("node-b", { sworm, beside: [a, c], runtime: bun })
+      yield* formCluster([a, b, c])
       for (const title of TITLES) yield* a.ask("register", title)
       const lines: Array<string> = []
       const appendToAll = Effect.fnUntraced(function* (node: Library, line: string) {
@@ -61,7 +62,7 @@ needing(onNode).live(
         []
       )
 
-      // The last crashed node still has a vote and the lowest id, so the two survivors lose the tie until the eviction.
+      // The last crashed node still has a vote, so two survivors without the oldest node lose the tie until the eviction.
       yield* c.kill
       yield* hasLogged(a, /has lost its majority.* can't reach "crash-5", "node-c"\./)
       assert.include(yield* forget(a, c.id), "This side now has a majority")

@@ -1,6 +1,6 @@
 /** Tests which members count as certainly ended. */
 import { expect, it } from "vitest"
-import { describeVoters, withoutEndedMembers } from "../../src/protocol/rules/endedMembers.ts"
+import { withoutEndedMembers } from "../../src/protocol/rules/endedMembers.ts"
 import type { MemberRecord } from "../../src/protocol/rules/members.ts"
 
 type Member = Partial<MemberRecord> & { readonly seenMs?: number; readonly aliveMs?: number }
@@ -35,18 +35,4 @@ it.each<[string, ReadonlyArray<Member>, ReadonlyArray<number>]>([
     lastAliveMs: (member: Member) => member.aliveMs ?? -Infinity
   })
   expect(remaining.map(({ boot }) => boot).sort()).toEqual(expectedIndexes)
-})
-
-it("a voter has the id of the first member that has ended at its address, unless that member has left", () => {
-  const everyone = [
-    { id: "left", address: "x", status: "left" },
-    { id: "first", address: "x", ...dead },
-    { id: "second", address: "x", ...dead },
-    { id: "successor", address: "x" },
-    { id: "other", address: "y" }
-  ].map((member, boot) => ({ boot, status: "alive", ...member }) as MemberRecord)
-  expect(describeVoters(everyone.slice(3), everyone.toReversed())).toEqual([
-    { id: "successor", boot: 3, formerId: "first" },
-    { id: "other", boot: 4 }
-  ])
 })

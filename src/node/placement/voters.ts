@@ -1,7 +1,7 @@
 /** Tracks which members have a vote in a quorum, and when this node last had contact with each of them. */
 import type { Authority, Members, View } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
-import { describeVoters, type Voter, withoutEndedMembers } from "../../protocol/rules/endedMembers.ts"
+import { type Voter, withoutEndedMembers } from "../../protocol/rules/endedMembers.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 
@@ -76,6 +76,6 @@ export class Voters {
       firstSeenMs: (member) => this.firstSeenMs(member),
       lastAliveMs: ({ id }) => this.#provenContactMs.get(id) ?? -Infinity
     })
-    return this.#cache = { view, atMs: nowMs, members, voters: describeVoters(members, everyone) }
+    return this.#cache = { view, atMs: nowMs, members, voters: members.map(({ boot, id }) => ({ id, boot })) }
   }
 }

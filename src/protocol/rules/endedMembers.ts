@@ -49,49 +49,8 @@ export const withoutEndedMembers = (
   )
 }
 
-/**
- * Returns the highest id of the members that have left a voter's address before the voter took it, for each voter that
- * has a lower id. A member that has missed the replacement breaks a tie with that higher id. Members that began before
- * `knownBootAt(address)` are skipped, since all members know a later one.
- */
-export const higherFormerIds = (
-  voters: ReadonlyArray<MemberRecord>,
-  everyone: ReadonlyArray<MemberRecord>,
-  knownBootAt: (address: string) => number
-): ReadonlyMap<string, string> => {
-  const votersByAddress = new Map(voters.map((voter) => [voter.address, voter]))
-  const formerIds = new Map<string, string>()
-  for (const { address, boot, id, status } of everyone) {
-    const voter = address === "" || status !== "left" ? undefined : votersByAddress.get(address)
-    if (voter === undefined || boot > voter.boot || boot < knownBootAt(address)) continue
-    if (id > (formerIds.get(voter.id) ?? voter.id)) formerIds.set(voter.id, id)
-  }
-  return formerIds
-}
-
 /** A member with a vote, as a placement's `survives` sees it. */
 export interface Voter {
   readonly id: string
   readonly boot: number
-  readonly formerId?: string
-}
-
-/**
- * Describes the members that have a vote. A member that has taken the address of ended members also gets the id of the
- * first of them, because the other side of a network partition may not have seen the replacement.
- */
-export const describeVoters = (
-  voters: ReadonlyArray<MemberRecord>,
-  everyone: ReadonlyArray<MemberRecord>
-): ReadonlyArray<Voter> => {
-  const voterIds = new Set(voters.map(({ id }) => id))
-  const firstByAddress = new Map<string, MemberRecord>()
-  for (const member of everyone) {
-    if (member.address === "" || member.status === "left" || voterIds.has(member.id)) continue
-    if (member.boot < (firstByAddress.get(member.address)?.boot ?? Infinity)) firstByAddress.set(member.address, member)
-  }
-  return voters.map(({ address, boot, id }) => {
-    const former = firstByAddress.get(address)
-    return former === undefined || former.boot > boot ? { id, boot } : { id, boot, formerId: former.id }
-  })
 }

@@ -71,7 +71,7 @@ describe("[H20] in a network partition", () => {
     TIMEOUT_MS
   )
 
-  it("of four nodes into halves, keepMajority keeps the half with the lowest node id running", () => {
+  it("of four nodes into halves, keepMajority keeps the half with the oldest member running", () => {
     const all = ["d", "b", "c", "a"].map((id) => ({ id, boot: 1 }))
     const survives = Placement.keepMajority().survives!
     assert.isTrue(survives(new Set(["a", "d"]), all))

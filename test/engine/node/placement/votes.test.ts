@@ -89,6 +89,27 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect(yield* add(cluster, "b", "one@b")).toBe(2)
     }))
 
+  it("gives a tie to the oldest member after a crashed node has returned with a lower id", () =>
+    TestCluster.run(Live, { nodes: [..."mnop"] }, function* (cluster) {
+      yield* add(cluster, "m", "one@m")
+      yield* cluster.kill("n")
+      yield* cluster.add("n", { id: "a" })
+      yield* cluster.partition(["m", "o"], ["n", "p"])
+      yield* cluster.advance("25 seconds")
+      expect(yield* Effect.isFailure(add(cluster, "p", "one@m"))).toBe(true)
+      expect(yield* add(cluster, "m", "one@m")).toBe(2)
+    }))
+
+  it("keeps a lone node running if a newcomer with a lower id crashes", () =>
+    TestCluster.run(Live, { nodes: ["m"] }, function* (cluster) {
+      yield* add(cluster, "m", "one@m")
+      yield* cluster.advance("1 second")
+      yield* cluster.add("b")
+      yield* cluster.kill("b")
+      yield* cluster.advance("30 seconds")
+      expect(yield* add(cluster, "m", "one@m")).toBe(2)
+    }))
+
   it("stops the minority if all nodes advertise one address by mistake", () =>
     TestCluster.run(Live, { nodes: [] }, function* (cluster) {
       const { network } = cluster.world

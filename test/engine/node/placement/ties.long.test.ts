@@ -69,9 +69,9 @@ describe.each([1, 2])("with the seed %i", { timeout: TIMEOUT_MS }, (seed) => {
   )
 
   it.each([
-    { one: ["m"], other: ["p"], host: "p", id: "a" },
+    { one: ["p"], other: ["m"], host: "p", id: "a" },
     { one: ["m"], other: ["p"], host: "m", id: "z" },
-    { one: ["m", "n"], other: ["p", "q"], host: "p", id: "a" },
+    { one: ["p", "q"], other: ["m", "n"], host: "p", id: "a" },
     { one: ["m", "x"], other: ["p", "q"], host: "m", id: "z" }
   ])(
     "$other wins a tie with $one if all members saw that $host has become $id before the partition",
