@@ -87,7 +87,8 @@ export class EngineCluster<Self, Client = ThingsClient> {
       const settings = settingsOf(id)
       const strict = options.strict?.(id)
       const backend = strict === undefined
-        ? Gossip.layer(pickKnownOptions(Known.backend, settings))
+        // A node forms a cluster even if its peers are silent, since many tests begin with two clusters.
+        ? Gossip.layer({ expect: 1, ...pickKnownOptions(Known.backend, settings) })
         : Engine.layerOnStore(stores.strict, { shutdownTimeout: settings.shutdownTimeout, ...strict })
       const ownStore = storeOf(id, stores.snapshots)
       const store = ownStore === undefined ? Layer.empty : Layer.succeed(SnapshotStore.SnapshotStore)(ownStore)

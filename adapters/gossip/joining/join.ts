@@ -63,6 +63,7 @@ export const join = Effect.fnUntraced(function* (
   else {
     const log = Effect.delay(logSilentPeers(members, search, options), SILENCE_LOG_DELAY_MS)
     yield* Effect.forkScoped(Effect.andThen(firstDialRoundLatch.await, log))
+    if (options.awaitsMostPeers) yield* Effect.forkScoped(warnOfSilentMajority(replication, search, options))
   }
   yield* catchUp(members, replication, options, clock, firstDialRoundLatch, search)
   search?.recordJoin()
@@ -74,11 +75,27 @@ const listSilent = ({ silent }: PeerSearch): string =>
 const logSilentPeers = (members: GossipMembers, search: PeerSearch, { backstopMs }: ResolvedGossipOptions) =>
   Effect.suspend(() =>
     search.isConclusive || search.silent.length === 0 || members.view().present.length > 1 ? Effect.void : info(
-      `This node has no answer from ${
-        listSilent(search)
-      }. It waits for up to ${backstopMs} ms before it forms a cluster`
+      `This node has no answer from ${listSilent(search)}. It waits ${
+        search.lacksMostPeers ? "for most of its peers" : `for up to ${backstopMs} ms`
+      } before it forms a cluster`
     )
   )
+
+/** Logs a warning once the silence of most peers has kept this node from forming a cluster beyond the backstop. */
+const warnOfSilentMajority = Effect.fnUntraced(function* (
+  replication: Replication,
+  search: PeerSearch,
+  { backstopMs }: ResolvedGossipOptions
+) {
+  do yield* Effect.sleep(backstopMs)
+  while (!replication.synced && !search.lacksMostPeers)
+  if (replication.synced) return
+  yield* warn(
+    `This node forms no cluster and runs no process, because it has no answer from ${listSilent(search)}, where a ` +
+      "cluster may be running. Restore the network, or start those nodes. If their machines are off, remove them from " +
+      "the peers, or start this node once with expect: 1 (SWORM_EXPECT=1)"
+  )
+})
 
 const warnOfBackstop = (search: PeerSearch): Effect.Effect<void> =>
   warn(

@@ -23,7 +23,7 @@ describe("a starting node", { timeout: TIMEOUT_MS }, () => {
   const listing = (...ids: Array<string>) => ({ addresses: Effect.succeed(ids.map(VirtualNetwork.addressOf)) })
 
   it.each<[string, Discovery.Discovery, string]>([
-    ["a peer is silent", listing("z"), VirtualNetwork.addressOf("z")],
+    ["one of three peers is silent", listing("z", "stopped"), VirtualNetwork.addressOf("z")],
     ["a lookup has failed", { ...listing(), hasFailed: () => true }, "its discovery"],
     ["its discovery throws", { addresses: Effect.die("no lookup") }, "its discovery"]
   ])("forms a cluster only at the backstop if %s, and logs that", async (_, discovery, silent) => {

@@ -1,5 +1,5 @@
 /** Tests which members have a vote in a majority, and what a sworm without a majority tells its operator. */
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 import { describe, expect, it } from "vitest"
 import { Membership, Placement, type Transport } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
@@ -108,6 +108,19 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
       yield* cluster.kill("b")
       yield* cluster.advance("30 seconds")
       expect(yield* add(cluster, "m", "one@m")).toBe(2)
+    }))
+
+  it("runs nothing on a node that restarts while it is cut off, and says why", () =>
+    TestCluster.run(Live, {}, function* (cluster) {
+      yield* add(cluster, "a", "one@a")
+      yield* cluster.partition(["a", "b"], ["c"])
+      yield* cluster.kill("c")
+      const starting = yield* Effect.forkScoped(cluster.add("c"))
+      yield* cluster.advance("20 seconds")
+      expect(cluster.warnings.filter((line) => /^c: .*forms (no|a new) cluster/.test(line)))
+        .toEqual([expect.stringMatching(/forms no cluster .* expect: 1/)])
+      yield* Effect.andThen(cluster.heal, Fiber.join(starting))
+      expect(yield* add(cluster, "c", "one@a")).toBe(2)
     }))
 
   it("stops the minority if all nodes advertise one address by mistake", () =>
