@@ -468,7 +468,7 @@ export class GarbageCollector {
       return
     }
     const blockedCount = this.#countBlockedTombstones(EVICT_AFTER_TOMB_AGES * limitPerNode)
-    if (blockedCount <= limitPerNode) return
+    if (blockedCount <= limitPerNode || !this.#core.quorum.mayEvict) return
     const evictedNode = convergence?.forgetLongestDead(
       tombAgeMs * Math.max(1, EVICT_AFTER_TOMB_AGES * limitPerNode / blockedCount)
     )

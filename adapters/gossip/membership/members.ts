@@ -72,7 +72,7 @@ export interface GossipMembers extends Members {
 /** Callbacks for changes of members, and for a conflict over this node's id. */
 export interface MembersEvents
   extends
-    Pick<EngineEvents, "onChange" | "onForgotten" | "onForgets">,
+    Pick<EngineEvents, "mayEvict" | "onChange" | "onForgotten" | "onForgets">,
     Pick<Contesting.DuplicateIdGuardParts, "onMayJoin" | "onWithdraw"> {
   /** Runs when this node learns that it was declared dead (rule R14 in protocol.md). */
   readonly onDeclaredDead: () => void
@@ -237,7 +237,7 @@ export const make = Effect.fnUntraced(function* (
   yield* watchForStrictNodes(transport)
   wakeTicker = yield* makeTicker({
     everyMs: options.swim.probeTimeoutMs / 2,
-    tick: () => detectUnlessWithdrawn(() => swim.tick(now())),
+    tick: () => detectUnlessWithdrawn(() => swim.tick(now(), hooks.mayEvict)),
     isIdle: () => swim.members.size === 1,
     onResume: () => swim.resume(now())
   })

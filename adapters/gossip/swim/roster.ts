@@ -229,13 +229,20 @@ export class Roster {
     if (member !== undefined) this.recordRejoinCount(member)
   }
 
-  /** Drops the members that have been gone for `forgetAfterMs`, and returns whether this has evicted a member. */
-  dropExpired(now: number): boolean {
+  /**
+   * Drops the members that have been gone for `forgetAfterMs`, and returns whether this has evicted a member. Unless
+   * `mayEvict` holds, the time begins again for a member that may still be running.
+   */
+  dropExpired(now: number, mayEvict: () => boolean = () => true): boolean {
     this.#hasGoneCache.clear()
     let hasEvicted = false
     for (const [id, goneAtMs] of this.#goneAtMsById) {
       if (now - goneAtMs < this.#forgetAfterMs) continue
       const member = this.#members.get(id)!
+      if (member.status === "dead" && member.confirmedStopped !== true && !mayEvict()) {
+        this.#goneAtMsById.set(id, now)
+        continue
+      }
       hasEvicted ||= member.status === "dead" && member.forgotten !== true
       this.#drop(member)
       this.#rememberDropped(member)

@@ -88,11 +88,11 @@ export class Swim {
 
   // ---- inputs, each of which returns the messages to send and the membership changes
 
-  tick(now: number): Array<SwimOutput> {
+  tick(now: number, mayEvict?: () => boolean): Array<SwimOutput> {
     this.#now = now
     this.#firstTickAtMs = Math.min(this.#firstTickAtMs, now)
     this.#detector.tick(now)
-    if (this.roster.dropExpired(now)) this.#outputs.push({ _tag: "Evicted" })
+    if (this.roster.dropExpired(now, mayEvict)) this.#outputs.push({ _tag: "Evicted" })
     return this.#takeOutputs()
   }
 

@@ -123,6 +123,20 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect(yield* add(cluster, "c", "one@a")).toBe(2)
     }))
 
+  it("stays stopped on a minority beyond forgetAfter, which revives no deleted process when it returns", () =>
+    TestCluster.run(Live, { nodes: [..."abcde"], settings: { forgetAfter: "30 seconds" } }, function* (cluster) {
+      for (const name of ["deleted@d", "deleted@e", "kept@e"]) yield* add(cluster, "a", name)
+      yield* cluster.partition(["a", "b", "c"], ["d", "e"])
+      const counters = cluster.client(Counters, "a")
+      for (const name of ["deleted@d", "deleted@e"]) yield* cluster.eventually(counters.unregister(name))
+      yield* cluster.advance("4 minutes")
+      expect(yield* Effect.isFailure(add(cluster, "e", "kept@e"))).toBe(true)
+      yield* cluster.heal
+      expect(yield* cluster.eventually(add(cluster, "e", "kept@e"))).toBe(2)
+      yield* cluster.advance("20 seconds")
+      expect([yield* counters.exists("deleted@d"), yield* counters.exists("deleted@e")]).toEqual([false, false])
+    }))
+
   it("stops the minority if all nodes advertise one address by mistake", () =>
     TestCluster.run(Live, { nodes: [] }, function* (cluster) {
       const { network } = cluster.world
