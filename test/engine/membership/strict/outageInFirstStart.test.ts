@@ -7,7 +7,12 @@ import { steer } from "../../support.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 
 const NAME = "job@a"
-const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
+// A first snapshot would wait for a second write of the entry.
+const Job = Process.make("Job", {
+  state: Schema.Int,
+  protocol: [Rpc.make("Increment", { success: Schema.Int })],
+  snapshot: false
+})
 class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], placement: steer }) {}
 
 it.each([1, 2])("a process handles no message until the store has its first registry entry (seed %i)", async (seed) => {
