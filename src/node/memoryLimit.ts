@@ -13,6 +13,11 @@ import type { MemoryUse, ReadMemory } from "../util/pacing/memory.ts"
  */
 const FULL_FRACTIONS: Readonly<Record<MemoryUse["of"], number>> = { heap: 0.85, program: 0.95 }
 /**
+ * A full node may use this much more for the replicas of existing processes, which is half of the way to each limit.
+ * Those processes would otherwise stop responding as soon as new ones are rejected.
+ */
+const RESERVE_RATIOS: Readonly<Record<MemoryUse["of"], number>> = { heap: 1.088, program: 1.026 }
+/**
  * A full node logs that it has recovered only when its memory use falls below this fraction of the limit, so that the
  * log doesn't flap.
  */
@@ -78,6 +83,12 @@ export class MemoryLimit {
 
   isFull(extraBytes = 0): boolean {
     return this.usageRatio(extraBytes) >= 1
+  }
+
+  /** Whether the node is full, and has also used up its reserve for replicas. */
+  isReserveExhausted(extraBytes: number): boolean {
+    return this.isFull(extraBytes) &&
+      this.#measurements.some((use) => use.usedBytes + extraBytes >= RESERVE_RATIOS[use.of] * this.#limitOf(use))
   }
 
   /** The memory use at which the node is full, or `Infinity` if nothing limits its memory. */

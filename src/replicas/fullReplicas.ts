@@ -7,7 +7,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 /** A node's rejections are forgotten after this time, since the node may have room again. */
 const FORGET_AFTER_MS = 10_000
 
-interface Rejections {
+interface RejectedSizes {
   readonly untilMs: number
   /** The size of the last rejected state of each process. */
   readonly byProcess: WeakMap<LocalProcess, number>
@@ -16,7 +16,7 @@ interface Rejections {
 
 export class FullReplicas {
   readonly #nowMs: () => number
-  readonly #byNode = new Map<string, Rejections>()
+  readonly #byNode = new Map<string, RejectedSizes>()
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs

@@ -17,7 +17,7 @@ const TIMEOUT_MS = 1000
 const NO_HEIRS_TTL_MS = 10_000
 const MAX_REMEMBERED_NODES = 1000
 
-interface Search {
+interface HeirSearch {
   readonly view: View
   readonly heirs: Deferred.Deferred<ReadonlyArray<SectionId>>
   /** The time until which the search counts as having found no heir. The value is `undefined` while the search runs. */
@@ -29,7 +29,7 @@ export class Heirs {
   readonly #core: Core
   /** The nodes whose states this node has inherited. */
   readonly #formerHolders = new OrderedMap<SectionId, true>(MAX_REMEMBERED_NODES)
-  readonly #searches = new OrderedMap<SectionId, Search>(MAX_REMEMBERED_NODES)
+  readonly #searches = new OrderedMap<SectionId, HeirSearch>(MAX_REMEMBERED_NODES)
 
   constructor(core: Core) {
     this.#core = core
@@ -64,15 +64,15 @@ export class Heirs {
     })
   }
 
-  #validSearch(holder: SectionId): Search | undefined {
+  #validSearch(holder: SectionId): HeirSearch | undefined {
     const { members, nowMs } = this.#core.parts
     const search = this.#searches.get(holder)
     return search?.view === members.view() && nowMs() < (search.emptyUntilMs ?? Infinity) ? search : undefined
   }
 
-  #beginSearch(holder: SectionId): Search {
+  #beginSearch(holder: SectionId): HeirSearch {
     const { fork, members, nowMs } = this.#core.parts
-    const search: Search = { view: members.view(), heirs: Deferred.makeUnsafe(), emptyUntilMs: undefined }
+    const search: HeirSearch = { view: members.view(), heirs: Deferred.makeUnsafe(), emptyUntilMs: undefined }
     this.#searches.set(holder, search)
     fork(Effect.flatMap(this.of(holder), (heirs) => {
       // An heir may leave in turn, so a search that has found heirs expires immediately.

@@ -117,7 +117,7 @@ export class HeldReplicas {
   }
 
   #lacksMemory(key: string, { holder, state }: Snapshot): boolean {
-    if (!this.#core.parts.memory.isFull(state.byteLength)) return false
+    if (!this.#core.parts.memory.isReserveExhausted(state.byteLength)) return false
     const replaced = this.table.of(key).find((heldSnapshot) => heldSnapshot.holder === holder)
     return replaced === undefined || state.byteLength > replaced.state.byteLength + SMALL_GROWTH_BYTES
   }

@@ -11,27 +11,27 @@ export interface Transfer {
   readonly ask: () => Effect.Effect<ReplicaReply, NoResponse>
 }
 
-interface Entry {
+interface QueuedTransfer {
   readonly transfer: Transfer
   readonly requester: Fiberless.Requester<ReplicaReply, NoResponse>
-  readonly lane: Lane
+  readonly lane: TransferLane
   work: Fiberless.Interruptible | undefined
 }
 
 /** The transfers to one node. */
-interface Lane {
+interface TransferLane {
   /** Invariant: the value exceeds the window's limit only while a single transfer is in flight. */
   bytes: number
   count: number
   /** A process sends one snapshot at a time, so the number of processes bounds this queue. */
-  readonly waiting: Set<Entry>
+  readonly waiting: Set<QueuedTransfer>
   isAdvancing: boolean
 }
 
 /** Runs the transfers to each node in order, as far as they fit into a window of bytes. */
 export class TransferWindow {
   readonly #maxBytes: number
-  readonly #lanes = new Map<string, Lane>()
+  readonly #lanes = new Map<string, TransferLane>()
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes
@@ -46,29 +46,29 @@ export class TransferWindow {
     return Fiberless.request(this, this.#add, transfer)
   }
 
-  #add(requester: Entry["requester"], transfer: Transfer): Fiberless.Interruptible {
+  #add(requester: QueuedTransfer["requester"], transfer: Transfer): Fiberless.Interruptible {
     let lane = this.#lanes.get(transfer.node)
     if (lane === undefined) {
       this.#lanes.set(transfer.node, lane = { bytes: 0, count: 0, waiting: new Set(), isAdvancing: false })
     }
-    const entry: Entry = { transfer, requester, lane, work: undefined }
+    const entry: QueuedTransfer = { transfer, requester, lane, work: undefined }
     if (lane.waiting.size === 0 && this.#fits(entry)) this.#begin(entry)
     else lane.waiting.add(entry)
     return { interrupt: () => entry.lane.waiting.delete(entry) ? Effect.void : Fiberless.interrupt(entry.work) }
   }
 
-  #fits({ lane, transfer }: Entry): boolean {
+  #fits({ lane, transfer }: QueuedTransfer): boolean {
     return lane.count === 0 || lane.bytes + transfer.bytes <= this.#maxBytes
   }
 
-  #begin(entry: Entry): void {
+  #begin(entry: QueuedTransfer): void {
     const { lane, requester, transfer } = entry
     lane.bytes += transfer.bytes
     lane.count++
     entry.work = Fiberless.start(requester.context, transfer.ask(), this, this.#onEnded, entry)
   }
 
-  #onEnded(exit: Exit.Exit<ReplicaReply, NoResponse>, { lane, requester, transfer }: Entry): void {
+  #onEnded(exit: Exit.Exit<ReplicaReply, NoResponse>, { lane, requester, transfer }: QueuedTransfer): void {
     lane.bytes -= transfer.bytes
     lane.count--
     // The waiting transfers fail with this one, since each window of them would otherwise wait for its own timeout.
@@ -80,7 +80,7 @@ export class TransferWindow {
   }
 
   /** Begins the waiting transfers that fit. A transfer may end synchronously, which must not nest this loop. */
-  #advance(node: string, lane: Lane): void {
+  #advance(node: string, lane: TransferLane): void {
     if (lane.isAdvancing) return
     lane.isAdvancing = true
     for (const entry of lane.waiting) {

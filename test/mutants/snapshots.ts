@@ -57,7 +57,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "snapshot-not-kept-anew",
     what: "a lost replica isn't replaced",
     rule: "H23",
-    edits: edit(where, "    if (listedNodes !== undefined) this.resendIfReplicasChanged(process, listedNodes)\n", ""),
+    edits: edit(
+      where,
+      "      this.resendIfReplicasChanged(process, listedNodes, process.snapshots.packed.byteLength)\n",
+      ""
+    ),
     test: [tests, "gets a new replica when one is lost, without any call"]
   },
   {
@@ -66,7 +70,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit(
       "src/replicas/replicaCommitter.ts",
-      "    this.#replication.resendIfReplicasChanged(process, replicas)\n",
+      "    this.#replication.resendIfReplicasChanged(process, replicas, bytes)\n",
       ""
     ),
     test: [

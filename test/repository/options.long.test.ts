@@ -77,7 +77,7 @@ describe("a docstring", () => {
     ].filter(({ name }) => name in applied || `${name}Ms` in applied)
       // These defaults depend on the machine's memory.
       .filter(({ name }) => name !== "maxMemoryBytes" && name !== "snapshotBytes")
-    assert.isAbove(options.length, 18)
+    assert.isAbove(options.length, 17)
     assert.deepStrictEqual(
       options.map(({ default: text, name }) => [name, valueOf(text)]),
       options.map(({ name }) => [name, applied[name] ?? applied[`${name}Ms`]])

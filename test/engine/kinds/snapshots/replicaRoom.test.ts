@@ -86,3 +86,12 @@ it(
     expect(await cluster.get("a", (notes) => write(notes, "two@a", 1))).toContain("close to its memory limit")
   }
 )
+
+it("a full node keeps a reserve for the first snapshots of existing processes", { timeout: TIMEOUT_MS }, async () => {
+  const used = { bytes: 0 }
+  const cluster = await clusterWithMemory(1e9, used)
+  await cluster.get("a", (notes) => notes.register("one@a", Note, {}))
+  used.bytes = 0.96e9
+  await cluster.pass(100)
+  expect(await cluster.get("a", (notes) => write(notes, "one@a", 100_000))).toBe("written")
+})

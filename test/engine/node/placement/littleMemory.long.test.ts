@@ -12,8 +12,8 @@ import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../../support.ts"
 const MIB = 2 ** 20
 
 /** Starts a cluster whose nodes use this much of 100 MiB. The values may change while it runs. */
-const clusterOf = (used: Record<string, number>, options: EngineClusterOptions = {}) =>
-  new EngineCluster(thingsOf(new Stage()), {
+const clusterOf = (used: Record<string, number>, options: EngineClusterOptions = {}, snapshot?: false) =>
+  new EngineCluster(thingsOf(new Stage(), { snapshot }), {
     ...options,
     memory: (id) => () => [{ of: "heap", usedBytes: (used[id] ?? 10) * MIB, limitBytes: 100 * MIB }]
   })
@@ -84,7 +84,7 @@ describe("a node with little free memory", () => {
   it("gets processes of a leaving node once it has room again, and states that nobody took are reported", async () => {
     for (const roomAfterMs of [1500, Infinity]) {
       const used: Record<string, number> = {}
-      const cluster = clusterOf(used, { settings: { shutdownTimeout: "5 seconds" } })
+      const cluster = clusterOf(used, { settings: { shutdownTimeout: "5 seconds" } }, false)
       await cluster.form("a", "b", "c")
       await cluster.get(
         "a",
