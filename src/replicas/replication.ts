@@ -46,7 +46,7 @@ interface AvoidedNode {
 }
 
 /** A snapshot of this size that is on its way to one replica. */
-interface Delivery {
+interface SnapshotDelivery {
   readonly process: LocalProcess
   readonly section: SectionId
   readonly bytes: number
@@ -185,7 +185,10 @@ export class SnapshotReplication {
     return Fiberless.orElse(answered, this, this.#onNoResponse, section)
   }
 
-  #onReply({ outcome, promised }: ReplicaReply, { bytes, process, section }: Delivery): Effect.Effect<CommitOutcome> {
+  #onReply(
+    { outcome, promised }: ReplicaReply,
+    { bytes, process, section }: SnapshotDelivery
+  ): Effect.Effect<CommitOutcome> {
     if (outcome === "full") this.#noteFull(nodeOf(section), process, bytes)
     if (outcome === "promised") return Exit.succeed(this.#raiseEpoch(process, promised) ? FAILED : SUPERSEDED)
     return Exit.succeed(outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED)

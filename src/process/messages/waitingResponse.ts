@@ -7,7 +7,7 @@ import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { areSame } from "../../protocol/wire/patches.ts"
 
-type HandlerExit = Exit.Exit<unknown, unknown>
+export type HandlerExit = Exit.Exit<unknown, unknown>
 
 /** Returns the bytes of a value, or `undefined` if the value doesn't fit its schema or can't be sent. */
 const pack = (codec: PlainCodec, value: unknown): Uint8Array | undefined => {
