@@ -15,6 +15,7 @@ import { type CommitOutcome, type Committer, FAILED, STORED, type TakenSnapshot 
 import type { Replicas } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import { differOnlyInShortTicks, type TimerList } from "../protocol/rules/timers.ts"
 import { areSameItems } from "../util/areSameItems.ts"
 import type { SnapshotReplication } from "./replication.ts"
 
@@ -105,6 +106,11 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
       ? undefined
       : `its state takes ${stateBytes} bytes, too much for a replica with maxStateBytes of ${maxStateBytes}. ` +
         "Split the state, raise that option on all nodes, or give the type snapshot: false"
+  }
+
+  /** A tick of a timer with a short period is only in the snapshot, since a claim goes to all nodes or to a database. */
+  noteStoredTimers({ name, sworm }: LocalProcess, before: TimerList, after: TimerList): boolean {
+    return differOnlyInShortTicks(before, after) && this.#core.names.deferTimers(sworm, name, after) !== undefined
   }
 
   schedule(process: LocalProcess, inMs: number): void {

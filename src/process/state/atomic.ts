@@ -124,7 +124,8 @@ export class AtomicTimerScheduler<P extends TimedProcess<P>> extends TimerSchedu
 
   /**
    * Whether the timer in the claim has the correct next tick. Each tick stores a snapshot, so an instance that starts
-   * from its args can't have missed a tick.
+   * from its args can't have missed a tick. If the snapshots of a timer with a short period are lost, its claim is
+   * behind, and the new instance handles one tick immediately.
    */
   protected claimHasNextTick(_: Timer, origin: ImageOrigin): boolean {
     return origin === "args"

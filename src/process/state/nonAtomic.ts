@@ -14,9 +14,6 @@ import { type TimedProcess, TimerScheduler } from "../timers/timerScheduler.ts"
 import { ProcessImage, type Turn } from "./processImage.ts"
 import * as List from "../../protocol/rules/timers.ts"
 
-/** The claim is updated after each tick of a timer with at least this period. */
-const LONG_PERIOD_MS = 30_000
-
 /** Holds the state and the other data of a process that doesn't store each turn. */
 export class NonAtomicImage extends ProcessImage {
   get committedTimers(): List.TimerList {
@@ -77,7 +74,7 @@ export class NonAtomicTimerScheduler<P extends TimedProcess<P>> extends TimerSch
     this.consume(envelope, exit)
     // The claim isn't updated after each tick of a timer with a short period, since the next tick can be computed from
     // any earlier tick.
-    const isShortTick = (envelope.firing!.everyMs ?? Infinity) < LONG_PERIOD_MS && image.timers.length === length
+    const isShortTick = List.hasShortPeriod(envelope.firing!) && image.timers.length === length
     if (!isShortTick) this.publish()
   }
 

@@ -232,6 +232,21 @@ export const wakeAt = (atMs: number): Timer => ({ id: WAKE_ID, atMs, everyMs: un
 
 export const withoutWakeTimer = (timers: TimerList): TimerList => withoutTimer(timers, WAKE_ID)
 
+/** The claim is updated after each tick of a timer with at least this period. */
+const LONG_PERIOD_MS = 30_000
+
+export const hasShortPeriod = ({ everyMs = Infinity }: Timer): boolean => everyMs < LONG_PERIOD_MS
+
+/** Whether two lists are the same, except that timers with short periods may be at other ticks of the same phase. */
+export const differOnlyInShortTicks = (a: TimerList, b: TimerList): boolean =>
+  a.length === b.length && a.every((timer, at) => {
+    const other = b[at]!
+    return isSameTimer(
+      timer,
+      hasShortPeriod(timer) && keyOf(timer) === keyOf(other) ? { ...other, atMs: timer.atMs } : other
+    )
+  })
+
 /** Compares lists by their ids, times and messages. */
 export const areSameTimers = (a: TimerList, b: TimerList): boolean =>
   a === b || (a.length === b.length && a.every((timer, at) => isSameTimer(timer, b[at]!)))
