@@ -18,8 +18,12 @@ export const Worker = Process.make("Worker", {
 })
 
 /** A sworm is a supervisor and a registry in one: there is no child spec, and the id of a child is its name. */
-export class MySupervisor
-  extends Sworm.Service<MySupervisor>()("MySupervisor", { processes: [Worker], durable: false }) {}
+export class MySupervisor extends Sworm.Service<MySupervisor>()("MySupervisor", {
+  processes: [Worker],
+  durable: false,
+  // As in Elixir, a worker that crashes starts afresh.
+  snapshot: false
+}) {}
 
 export const WorkerLayer = MySupervisor.toLayer(Worker, {
   init: Effect.fnUntraced(function* ({ handoff, timers }) {

@@ -23,7 +23,9 @@ export const Scratchpad = Process.make("Scratchpad", { state: Lines, protocol, h
 export class MyProcesses extends Sworm.Service<MyProcesses>()("MyProcesses", {
   processes: [Notebook, Scratchpad],
   durable: false,
-  handoff: true
+  handoff: true,
+  // As in Elixir, a process that crashes or loses its node starts empty.
+  snapshot: false
 }) {}
 
 type Self = Process.Self<typeof Lines.Type>

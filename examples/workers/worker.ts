@@ -42,7 +42,12 @@ export const Worker = Process.make("Worker", {
   restart: "transient"
 })
 
-export class Workers extends Sworm.Service<Workers>()("Workers", { processes: [Worker], durable: false }) {}
+export class Workers extends Sworm.Service<Workers>()("Workers", {
+  processes: [Worker],
+  durable: false,
+  // Swarm has no replicas, so a worker starts afresh if it crashes or loses its node.
+  snapshot: false
+}) {}
 
 export const WorkerLayer = Workers.toLayer(Worker, {
   // `init/1`, and `{:swarm, :end_handoff, delay}`: after a move, the process continues with the moved state, whatever
