@@ -16,6 +16,7 @@ import {
   Settled,
   type SettledClient,
   settledLayer,
+  type Volatile,
   Workers,
   type WorkersClient,
   workersLayer
@@ -33,16 +34,18 @@ export interface TestNode {
   /** The node's client of `Settled`, a second sworm whose processes are not rebalanced. */
   readonly settled: SettledClient
   /** Returns a client of one counter. On an unreliable network, the client retries calls that get no response. */
-  readonly counter: (name: string) => CounterClient
+  readonly counter: (name: string, type?: CounterType) => CounterClient
   /** Closes the node's scope, so that the node leaves the cluster gracefully. */
   readonly stop: Effect.Effect<void>
   /** Kills the node. */
   readonly kill: Effect.Effect<void>
 }
 
+export type CounterType = typeof Counter | typeof Volatile
 export type CounterClient = ReturnType<typeof counterClient>
 
-const counterClient = (workers: WorkersClient, name: string) => workers.client(Counter, name)
+const counterClient = (workers: WorkersClient, name: string, type: CounterType) =>
+  workers.client(type as typeof Counter, name)
 
 /** The options with which a case starts a further node. */
 export interface NodeSettings {
@@ -106,9 +109,9 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
             runningNodes.delete(id)
             return effect
           })
-        const counter = (name: string): CounterClient => {
-          if (reliable) return counterClient(workers, name)
-          const client = workers.client(Counter, name, { timeout: "1 second" })
+        const counter = (name: string, type: CounterType = Counter): CounterClient => {
+          if (reliable) return counterClient(workers, name, type)
+          const client = workers.client(type as typeof Counter, name, { timeout: "1 second" })
           const retryingMethods = Object.entries(client).map(([tag, method]) =>
             [tag, (payload: never) =>
               retry((method as (payload: never) => Effect.Effect<unknown, unknown>)(payload))] as const

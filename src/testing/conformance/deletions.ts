@@ -7,15 +7,16 @@ import * as Placement from "../../Placement.ts"
 import type { RegisterOptions } from "../../SwormClient.ts"
 import { equal, eventually } from "./assertions.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { crash, group, makeProbeSworm, Probe, type ProbesClient, withRetries } from "./probeFixture.ts"
+import { crash, group, makeProbeSworm, Probe, type ProbesClient, type ProbeSworm, withRetries } from "./probeFixture.ts"
 
 const define = group("ends")
 
 /**
- * A sworm whose processes start on the node that registers them, and stay there. A case can thus choose the node on
- * which a deleted process's name is used next.
+ * Declares a sworm whose processes start on the node that registers them, and stay there. A case can thus choose the
+ * node on which a deleted process's name is used next.
  */
-const LocalSworm = makeProbeSworm("Ending", { placement: Placement.preferLocal(), redistribution: "passive" })
+const makeLocalSworm = (snapshot?: false): ProbeSworm =>
+  makeProbeSworm("Ending", { placement: Placement.preferLocal(), redistribution: "passive", snapshot })
 
 /**
  * Slows down the `stop` hook and the finalizer of a process, so that a faulty backend has time to start the next
@@ -31,6 +32,7 @@ const slowHooks = { stop: delay, release: delay }
 interface DeletionMethod {
   readonly how: string
   readonly options?: RegisterOptions
+  readonly snapshot?: false
   readonly begin: (onA: ProbesClient, onB: ProbesClient, name: string) => Effect.Effect<unknown, unknown>
 }
 
@@ -42,6 +44,7 @@ const deletionMethods: ReadonlyArray<DeletionMethod> = [
   { how: "crashes and is temporary", options: { restart: "temporary" }, begin: (onA, _, name) => crash(onA, name) },
   {
     how: "is given up",
+    snapshot: false,
     options: { restartLimit: { max: 0, within: "1 minute" } },
     begin: (onA, _, name) => crash(onA, name)
   }
@@ -61,12 +64,12 @@ const registerNext = (nextClient: ProbesClient, name: string) =>
   )
 
 export const cases: ReadonlyArray<ConformanceCase> = [
-  ...deletionMethods.map(({ begin, how, options }) =>
+  ...deletionMethods.map(({ begin, how, options, snapshot }) =>
     define(
       3,
       `the next copy of a process that ${how} starts when the last one has closed, on the same node or on another`,
       function* ([a, b, c], fixture) {
-        const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], LocalSworm, slowHooks)
+        const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], makeLocalSworm(snapshot), slowHooks)
         // The case uses six names, because each name has a registrar, and the registrars should be on different nodes.
         yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (nextClient, i) =>
           Effect.gen(function* () {

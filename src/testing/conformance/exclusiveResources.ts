@@ -24,7 +24,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* withRetries(fixture, probe.Where()), "b", "where it is")
       yield* equal(yield* withRetries(fixture, probe.Get()), 2, "its state after the move")
       yield* crash(onC, name)
-      yield* equal(yield* withRetries(fixture, probe.Get()), 1, "its state after a crash")
+      yield* equal(yield* withRetries(fixture, probe.Get()), 2, "its state after a crash")
       yield* b.stop
       yield* eventuallyThat(withRetries(fixture, probe.Where()), (node) => node !== "b", "it has left b")
       yield* equal(fixture.eventLog.maxOpenInstances(name), 1, `open at once: ${fixture.eventLog.of(name)}`)

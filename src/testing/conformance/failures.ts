@@ -4,6 +4,7 @@ import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNo
 import {
   awaitResolvedOnAllNodes,
   childrenOf,
+  type CounterType,
   group,
   memberNames,
   names,
@@ -12,21 +13,22 @@ import {
   whereis
 } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Counter, Temporary } from "./sworms.ts"
+import { Counter, Temporary, Volatile } from "./sworms.ts"
 
 const define = group("failures")
 
 const needs = ["kill"] as const
 
 /**
- * Waits until every process in `before` runs on one of `nodes`. Asserts that the processes of dead nodes have restarted
- * from their args at a higher epoch, and that the other processes have kept their state and epoch.
+ * Waits until every process in `before` runs on one of `nodes`. Asserts that each process has the expected `count`, that
+ * the processes of dead nodes have a higher epoch, and that the other processes have kept their epoch.
  */
 const awaitRecovery = (
   nodes: ReadonlyArray<TestNode>,
   before: ReadonlyArray<
-    { readonly name: string; readonly epoch: number; readonly start: number; readonly dead: boolean }
-  >
+    { readonly name: string; readonly epoch: number; readonly count: number; readonly dead: boolean }
+  >,
+  type: CounterType = Counter
 ) =>
   Effect.gen(function* () {
     const ids = nodes.map(({ id }) => id)
@@ -38,10 +40,10 @@ const awaitRecovery = (
         `"${node.id}" finds every name on ${ids.join(" or ")}`
       )
       yield* equal(yield* names(node), allNames, `names on ${node.id}`)
-      for (const { dead, epoch, name, start } of before) {
+      for (const { count, dead, epoch, name } of before) {
         yield* equal(
-          yield* node.counter(name).Get(),
-          dead ? start : start + 500,
+          yield* node.counter(name, type).Get(),
+          count,
           `the state of "${name}" from ${node.id}`
         )
         const current = (yield* whereis(node, name))!.epoch
@@ -55,17 +57,23 @@ const awaitRecovery = (
 
 /**
  * Registers `count` counters on the nodes a, b and c, and adds 500 to each. Marks a counter as `dead` if its node is
- * among `deadNodeIds`, which the case is going to kill.
+ * among `deadNodeIds`, which the case is going to kill. A dead `Volatile` counter is expected to restart from its args.
  */
-const registerCounters = (node: TestNode, count: number, deadNodeIds: string) =>
+const registerCounters = (
+  node: TestNode,
+  count: number,
+  deadNodeIds: string,
+  type: CounterType = Counter
+) =>
   Effect.forEach(
     numbered(count, (i) => `p${i}@${"abc"[i % 3]}`),
     (name, i) =>
       Effect.gen(function* () {
-        const { epoch } = yield* node.workers.register(name, Counter, { start: i })
-        yield* node.counter(name).Set({ to: i + 500 })
+        const { epoch } = yield* node.workers.register(name, type as typeof Counter, { start: i })
+        yield* node.counter(name, type).Set({ to: i + 500 })
         yield* node.workers.join("all", name)
-        return { name, epoch, start: i, dead: deadNodeIds.includes(name.at(-1)!) }
+        const dead = deadNodeIds.includes(name.at(-1)!)
+        return { name, epoch, count: dead && type === Volatile ? i : i + 500, dead }
       }),
     { concurrency: 16 }
   )
@@ -73,7 +81,7 @@ const registerCounters = (node: TestNode, count: number, deadNodeIds: string) =>
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
-    "[P103] the processes of a killed node run again on the survivors, from their args, with their groups",
+    "[P103] the processes of a killed node run again on the survivors, with their states and groups",
     function* ([a, b, c]) {
       const before = yield* registerCounters(a, 60, "c")
       yield* c.kill
@@ -88,13 +96,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[D2] all processes run on the last of three nodes when the other two are killed at once",
     function* ([a, b, c]) {
-      const before = yield* registerCounters(c, 30, "bc")
+      const before = yield* registerCounters(c, 30, "bc", Volatile)
       for (const { name, epoch } of before) {
         yield* awaitResolvedOnAllNodes([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
       }
       yield* b.kill
       yield* c.kill
-      yield* awaitRecovery([a], before)
+      yield* awaitRecovery([a], before, Volatile)
     },
     { needs }
   ),
@@ -160,20 +168,25 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* check(secondRef.epoch > firstRef.epoch, "a higher epoch")
   }, { needs }),
 
-  define(3, "a call in flight to a killed node fails with a typed error", function* ([a, , c]) {
-    const { epoch } = yield* a.workers.register("working@c", Counter, { start: 2 })
-    const client = a.workers.client(Counter, "working@c", { timeout: "15 seconds" })
-    const call = yield* forkNow(Effect.exit(client.Slow({ millis: 60_000 })))
-    yield* eventuallyThat(
-      Effect.exit(a.workers.client(Counter, "working@c", { timeout: "40 millis" }).Get()),
-      (exit) => exit._tag === "Failure",
-      "it works"
-    )
-    yield* c.kill
-    yield* callFails(yield* Fiber.join(call), "OutcomeUnknown", "the call under way")
-    yield* eventuallyThat(client.Epoch(), (current) => current > epoch, "it runs again")
-    yield* equal(yield* client.Get(), 2, "from its args")
-  }, { needs: ["kill", "reliable"] }),
+  define(
+    3,
+    "a call in flight to a killed node fails with a typed error if its process has no snapshots",
+    function* ([a, , c]) {
+      const { epoch } = yield* a.workers.register("working@c", Volatile, { start: 2 })
+      const client = a.workers.client(Volatile, "working@c", { timeout: "15 seconds" })
+      const call = yield* forkNow(Effect.exit(client.Slow({ millis: 60_000 })))
+      yield* eventuallyThat(
+        Effect.exit(a.workers.client(Volatile, "working@c", { timeout: "40 millis" }).Get()),
+        (exit) => exit._tag === "Failure",
+        "it works"
+      )
+      yield* c.kill
+      yield* callFails(yield* Fiber.join(call), "OutcomeUnknown", "the call under way")
+      yield* eventuallyThat(client.Epoch(), (current) => current > epoch, "it runs again")
+      yield* equal(yield* client.Get(), 2, "from its args")
+    },
+    { needs: ["kill", "reliable"] }
+  ),
 
   define(3, "a name that a killed node had adopted is free", function* ([a, b, c]) {
     const ref = yield* c.workers.adopt("by hand")
@@ -202,8 +215,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const d = yield* cluster.start("d")
     yield* a.workers.register("new@d", Counter, { start: 3 })
     yield* eventuallyThat(whereis(d, "new@d"), (ref) => ref?.node === "d", "d runs what is placed there")
-    for (const { dead, name, start } of before) {
-      yield* equal(yield* d.counter(name).Get(), dead ? start : start + 500, `"${name}" asked from d`)
+    for (const { count, name } of before) {
+      yield* equal(yield* d.counter(name).Get(), count, `"${name}" asked from d`)
     }
   }, { needs })
 ]

@@ -18,7 +18,8 @@ import {
 
 const define = group("links")
 
-const LinkSworm = makeProbeSworm("Linked", { restartLimit: { max: 10, within: "1 minute" } })
+/** Without snapshots, a restart shows in the state, and a process can fail permanently. */
+const LinkSworm = makeProbeSworm("Linked", { restartLimit: { max: 10, within: "1 minute" }, snapshot: false })
 
 /**
  * Registers a probe process for each name, links the processes, and sets each count to 5. A restart resets the count to

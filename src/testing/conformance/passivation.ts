@@ -18,6 +18,7 @@ import {
 const define = group("residency")
 
 const IdleSworm = makeProbeSworm("Idle", { idleTimeout: "60 millis" })
+const NoSnapshotsSworm = makeProbeSworm("IdleVolatile", { idleTimeout: "60 millis", snapshot: false })
 const NoIdleTimeoutSworm = makeProbeSworm("Lasting")
 const ThreeResidentsSworm = makeProbeSworm("Few", { maxResident: 3 })
 
@@ -123,7 +124,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(
     3,
-    "a passive process whose node is killed runs again elsewhere, from its args",
+    "a passive process whose node is killed runs again elsewhere, with its state",
     function* ([a, b, c], fixture) {
       const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], IdleSworm)
       yield* onA.register("lost@c,b", Probe, { start: 1 })
@@ -132,7 +133,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitFoundOnNode([onA, onB], "lost@c,b", "c")
       yield* c.kill
       yield* awaitFoundOnNode([onA, onB], "lost@c,b", "b")
-      yield* equal(yield* countOf(fixture, onA, "lost@c,b"), 1, "its state")
+      yield* equal(yield* countOf(fixture, onA, "lost@c,b"), 21, "its state")
     },
     { needs: ["kill"] }
   ),
@@ -140,7 +141,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(1, "a process whose init fails when it wakes restarts with its state", function* ([a], fixture) {
     let remainingFailures = 0
     const init = () => Effect.suspend(() => remainingFailures-- > 0 ? Effect.die("not now") : Effect.void)
-    const [client] = yield* fixture.hostAll([a], IdleSworm, { init })
+    const [client] = yield* fixture.hostAll([a], NoSnapshotsSworm, { init })
     yield* client.register("waking", Probe, { start: 3 })
     yield* client.client(Probe, "waking").Add({ by: 1 })
     yield* awaitPassive(client, "a", "waking")

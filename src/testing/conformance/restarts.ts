@@ -25,19 +25,19 @@ const crash = (workers: WorkersClient, type: AnyCounter, name: string) =>
 const awaitUnregistered = (nodes: ReadonlyArray<TestNode>, name: string) =>
   awaitResolvedOnAllNodes(nodes, name, undefined)
 
-/** Waits until the process runs again, at a higher epoch and with its initial state. */
-const awaitRestarted = (node: TestNode, name: string, type: AnyCounter, epoch: number, start: number) =>
+/** Waits until the process runs again, at a higher epoch and asserts that its count is `count`. */
+const awaitRestarted = (node: TestNode, name: string, type: AnyCounter, epoch: number, count: number) =>
   Effect.gen(function* () {
     const client = node.workers.client(type as typeof Counter, name)
     yield* eventuallyThat(client.Epoch(), (currentEpoch) => currentEpoch > epoch, `"${name}" runs above epoch ${epoch}`)
-    yield* equal(yield* client.Get(), start, `the state of "${name}" after its restart`)
+    yield* equal(yield* client.Get(), count, `the state of "${name}" after its restart`)
     yield* eventuallyThat(whereis(node, name), (ref) => (ref?.epoch ?? 0) > epoch, "its claim has the new epoch")
   })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
-    "[P91] [D9] a handler's defect is Crashed for its caller, and the process restarts with its name, groups and args",
+    "[P91] [D9] a handler's defect is Crashed for its caller, and the process restarts with its name, groups and state",
     function* ([a, b]) {
       for (const home of ["a", "b"]) {
         const name = `crashing@${home}`
@@ -47,7 +47,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (const node of [a, b]) {
           const epochBefore = (yield* whereis(a, name))?.epoch ?? 0
           yield* crash(node.workers, Counter, name)
-          yield* awaitRestarted(node, name, Counter, epochBefore, 5)
+          yield* awaitRestarted(node, name, Counter, epochBefore, 50)
           yield* equal((yield* whereis(node, name))?.node, ref.node, "it stays on its node")
         }
       }

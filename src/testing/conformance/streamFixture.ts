@@ -13,9 +13,11 @@ const Tally = Schema.Struct({ produced: Schema.Int, ended: Schema.Int })
 
 /**
  * A process type that responds with streams. Its state counts the elements produced and the streams that have finished.
+ * It has no snapshots, since every stream would otherwise commit its changes, and fail with `OutcomeUnknown`.
  */
 export const Source = Process.make("Source", {
   state: Tally,
+  snapshot: false,
   protocol: [
     Rpc.make("Count", { payload: { to: Schema.Int }, success: Schema.Int, stream: true }),
     /** Streams `count` strings of `size` characters each. */

@@ -37,7 +37,7 @@ const makeCounterType = <const Name extends string>(name: Name, options: Process
       Rpc.make("Crash"),
       /**
        * Waits for `millis`, and returns the count. If the handler is interrupted, it increments `interrupted` in the
-       * state.
+       * state. A type with snapshots rolls that change back.
        */
       Rpc.make("Slow", { payload: { millis: Schema.Int }, success: Schema.Int }),
       Rpc.make("Interrupted", { success: Schema.Int }),
@@ -60,8 +60,10 @@ const makeCounterType = <const Name extends string>(name: Name, options: Process
 export const Counter = makeCounterType("Counter")
 export const Permanent = makeCounterType("Permanent", { restart: "permanent" })
 export const Temporary = makeCounterType("Temporary", { restart: "temporary" })
-/** A counter type whose processes fail permanently at their third crash. */
-export const Limited = makeCounterType("Limited", { restartLimit: { max: 2, within: "1 minute" } })
+/** A counter type without snapshots, whose turns are never rolled back, and whose processes restart from their args. */
+export const Volatile = makeCounterType("Volatile", { snapshot: false })
+/** A counter type whose processes fail permanently at their third crash. With snapshots, they would only pause. */
+export const Limited = makeCounterType("Limited", { restartLimit: { max: 2, within: "1 minute" }, snapshot: false })
 export const Narrow = makeCounterType("Narrow", { mailboxCapacity: 2 })
 /** A counter type that doesn't hand its state over, so that a process starts from its args after a move. */
 export const Stateless = makeCounterType("Stateless", { handoff: false })
@@ -108,7 +110,7 @@ export const Sleeper = Process.make("Sleeper", {
   protocol: [Rpc.make("Get", { success: Schema.Int })]
 })
 
-const counterTypes = [Counter, Permanent, Temporary, Limited, Narrow, Stateless] as const
+const counterTypes = [Counter, Permanent, Temporary, Volatile, Limited, Narrow, Stateless] as const
 
 export class Workers extends Sworm.Service<Workers>()("conformance/Workers", {
   processes: [...counterTypes, Journal, Echo, Starter, Hasty, Sleeper],
@@ -226,6 +228,7 @@ export const workersLayer = Workers.layer.pipe(Layer.provide([
   Workers.toLayer(Counter, counterImplementation),
   Workers.toLayer(Permanent, counterImplementation),
   Workers.toLayer(Temporary, counterImplementation),
+  Workers.toLayer(Volatile, counterImplementation),
   Workers.toLayer(Limited, counterImplementation),
   Workers.toLayer(Narrow, counterImplementation),
   Workers.toLayer(Stateless, counterImplementation),

@@ -4,7 +4,7 @@ import type { MonitorEvent, WatchEvent } from "../../Registry.ts"
 import { equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./assertions.ts"
 import { awaitResolvedOnAllNodes, group, names, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Counter, Limited, Temporary } from "./sworms.ts"
+import { Counter, Limited, Temporary, Volatile } from "./sworms.ts"
 
 const define = group("watches")
 
@@ -249,9 +249,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         return awaitReported(monitors, [...expected])
       })
     yield* expectNext()
-    yield* a.workers.register("seen@b", Counter, { start: 0 })
+    yield* a.workers.register("seen@b", Volatile, { start: 0 })
     yield* expectNext("Up b")
-    yield* fails(a.workers.client(Counter, "seen@b").Crash(), { code: "Crashed" }, "a crash")
+    yield* fails(a.workers.client(Volatile, "seen@b").Crash(), { code: "Crashed" }, "a crash")
     yield* expectNext("Down Crashed", "Up b")
     yield* a.workers.join("group", "seen@b")
     yield* a.workers.setMetadata("seen@b", 1)

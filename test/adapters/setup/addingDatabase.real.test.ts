@@ -36,7 +36,7 @@ const start = Effect.fnUntraced(function* <E>(
 })
 
 /** Starts two nodes without a database, and adds one operation to each account. */
-const startOldCluster = Effect.fnUntraced(function* (snapshot: "eachCall" | undefined) {
+const startOldCluster = Effect.fnUntraced(function* (snapshot: false | undefined) {
   const port = yield* Effect.promise(() => freePort(2))
   const peers = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`]
   const nodes = yield* Effect.forEach(peers, (listen) => {
@@ -47,7 +47,7 @@ const startOldCluster = Effect.fnUntraced(function* (snapshot: "eachCall" | unde
   return { nodes, peers }
 })
 
-for (const snapshot of [undefined, "eachCall"] as const) {
+for (const snapshot of [undefined, false] as const) {
   tests.live(`adding a database keeps all states, with snapshot: ${snapshot}`, () =>
     Effect.gen(function* () {
       const { url: database } = yield* startServer()

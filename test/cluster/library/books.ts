@@ -22,6 +22,7 @@ const protocol = [
   })
 ] as const
 
+/** In memory, a book has no snapshots. */
 export const Book = Process.make("Book", { state, protocol })
 export const Replicated = Process.make("Replicated", { state, protocol, snapshot: "eachCall" })
 /** A book with `run`. */
@@ -41,12 +42,14 @@ const steer = Placement.make(
 export class Plain extends Sworm.Service<Plain>()("Plain", {
   processes: [Book],
   durable: false,
+  snapshot: false,
   placement: steer,
   redistribution: "passive"
 }) {}
 export class Majority extends Sworm.Service<Majority>()("Majority", {
   processes: [Book, Replicated],
   durable: false,
+  snapshot: false,
   placement: Placement.keepMajority(steer)
 }) {}
 export class Durable extends Sworm.Service<Durable>()("Durable", {

@@ -61,7 +61,8 @@ describe.each([
     const stage = new Stage()
     const init = ({ handoff }: { readonly handoff: number | undefined }) =>
       handoff === undefined ? Effect.void : stage.pass("init")
-    const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", placement, init }), {
+    const things = thingsOf(stage, { redistribution: "passive", placement, init, snapshot: false })
+    const cluster = new EngineCluster<Things>(things, {
       settings: { handoffTimeout: "300 millis" },
       weather: { delay: { minMs: 1, maxMs: 3 } }
     })

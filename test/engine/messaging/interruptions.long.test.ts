@@ -36,7 +36,7 @@ const clusterOf = async (seed: number, executed: Array<number>): Promise<EngineC
     processes: [Box],
     placement: steer,
     redistribution: "passive",
-    snapshot: isKept(seed) ? "eachCall" : undefined
+    snapshot: isKept(seed) ? "eachCall" : false
   }) {}
   const implementation = Service.toLayer(Box, {
     init: () => Effect.succeed(0),

@@ -19,12 +19,15 @@ const strict = () => ({})
 interface Setup {
   readonly setup: string
   readonly durable: boolean
+  readonly snapshot?: false
   readonly options: () => EngineClusterOptions
 }
 
 const SETUPS: ReadonlyArray<Setup> = [
   { setup: "gossip", durable: false, options: () => ({}) },
   { setup: "strict", durable: false, options: () => ({ strict }) },
+  { setup: "gossip, without snapshots", durable: false, snapshot: false, options: () => ({}) },
+  { setup: "strict, without snapshots", durable: false, snapshot: false, options: () => ({ strict }) },
   { setup: "gossip, durable", durable: true, options: () => ({ database: true }) },
   { setup: "strict, durable", durable: true, options: () => ({ strict, database: true }) }
 ]
@@ -75,11 +78,11 @@ const CAUSES: ReadonlyArray<Cause> = [
   }
 ]
 
-const cartsOn = async ({ durable, options }: Setup, hookMs: number) => {
+const cartsOn = async ({ durable, options, snapshot }: Setup, hookMs: number) => {
   const log: Record<string, Array<string>> = {}
   const events: Record<string, Array<string>> = {}
   const note = (name: string, line: string) => Effect.sync(() => void (log[name] ??= []).push(line))
-  class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart], durable, placement: steer }) {}
+  class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart], durable, snapshot, placement: steer }) {}
   const implementation = Carts.toLayer(Cart, {
     init: ({ name }) => Effect.as(note(name, "init"), 0),
     stop: (reason, { name }) => hookMs === 0 ? note(name, reason) : Effect.delay(note(name, reason), hookMs),
@@ -108,8 +111,8 @@ const cartsOn = async ({ durable, options }: Setup, hookMs: number) => {
 }
 
 describe.each(SETUPS)("on $setup", { timeout: TIMEOUT_MS }, (setup) => {
-  // A durable process pauses instead of failing permanently.
-  const causes = CAUSES.filter(({ event }) => !setup.durable || event === undefined)
+  // A process with snapshots pauses instead of failing permanently.
+  const causes = CAUSES.filter(({ event }) => setup.snapshot === false || event === undefined)
 
   it.each([0, 500, 3000])(
     "each kind of deletion closes the instance once, and frees its name (stop hook of %i ms)",
@@ -164,7 +167,7 @@ describe.each(SETUPS)("on $setup", { timeout: TIMEOUT_MS }, (setup) => {
 it("concurrent checks of whether 20 or 200 processes are alive share one request to their node", {
   timeout: TIMEOUT_MS
 }, async () => {
-  const { cluster } = await cartsOn(SETUPS[3]!, 0)
+  const { cluster } = await cartsOn(SETUPS.find(({ setup }) => setup === "strict, durable")!, 0)
   const names = Array.from({ length: 200 }, (_, n) => `cart ${n}@c`)
   const concurrently = { concurrency: "unbounded" } as const
   await cluster.get("a", (carts) => Effect.forEach(names, (name) => carts.register(name, Cart, {}), concurrently))

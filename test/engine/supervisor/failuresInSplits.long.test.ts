@@ -1,9 +1,13 @@
 // On gossip, a failure ends only the copy that has failed, while `unregister` and `self.stop` hold everywhere.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { allAt, Feed, type FeedCluster, NAMES, startFeeds } from "../feeds.ts"
+import { allAt, Feed, type FeedCluster, NAMES, startFeeds as startWithDefaults } from "../feeds.ts"
 
 const same = assert.deepStrictEqual
+
+/** Only a process without snapshots is deleted by its restart limit. */
+const startFeeds: typeof startWithDefaults = (options, ...others) =>
+  startWithDefaults({ snapshot: false, ...options }, ...others)
 
 const split = async ({ cluster }: FeedCluster): Promise<void> => {
   await cluster.part(["a", "b"], ["c"])
@@ -43,7 +47,8 @@ describe("an instance whose counterpart across a partition has failed permanentl
   it.for(
     [
       ["after a restart limit", {}],
-      ["after the crash of a temporary process", { restart: "temporary" }]
+      ["after the crash of a temporary process", { restart: "temporary" }],
+      ["with the default snapshots", { restart: "temporary", snapshot: undefined }]
     ] as const
   )("keeps running with its state after the partition heals (%s)", async ([, options]) => {
     const feeds = await afterFailureOnC(options)

@@ -9,10 +9,9 @@ import { Conditions, Feed, type Feeds, feedsOn, NAMES } from "../feeds.ts"
 
 const IDS = ["a", "b", "c"]
 
-const programOf = (id: string) => feedsOn(id, new Conditions(), { placement: Placement.quorum(2) })
-
 /** Restarts all nodes, and isolates some of them before the last restart. Returns the names that have lost a change. */
-const lostNames = async (isStrict: boolean, isolated: ReadonlyArray<string>) => {
+const lostNames = async (isStrict: boolean, isolated: ReadonlyArray<string>, snapshot?: false) => {
+  const programOf = (id: string) => feedsOn(id, new Conditions(), { placement: Placement.quorum(2), snapshot })
   const { form, pass, run, world } = makeWorld<Feeds | Memory.Services, unknown>({
     seed: 1,
     promises: false,
@@ -47,8 +46,15 @@ const lostNames = async (isStrict: boolean, isolated: ReadonlyArray<string>) => 
 }
 
 describe.each([false, true])("a rolling deploy (strict: %s)", (isStrict) => {
-  it.each([[["a"]], [["c"]], [IDS]])("loses a state only to a failover if %j are isolated", async (isolated) => {
-    // A state is lost only if a majority takes its process over. On a strict backend, an isolated node keeps its lease.
-    expect((await lostNames(isStrict, isolated)).length > 0).toBe(!isStrict && isolated.length < IDS.length)
+  it.each([[["a"]], [["c"]], [IDS]])("loses no state if %j are isolated", async (isolated) => {
+    expect(await lostNames(isStrict, isolated)).toEqual([])
   })
+
+  it.each([[["a"]], [["c"]], [IDS]])(
+    "without snapshots loses a state only to a failover if %j are isolated",
+    async (isolated) => {
+      // A state is lost only if a majority takes its process over. On a strict backend, an isolated node keeps its lease.
+      expect((await lostNames(isStrict, isolated, false)).length > 0).toBe(!isStrict && isolated.length < IDS.length)
+    }
+  )
 })

@@ -16,6 +16,7 @@ import { idleLoadMonitor } from "../../idleLoadMonitor.ts"
 
 const Life = Process.make("Life", {
   state: Schema.Int,
+  snapshot: false,
   restartLimit: { max: 3, within: "1 second" },
   protocol: [Rpc.make("Answer"), Rpc.make("Wait"), Rpc.make("Die"), Rpc.make("DieLater"), Rpc.make("Stop")]
 })

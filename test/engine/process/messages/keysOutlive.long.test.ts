@@ -23,7 +23,7 @@ const Forgetful = Process.make("Forgetful", { protocol, idleTimeout: "1 second" 
 const Merged = Process.make("Merged", { state, protocol, snapshot: "eachCall" })
 
 const options = { processes: [Kept, Lost, Gate, Forgetful, Merged], placement: steer, restart: "permanent" } as const
-class Books extends Sworm.Service<Books>()("Books", options) {}
+class Books extends Sworm.Service<Books>()("Books", { ...options, snapshot: false }) {}
 class DurableBooks extends Sworm.Service<Books>()("Books", { ...options, durable: true }) {}
 type Client = Context.Service.Shape<typeof Books>
 type Self = Process.Self<ReadonlyArray<string>>

@@ -35,6 +35,7 @@ export const Periodic = Process.make("Periodic", {
   snapshot: { every: "100 millis" },
   idleTimeout: "1 second"
 })
+/** In memory, this type has no snapshots. */
 export const Plain = Process.make("Plain", options)
 export type Type = typeof Account | typeof Sleeper | typeof Periodic | typeof Plain
 
@@ -77,7 +78,8 @@ export class AccountCluster {
   ) {
     this.stores = new Stores(seed)
     const processes = durable ? [Account, Sleeper, Plain] : [Account, Sleeper, Plain, Periodic]
-    class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, durable }) {}
+    const snapshot = durable ? undefined : false
+    class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, durable, snapshot }) {}
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) =>
       Effect.andThen(this.#run(steps, self), Ref.get(self.state!))
     const layers = processes.map((type) =>

@@ -165,6 +165,7 @@ describe("a timer", () => {
 
   it("of a process without snapshots fires once if its handler interrupts itself", async () => {
     const { ask, count, cluster } = await open({
+      type: { snapshot: false },
       handlers: {
         First: (self) => self.timers.after("Ring", 100),
         Ring: (self) => steps(add(self, 1), Effect.interrupt)
