@@ -1,8 +1,9 @@
 // In a fenced sworm, a failover never continues without a state that a cut-off node may have.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, type Scope } from "effect"
-import { Placement } from "@sworm/sworm"
+import { Effect, Fiber, type Scope } from "effect"
+import { Placement, type Transport } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
+import { addressOf } from "../../../src/VirtualNetwork.ts"
 import { forget } from "../../support/operator.ts"
 import { type ListCluster, makeLists, timed } from "../appendOnlyLists.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
@@ -142,5 +143,53 @@ describe.each(
     yield* lists.append(cluster, "e", NAME, 1)
     yield* lists.cutOff(cluster, "a")
     expect(yield* lists.append(cluster, "e", NAME, 2)).toEqual([1, 2])
+  })
+})
+
+describe("on etcd", { timeout: TIMEOUT_MS }, () => {
+  const options = { backend: "etcd", database: false } as const
+
+  it("a failover doesn't trust a snapshot that a failed commit has left on another node", () => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, options, function* (cluster) {
+      yield* lists.append(cluster, "b", NAME, 1)
+      // The commit times out on "a" and on "c", and then tries "a" again. "c" keeps its snapshot when it resumes.
+      for (const node of "ac") cluster.world.hold(node, true)
+      const appending = yield* Effect.forkChild(lists.append(cluster, "b", NAME, 2))
+      yield* cluster.advance("5 seconds")
+      for (const node of "ac") cluster.world.hold(node, false)
+      yield* Fiber.join(appending)
+      yield* lists.append(cluster, "b", NAME, 3)
+      yield* cluster.partition(["a", "b"], ["c", "database"])
+      expect(yield* Effect.flip(lists.read(cluster, "c", NAME))).toMatchObject({ code: "StateUnreachable" })
+    })
+  })
+
+  it("a process waits for no node whose death another member has proved", () => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, { ...options, nodes: [] }, function* (cluster) {
+      const { network } = cluster.world
+      const { attach } = network
+      const killed = new Set<string>()
+      const withProofs = (transport: Transport.Transport): Transport.Transport => ({
+        ...transport,
+        deathProofs: {
+          describePort: () => transport.address,
+          isAbandoned: (port) => Effect.sync(() => transport.address === addressOf("d") && killed.has(port)),
+          forget: () => {},
+          onExit: () => () => {}
+        }
+      })
+      // A relaying transport would hide the proofs.
+      Object.assign(network, {
+        isRelaying: false,
+        attach: (...args: Parameters<typeof attach>) => Effect.map(attach(...args), withProofs)
+      })
+      for (const node of "abcd") yield* cluster.add(node)
+      yield* lists.append(cluster, "c", NAME, 1)
+      for (const node of "ab") killed.add(addressOf(node))
+      yield* Effect.forEach("ab", (node) => cluster.kill(node), { concurrency: 2 })
+      expect(yield* cluster.eventually(lists.read(cluster, "c", NAME))).toEqual([])
+    })
   })
 })
