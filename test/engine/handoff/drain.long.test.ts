@@ -190,7 +190,8 @@ describe("draining a node", () => {
   }, TIMEOUT_MS)
 
   it("moves groups, metadata, aliases, leases and links along", async () => {
-    const cluster = clusterOf()
+    // Without snapshots, a restart shows in the state.
+    const cluster = clusterOf({ snapshot: false })
     await cluster.form("a", "b")
     await cluster.get("a", (things) =>
       Effect.gen(function* () {

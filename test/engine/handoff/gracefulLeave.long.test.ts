@@ -31,7 +31,7 @@ const statesOn = (cluster: Awaited<ReturnType<typeof clusterOf>>["cluster"], cou
     (things) => Effect.forEach(names(count), (name) => things.client(Thing, name).Get(), { concurrency: 100 })
   )
 
-const Only = Process.make("Only", { state: Schema.Int, protocol: [] })
+const Only = Process.make("Only", { state: Schema.Int, protocol: [], snapshot: false })
 const Saved = Process.make("Saved", { state: Schema.Int, protocol: [], snapshot: { every: "1 second" } })
 const Kept = Process.make("Kept", { state: Schema.Int, protocol: [], snapshot: "eachCall" })
 class Boxes extends Sworm.Service<Boxes>()("Boxes", { placement: steer, processes: [Only, Saved, Kept] }) {}

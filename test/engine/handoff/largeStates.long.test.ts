@@ -39,15 +39,20 @@ const steer = Placement.make(
     candidates.find(({ id }) => id === name.split("@")[1]) ?? [...candidates].sort((x, y) => x.id < y.id ? -1 : 1)[0]
 )
 
-class Blobs extends Sworm.Service<Blobs>()("Blobs", {
-  processes: [Blob],
-  redistribution: "passive",
-  placement: steer
-}) {}
+interface Blobs {
+  readonly "~blobs": never
+}
 
-const layer = Layer.provide(
-  Blobs.layer,
-  Blobs.toLayer(Blob, {
+type Blobbing = EngineCluster<Blobs, Sworm.SwormClient<typeof Blob>>
+
+const clusterOf = (options: EngineClusterOptions = {}, snapshot?: false): Blobbing => {
+  class Service extends Sworm.Service<Blobs>()("Blobs", {
+    processes: [Blob],
+    redistribution: "passive",
+    placement: steer,
+    snapshot
+  }) {}
+  const implementation = Service.toLayer(Blob, {
     init: ({ args }) => Effect.succeed(args.text),
     resolveConflict: (mine, theirs) => mine > theirs ? mine + theirs : theirs + mine,
     handlers: {
@@ -55,12 +60,8 @@ const layer = Layer.provide(
       Sum: (_, { state }) => Effect.map(Ref.get(state), sumOf)
     }
   })
-)
-
-type Blobbing = EngineCluster<Blobs, Sworm.SwormClient<typeof Blob>>
-
-const clusterOf = (options: EngineClusterOptions = {}): Blobbing =>
-  new EngineCluster({ service: Blobs, layer }, options)
+  return new EngineCluster({ service: Service, layer: Layer.provide(Service.layer, implementation) }, options)
+}
 
 const NEW = sumOf("new")
 
@@ -146,18 +147,20 @@ describe("[R6] a state that is larger than a frame", () => {
     assert.strictEqual(await sum(cluster, "c"), before)
   }, TIMEOUT_MS)
 
-  it("is lost if its node dies, and no process starts from a partial transfer", async () => {
-    const cluster = clusterOf()
+  it.for([undefined, false] as const)("is never taken from a partial transfer if its node dies (snapshot: %s)", {
+    timeout: TIMEOUT_MS
+  }, async (snapshot) => {
+    const cluster = clusterOf({}, snapshot)
     await cluster.form("a", "b", "c")
-    await grown(cluster, 5 * MIB)
+    const before = await grown(cluster, 5 * MIB)
     cluster.world.network.change({ delay: { minMs: 20, maxMs: 20 } })
     const moving = cluster.moving("one@a", "b", "a")
     await cluster.pass(150)
     assert.isUndefined(moving.exit)
     cluster.world.crash("a")
     await cluster.untilLasting("one copy runs", () => cluster.running().length === 1)
-    assert.strictEqual(await sum(cluster, "c"), NEW)
-  }, TIMEOUT_MS)
+    assert.strictEqual(await sum(cluster, "c"), snapshot === false ? NEW : before)
+  })
 })
 
 describe("a state above maxStateBytes", () => {
@@ -183,7 +186,8 @@ describe("a state above maxStateBytes", () => {
   )
 
   it("is rejected by a target with a lower limit, and the process continues", async () => {
-    const cluster = clusterOf({ settings: (id) => id === "b" ? { maxStateBytes: MIB / 2 } : {} })
+    // With snapshots, the state couldn't have grown, since that target is the only replica.
+    const cluster = clusterOf({ settings: (id) => id === "b" ? { maxStateBytes: MIB / 2 } : {} }, false)
     await cluster.form("a", "b")
     const before = await grown(cluster, 2 * MIB)
     const exit = await cluster.ended(cluster.moving("one@a", "b", "a"))
@@ -192,18 +196,20 @@ describe("a state above maxStateBytes", () => {
     assert.strictEqual(await sum(cluster, "b"), before)
   }, TIMEOUT_MS)
 
-  it("is dropped without delay when its node leaves, and the process starts from its args", async () => {
-    const cluster = clusterOf({ settings })
+  it.for([undefined, false] as const)("doesn't delay a leave, and survives it only on a replica (snapshot: %s)", {
+    timeout: TIMEOUT_MS
+  }, async (snapshot) => {
+    const cluster = clusterOf({ settings }, snapshot)
     await cluster.form("a", "b")
-    await grown(cluster, 2 * MIB + 1)
+    const large = await grown(cluster, 2 * MIB + 1)
     const kept = await grown(cluster, MIB, "two@a")
     const since = cluster.nowMs
     await cluster.leave("a")
     assert.isBelow(cluster.nowMs - since, 2000)
     await cluster.until("both run", () => cluster.running("b").length === 2)
-    assert.strictEqual(await sum(cluster, "b", "one@a"), NEW)
+    assert.strictEqual(await sum(cluster, "b", "one@a"), snapshot === false ? NEW : large)
     assert.strictEqual(await sum(cluster, "b", "two@a"), kept)
-  }, TIMEOUT_MS)
+  })
 
   it("keeps its process on the node during a drain", async () => {
     const cluster = clusterOf({ settings })

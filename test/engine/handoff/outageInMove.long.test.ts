@@ -24,7 +24,7 @@ const beginMove = async (setup: Setup) => {
   const Job = Process.make("Job", {
     state: Schema.Int,
     protocol: [Rpc.make("Increment", { success: Schema.Int })],
-    snapshot
+    snapshot: snapshot ?? (durable ? undefined : false)
   })
   class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable, placement }) {}
   const jobLiveOn = (id: string) =>

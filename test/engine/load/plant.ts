@@ -16,7 +16,7 @@ const Add = Rpc.make("Add", { success: Schema.Int })
 const Get = Rpc.make("Get", { success: Schema.Int })
 const protocol = [Add, Get, Rpc.make("Plan"), Rpc.make("Tell", { payload: { to: Schema.String } })] as const
 
-export const Plain = Process.make("Plain", { state: Schema.Int, protocol: [Add, Get] })
+export const Plain = Process.make("Plain", { state: Schema.Int, protocol: [Add, Get], snapshot: false })
 export const Stored = Process.make("Stored", { state: Schema.Int, protocol, snapshot: "eachCall" })
 export const Runner = Process.make("Runner", { state: Schema.Int, protocol: [], snapshot: "eachCall" })
 export const IDLE_MS = 40_000

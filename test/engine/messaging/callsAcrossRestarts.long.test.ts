@@ -18,7 +18,7 @@ const openSlowWorker = async (program: Program) => {
 }
 
 describe.each<[string, Program]>([
-  ["on gossip without snapshots", { backend: "gossip", durable: false }],
+  ["on gossip without snapshots", { backend: "gossip", durable: false, snapshot: false }],
   ["on a strict backend with periodic snapshots", { backend: "strict", durable: false, snapshot: { every: MINUTE_MS } }]
 ])("a slow call from another node (%s)", (_, program) => {
   const openCrashing = async () => {

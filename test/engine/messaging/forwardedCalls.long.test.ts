@@ -9,9 +9,9 @@ import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 const client = { timeout: "20 seconds" } as const
 
 /** Starts a call that waited at a when its process moved to b, where it is being handled. */
-const forwarded = async (asked: string) => {
+const forwarded = async (asked: string, snapshot?: false) => {
   const stage = new Stage()
-  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive" }))
+  const cluster = new EngineCluster<Things>(thingsOf(stage, { redistribution: "passive", snapshot }))
   await cluster.form("a", "b", "c")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 1 }))
   await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, "one@a") === "a"))
@@ -32,11 +32,23 @@ const forwarded = async (asked: string) => {
 it(
   "[H21] a call that was forwarded with its process isn't executed again on the old node if the new one is lost",
   async () => {
-    const { call, stage, cluster } = await forwarded("c")
+    const { call, stage, cluster } = await forwarded("c", false)
     cluster.world.crash("b")
     const error = Option.getOrThrow(Exit.findErrorOption(await cluster.ended(call)))
     assert.strictEqual(stage.count("at second"), 1)
     assert.strictEqual((error as { readonly reason?: string }).reason, "OutcomeUnknown")
+  },
+  TIMEOUT_MS
+)
+
+it.each(["a", "c"])(
+  "a forwarded call from %s is retried if the new node of a replicated process is lost",
+  async (asked) => {
+    const { call, cluster, stage } = await forwarded(asked)
+    cluster.world.crash("b")
+    await cluster.until("it runs again", () => stage.count("at second") === 2)
+    await cluster.get(asked, () => stage.open("second"))
+    assert.isTrue(Exit.isSuccess(await cluster.ended(call)))
   },
   TIMEOUT_MS
 )
@@ -46,7 +58,7 @@ it(
 it(
   "[H21] a local call that was forwarded with its process fails with OutcomeUnknown before its deadline if the new node is lost",
   async () => {
-    const { call, cluster } = await forwarded("a")
+    const { call, cluster } = await forwarded("a", false)
     cluster.world.crash("b")
     const error = Option.getOrThrow(Exit.findErrorOption(await cluster.ended(call)))
     assert.strictEqual((error as { readonly reason?: string }).reason, "OutcomeUnknown")

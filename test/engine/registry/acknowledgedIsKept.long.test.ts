@@ -6,8 +6,8 @@ import { Placement } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
-  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), options)
+const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage(), snapshot?: false): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { redistribution: "passive", snapshot }), options)
 
 const seeds = [1, 2, 3, 4, 5, 6] as const
 const FAR = { delay: { minMs: 1, maxMs: 40 } }
@@ -172,7 +172,7 @@ describe("epochs", () => {
 describe("a node that was wrongly declared dead", () => {
   it("[H6] [H9] keeps its processes' states, and all nodes learn again what it registers", async () => {
     const stage = new Stage()
-    const cluster = clusterOf({}, stage)
+    const cluster = clusterOf({}, stage, false)
     await cluster.form("a", "b", "c")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))
     await cluster.get("b", (things) => things.client(Thing, "one@a").Add({ by: 41 }))
@@ -373,7 +373,8 @@ describe("[H26] a process that ends permanently", () => {
   const settle = async (restart: "transient" | "temporary") => {
     const stage = new Stage()
     await Effect.runPromise(stage.open("open"))
-    const cluster = clusterOf({}, stage)
+    // Only a process without snapshots is deleted by its restart limit.
+    const cluster = clusterOf({}, stage, false)
     await cluster.form("a", "b", "c")
     await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }, { restart }))
     await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, "one@a") === "a"))

@@ -10,14 +10,15 @@ const same = assert.deepStrictEqual
 const IDS = ["a", "b", "c", "d"]
 const [ENDED, KEPT] = [NAMES.slice(0, 6), NAMES.slice(6)]
 
-/** Starts four nodes, registers all names, and restarts "a" and "b". */
+/** Starts four nodes, registers all names, and restarts "a" and "b". The processes have no snapshots, so that they can fail permanently. */
 const halfDeployed = async (seed: number) => {
   const conditions = new Conditions()
   const { form, pass, run, world } = makeWorld<Feeds | Memory.Services, unknown>({
     seed,
     promises: false,
     silenceTimeoutMs: 4000,
-    node: (id, seeds) => Layer.provideMerge(feedsOn(id, conditions).layer, Memory.layerNode({ id, seeds }))
+    node: (id, seeds) =>
+      Layer.provideMerge(feedsOn(id, conditions, { snapshot: false }).layer, Memory.layerNode({ id, seeds }))
   })
   const on = <A>(id: string, use: (feeds: FeedsClient) => Effect.Effect<A, unknown>) =>
     run(id, Effect.flatMap(feedsOn(id, conditions).service, use))

@@ -11,7 +11,9 @@ import { Method } from "../../../src/messaging/requests/table.ts"
 import { EngineCluster, sameNames } from "../engineCluster.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
+/** Only processes without snapshots are merged in batches. */
 const List = Process.make("List", {
+  snapshot: false,
   state: Schema.Array(Schema.String),
   protocol: [
     Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),

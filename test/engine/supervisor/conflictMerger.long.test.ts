@@ -9,8 +9,8 @@ import { countOf, Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from 
 
 type ThingsCluster = EngineCluster<Things>
 
-const clusterOf = (stage: Stage, seed = 1): ThingsCluster =>
-  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), { seed })
+const clusterOf = (stage: Stage, seed = 1, snapshot?: false): ThingsCluster =>
+  new EngineCluster(thingsOf(stage, { redistribution: "passive", snapshot }), { seed })
 
 const once = (cluster: ThingsCluster, names: ReadonlyArray<string>) => (): boolean =>
   cluster.running().map((copy) => copy.split(" on ")[0]).join() === [...names].sort().join() && cluster.isAgreed()
@@ -21,8 +21,8 @@ const valueOf = (cluster: ThingsCluster, name: string, asked = "a"): Promise<num
 const numbered = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i}`)
 
 /** Two clusters of a node each, of which neither knows that there is another. */
-const apart = async (stage: Stage, seed = 1): Promise<ThingsCluster> => {
-  const cluster = clusterOf(stage, seed)
+const apart = async (stage: Stage, seed = 1, snapshot?: false): Promise<ThingsCluster> => {
+  const cluster = clusterOf(stage, seed, snapshot)
   cluster.world.network.partition(["a"], ["b"])
   cluster.start("a", "b")
   await cluster.until("each is a cluster", () => cluster.isTogether(["a"]) && cluster.isTogether(["b"]))
@@ -34,7 +34,8 @@ describe("two clusters that meet with a process of the same name", () => {
     "[P51] [P52] [P57] become one: the younger instance stops, and the older one continues",
     async () => {
       const stage = new Stage()
-      const cluster = await apart(stage)
+      // With snapshots, an instance that has acknowledged nothing yields to the other, whatever their ages.
+      const cluster = await apart(stage, 1, false)
       await cluster.get("a", (things) => things.register("one", Thing, { start: 7 }))
       await cluster.get("b", (things) => things.register("one", Thing, { start: 1 }))
       const before = countOf("sworm_conflicts_settled")
@@ -233,7 +234,8 @@ const ledgersOf = (resolveConflict: (mine: number, theirs: number) => number, to
   class Ledgers extends Sworm.Service<Ledgers>()("Ledgers", {
     processes: [Ledger],
     placement: steer,
-    redistribution: "passive"
+    redistribution: "passive",
+    snapshot: false
   }) {}
   const implementation = Ledgers.toLayer(Ledger, {
     init: ({ args }) => Effect.succeed(args.start),

@@ -1,5 +1,5 @@
 // Nightly only.
-/** Tests the states that a node keeps when it loses its quorum or its lease. */
+/** Tests the states without snapshots that a node keeps when it loses its quorum or its lease. */
 import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
@@ -21,8 +21,11 @@ const Feed = Process.make("Feed", {
   state: Schema.Int,
   protocol: [Rpc.make("Wait"), Rpc.make("Count", { success: Schema.Int, stream: true })]
 })
-class Accounts
-  extends Sworm.Service<Accounts>()("Accounts", { processes: [Account, Feed], placement: Placement.quorum(2) }) {}
+class Accounts extends Sworm.Service<Accounts>()("Accounts", {
+  processes: [Account, Feed],
+  placement: Placement.quorum(2),
+  snapshot: false
+}) {}
 
 const transfer = (
   { pauseMs }: { readonly pauseMs: number },

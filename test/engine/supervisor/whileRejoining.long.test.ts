@@ -16,9 +16,13 @@ const slow = { delay: { minMs: 20, maxMs: 40 } } as const
 const beginning = async (
   names: ReadonlyArray<string>,
   stage = new Stage(),
-  before: (cluster: EngineCluster<Things>) => void = () => {}
+  before: (cluster: EngineCluster<Things>) => void = () => {},
+  snapshot?: false
 ): Promise<EngineCluster<Things>> => {
-  const cluster = new EngineCluster(thingsOf(stage, { redistribution: "passive" }), { settings: small, weather: slow })
+  const cluster = new EngineCluster(thingsOf(stage, { redistribution: "passive", snapshot }), {
+    settings: small,
+    weather: slow
+  })
   await cluster.form("a", "b", "c", "x")
   await cluster.part(["a", "b", "c"], ["x"])
   const told = listen(cluster, "a")
@@ -54,21 +58,30 @@ describe("[R11] while a node rejoins after it was evicted", () => {
     assert.deepStrictEqual(await mute(cluster, names), [])
   }, TIMEOUT_MS)
 
-  it("ended and unregistered processes stay ended", async () => {
-    const stage = new Stage()
-    const names = namesAt("x", 6)
-    const cluster = await beginning(names, stage)
-    cluster.world.run("x", stage.open("door"))
-    const pass = { door: "door", then: "stop" } as const
-    const asked = [
-      ...names.slice(0, 3).map((name) => cluster.begin("x", (things) => things.unregister(name))),
-      ...names.slice(3).map((name) => cluster.begin("x", (things) => things.client(Thing, name).Pass(pass)))
-    ]
-    await cluster.together()
-    await cluster.pass(20_000)
-    assert.deepStrictEqual([cluster.running(), cluster.names("a")], [[], []])
-    for (const { exit } of asked) assert.strictEqual(exit?._tag, "Success")
-  }, TIMEOUT_MS)
+  it.each([undefined, false] as const)(
+    "ended and unregistered processes stay ended (snapshot: %s)",
+    async (snapshot) => {
+      const stage = new Stage()
+      const names = namesAt("x", 6)
+      const cluster = await beginning(names, stage, undefined, snapshot)
+      cluster.world.run("x", stage.open("door"))
+      const pass = { door: "door", then: "stop" } as const
+      const asked = [
+        ...names.slice(0, 3).map((name) => cluster.begin("x", (things) => things.unregister(name))),
+        ...names.slice(3).map((name) => cluster.begin("x", (things) => things.client(Thing, name).Pass(pass)))
+      ]
+      await cluster.together()
+      await cluster.pass(20_000)
+      assert.deepStrictEqual([cluster.running(), cluster.names("a")], [[], []])
+      // A turn can't be replicated until the node has its claims again.
+      const stopFailure = snapshot === false ? undefined : "OutcomeUnknown"
+      const failures = asked.map(({ exit }) =>
+        exit?._tag === "Success" ? undefined : /OutcomeUnknown/.exec(String(exit))?.[0] ?? String(exit)
+      )
+      assert.deepStrictEqual(failures, names.map((_, at) => at < 3 ? undefined : stopFailure))
+    },
+    TIMEOUT_MS
+  )
 
   it("processes can still join groups", async () => {
     const names = namesAt("x", 6)

@@ -16,7 +16,7 @@ const protocol = [
 ] as const
 
 const Anew = Process.make("Anew", { state, protocol })
-const Plain = Process.make("Plain", { state, protocol })
+const Plain = Process.make("Plain", { state, protocol, snapshot: false })
 const Often = Process.make("Often", { state, protocol, snapshot: { every: "10 seconds" } })
 const Always = Process.make("Always", { state, protocol, snapshot: "eachCall" })
 
