@@ -1,5 +1,5 @@
 /** Schedules the snapshots of this node's processes for which no reply waits, such as periodic snapshots. */
-import { Clock, Effect, Fiber, type Scope, Semaphore } from "effect"
+import { Clock, Effect, type Scope, Semaphore } from "effect"
 import { afterInScope, type Alarm, Alarms } from "../../util/time/alarms.ts"
 import { monotonicMs } from "../../util/time/clocks.ts"
 import type { ProcessBase } from "../processBase.ts"
@@ -59,6 +59,6 @@ export const makeQueue: Effect.Effect<SnapshotQueue, never, Scope.Scope> = Effec
   return new SnapshotQueue(new Alarms(nowMs, yield* afterInScope), nowMs, ({ snapshots }) => {
     // Each process gets its own fiber, so that unresponsive replicas don't delay the snapshots of other processes.
     const takeSnapshot = permits.withPermits(1)(Effect.suspend(() => snapshots!.takeScheduled()))
-    Fiber.runIn(Effect.runForkWith(context)(takeSnapshot), scope)
+    Effect.runForkWith(context)(Effect.forkIn(takeSnapshot, scope))
   })
 })
