@@ -12,34 +12,34 @@ import { polling } from "../util/time/pollingLoops.ts"
 
 const POLL_MS = 500
 
-type Name = Pick<NameSlot, "name" | "sworm">
+type WaitingName = Pick<NameSlot, "name" | "sworm">
 
-interface Wait extends Name {
+interface CutOffWait extends WaitingName {
   readonly nodes: ReadonlyArray<SectionId>
 }
 
 /** Ends the wait of a process as soon as one of its nodes has returned or has certainly ended. */
 export class CutOffWaits {
   readonly #core: Core
-  readonly #onEnded: (name: Name) => void
-  readonly #waits = new Map<string, Wait>()
+  readonly #onEnded: (name: WaitingName) => void
+  readonly #waits = new Map<string, CutOffWait>()
   /** Invariant: the set includes the nodes of all waits. */
   readonly #nodes = new Set<SectionId>()
   readonly #poll = polling(POLL_MS, () => this.#nodes.size > 0, () => this.#check())
 
-  constructor(core: Core, onEnded: (name: Name) => void) {
+  constructor(core: Core, onEnded: (name: WaitingName) => void) {
     this.#core = core
     this.#onEnded = onEnded
   }
 
-  add({ name, sworm }: Name, nodes: ReadonlyArray<SectionId>): void {
+  add({ name, sworm }: WaitingName, nodes: ReadonlyArray<SectionId>): void {
     this.#waits.set(keyOf(sworm, name), { sworm, name, nodes })
     for (const node of nodes) this.#nodes.add(node)
     this.#poll(this.#core.parts.fork)
   }
 
   /** Drops the wait of a process that runs again or was deleted. */
-  delete({ name, sworm }: Name): void {
+  delete({ name, sworm }: WaitingName): void {
     if (this.#waits.delete(keyOf(sworm, name)) && this.#waits.size === 0) this.#nodes.clear()
   }
 

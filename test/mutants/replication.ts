@@ -287,8 +287,8 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11, H24",
     edits: edit(
       "src/supervisor/rejoin.ts",
-      `mode === "register" && others.every((other) => isWaiting(other.claim, node.section))`,
-      `mode === "register" && others.length >= 0`
+      `!wasDeleted && others.every((other) => isWaiting(other.claim, node.section))`,
+      `!wasDeleted && others.length >= 0`
     ),
     test: ["test/engine/supervisor/rejoin.test.ts", "[H24]"]
   },

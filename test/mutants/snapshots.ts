@@ -156,7 +156,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23, R7",
     edits: edit(
       "src/replicas/heldReplicas.ts",
-      "? this.#mergeSnapshot(sworm, name, unmerged)",
+      "? Effect.suspend(() => this.#mergeSnapshot(sworm, name, unmerged))",
       "? Effect.void"
     ),
     test: [

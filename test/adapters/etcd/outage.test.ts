@@ -109,6 +109,8 @@ describe("while etcd is unavailable", () => {
         const [a, b] = [yield* start("a"), yield* start("b")] as const
         yield* known(a, b)
         const { epoch } = yield* a.run(Effect.flatMap(Counters, (counters) => counters.register("x", Counter, {})))
+        // Only the first change on a node waits for etcd, which has to list the process's replica.
+        yield* a.run(add("x"))
         yield* etcd.fault("unreachable")
         for (const node of [a, b]) yield* node.run(add("x"))
         const registered = yield* Effect.forkChild(
@@ -119,7 +121,7 @@ describe("while etcd is unavailable", () => {
         yield* etcd.fault(undefined)
         yield* waitUntil("it is registered", Effect.sync(() => registered.pollUnsafe() !== undefined))
         assert.strictEqual((yield* a.run(refOf("x"))).epoch, epoch, "it went on")
-        assert.strictEqual(yield* b.run(add("x")), 5)
+        assert.strictEqual(yield* b.run(add("x")), 6)
         assert.strictEqual(yield* b.run(add("y")), 1)
       }).pipe(Effect.scoped)
   )

@@ -13,7 +13,10 @@ const clusterOf = async () => {
   const client = { service: things.service, layer: things.service.layerClient }
   const cluster = new EngineCluster((id) => id === "a" || id === "b" ? things : client)
   await cluster.form("a")
-  await cluster.get("a", (client) => Effect.forEach(names, (name) => client.register(name, Thing, { start: 7 })))
+  await cluster.get(
+    "a",
+    (client) => Effect.forEach(names, (name) => client.ensure(Thing, name, { start: 0 }).Add({ by: 7 }))
+  )
   return cluster
 }
 

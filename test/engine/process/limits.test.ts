@@ -115,7 +115,7 @@ describe("values that are too large for a frame", () => {
 
   itVirtual("a crash message is truncated, and all nodes learn which process has failed permanently", () => {
     const test = Effect.gen(function* () {
-      const { a, b } = yield* pair
+      const { a, b } = yield* startCluster(thingsOf(new Stage(), { snapshot: false }), ["a", "b"])
       yield* a.things.register("one@a", Thing, { start: 1 }, { restartLimit: { max: 0, within: "1 hour" } })
       yield* within("the call ends", crash(a, "one@a", 2_000_000))
       for (const { things } of [a, b]) {

@@ -73,6 +73,7 @@ it(
     const stage = new Stage()
     let isBroken = false
     const cluster = clusterOf(stage, {
+      snapshot: false,
       init: () =>
         Effect.andThen(
           Effect.acquireRelease(Effect.void, () => isBroken ? Effect.never : Effect.void),

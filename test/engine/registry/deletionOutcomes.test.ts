@@ -70,7 +70,7 @@ it("a list of deletions has one outcome for each name, and removes an alias with
 
 describe("an `unregister` of a process that no node runs", () => {
   it("clears the record of a permanent failure, and succeeds only once", async () => {
-    const { cluster } = await open("ab", { restartLimit: { max: 0, within: 1000 } })
+    const { cluster } = await open("ab", { snapshot: false, restartLimit: { max: 0, within: 1000 } })
     await cluster.ask("b", (things) => things.client(Thing, NAME).Crash({ bytes: 1 }))
     const failures = (id: string) => cluster.get(id, (things) => things.givenUp)
     await cluster.untilLasting("it has failed", () => cluster.names("b").length === 0, 100)

@@ -56,7 +56,7 @@ describe("the registry entries of a dead node", () => {
   })
 
   it("[R9] leave its latest shared values, its current failures, its deletions and its epochs behind", async () => {
-    const cluster = await open("abc", {}, { restartLimit: { max: 0, within: 1000 } })
+    const cluster = await open("abc", {}, { snapshot: false, restartLimit: { max: 0, within: 1000 } })
     const keys = ["k0", "k1", "k2", "k3", "k4", "k5"]
     const put = async (id: string, value: string, keys: ReadonlyArray<string>) => {
       await cluster.get(id, (things) => Effect.forEach(keys, (key) => things.putMeta(key, value)))

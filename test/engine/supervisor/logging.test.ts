@@ -6,7 +6,9 @@ import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 describe("the log", () => {
   it("reports a crash that no caller was waiting for, and permanent failures", async () => {
-    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { restartLimit: { max: 3, within: "1 hour" } }))
+    const cluster = new EngineCluster<Things>(
+      thingsOf(new Stage(), { snapshot: false, restartLimit: { max: 3, within: "1 hour" } })
+    )
     await cluster.form("a")
     await cluster.get("a", (things) => things.register("one", Thing, { start: 0 }))
     const warnings = (): ReadonlyArray<string> => cluster.world.nodes.get("a")!.machine.warnings

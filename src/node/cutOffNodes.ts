@@ -8,14 +8,14 @@
  * counts as ended, as after a restart of the whole cluster.
  */
 import { Effect, Schedule } from "effect"
-import { sectionOf } from "../../membership/memberViews.ts"
-import { Method } from "../../messaging/requests/table.ts"
-import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import type { MemberRecord } from "../../protocol/rules/members.ts"
-import { OrderedMap } from "../../protocol/table/orderedMap.ts"
-import { SharedRounds } from "../../util/concurrency/sharedRounds.ts"
-import type { CoreParts } from "../coreParts.ts"
-import type { Quorum } from "./quorum.ts"
+import { sectionOf } from "../membership/memberViews.ts"
+import { Method } from "../messaging/requests/table.ts"
+import { bootOf, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import type { MemberRecord } from "../protocol/rules/members.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
+import { SharedRounds } from "../util/concurrency/sharedRounds.ts"
+import type { CoreParts } from "./coreParts.ts"
+import type { Quorum } from "./placement/quorum.ts"
 
 const REQUEST_TIMEOUT_MS = 1000
 const RETRIES = { times: 3, schedule: Schedule.spaced(100) }

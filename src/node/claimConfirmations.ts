@@ -3,10 +3,10 @@
  * a strict backend, the store must have the claim. On gossip, a quorum must have it, since any two quorums share a member.
  */
 import { Effect } from "effect"
-import type { Hosted } from "../../model/hosted/hostedSworm.ts"
-import { SharedRounds } from "../../util/concurrency/sharedRounds.ts"
-import type { CoreParts } from "../coreParts.ts"
-import type { Quorum } from "./quorum.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
+import { SharedRounds } from "../util/concurrency/sharedRounds.ts"
+import type { CoreParts } from "./coreParts.ts"
+import type { Quorum } from "./placement/quorum.ts"
 
 const OPERATION = "confirm a claim"
 
