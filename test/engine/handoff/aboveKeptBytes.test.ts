@@ -20,7 +20,8 @@ const catalogsOf = (durable: boolean) => {
       })
     ]
   })
-  const options = { processes: [Catalog], durable, placement: steer, redistribution: "passive" } as const
+  const snapshot = durable ? undefined : false
+  const options = { processes: [Catalog], durable, snapshot, placement: steer, redistribution: "passive" } as const
   class Catalogs extends Sworm.Service<Catalogs>()("Catalogs", options) {}
   const handlers = Catalogs.toLayer(Catalog, {
     init: () => Effect.succeed(""),
