@@ -181,7 +181,7 @@ describe("plain HTTP", () => {
         [post(`${url}/kitchen/Say`, { text: "x".repeat(70_000) }), 413, undefined],
         [post(`${url}/kitchen/Break`, ""), 500, undefined],
         [post(`${url}/kitchen/Say`, { text: "hello" }, { "content-type": "text/plain" }), 415, undefined],
-        [request(`${url}/kitchen/Lines`), 200, []],
+        [request(`${url}/kitchen/Lines`), 200, ["hello"]],
         [request(`${url}/kitchen/Say?text=hello`), 405, undefined],
         [request(url), 426, undefined]
       ] as const
