@@ -165,6 +165,17 @@ describe("on etcd", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
+  it("a failover ignores the former replicas after a deploy has turned the snapshots off", () => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, options, function* (cluster) {
+      yield* lists.append(cluster, "c", NAME, 1)
+      yield* cluster.deploy(makeLists({ snapshot: "none" }).program)
+      yield* lists.move(cluster, "c", NAME, "b")
+      yield* cluster.kill("b")
+      expect(yield* lists.read(cluster, "c", NAME)).toEqual([])
+    })
+  })
+
   it("a process waits for no node whose death another member has proved", () => {
     const lists = makeLists()
     return TestCluster.run(lists.program, { ...options, nodes: [] }, function* (cluster) {
