@@ -51,8 +51,8 @@ const summaryOf = (
     ? ". Nodes on other machines need the options listen, secret and tls"
     : ""
   if (database._tag === "None") {
-    return `Sworm runs ${BACKEND_PHRASES[backend]} without a database: states move when a node leaves, ` +
-      `but survive a crash only with the option snapshot, and never the loss of all nodes${remoteAdvice}`
+    return `Sworm runs ${BACKEND_PHRASES[backend]} without a database: by default, a state survives the loss of ` +
+      `its node while another node runs, but never the loss of all nodes${remoteAdvice}`
   }
   return `Sworm runs ${BACKEND_PHRASES[backend]} with PostgreSQL at ${serverOf(database.url)}: ` +
     `durable sworms survive the loss of all nodes${remoteAdvice}`

@@ -93,7 +93,7 @@ const warnOfSilentMajority = Effect.fnUntraced(function* (
   yield* warn(
     `This node forms no cluster and runs no process, because it has no answer from ${listSilent(search)}, where a ` +
       "cluster may be running. Restore the network, or start those nodes. If their machines are off, remove them from " +
-      "the peers, or start this node once with expect: 1 (SWORM_EXPECT=1)"
+      "the peers, or start this node once with expect: 1 (SWORM_EXPECT=1 if it uses Setup.config)"
   )
 })
 

@@ -80,7 +80,7 @@ export class NonAtomicTimerScheduler<P extends TimedProcess<P>> extends TimerSch
 
   timerDied(firing: Timer, detail: string): boolean {
     const dropped = List.isRepeated(firing) ? "this run is dropped" : "is dropped"
-    const advice = `only types with a state, and with durable: true or "eachCall", try again.`
+    const advice = "only types with a state that store or replicate each change try again."
     this.report(firing, `has crashed its process, and ${dropped}: ${advice} ${detail}`, true)
     return true
   }
