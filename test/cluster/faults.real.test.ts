@@ -52,7 +52,7 @@ const settled = (nodes: ReadonlyArray<TestNode>) =>
 
 describe("one node of three", () => {
   it.live(
-    "that is killed: its processes run again on the survivors, without an effect on others",
+    "that is killed: its processes run again on the survivors with their states, without an effect on others",
     () =>
       Effect.gen(function* () {
         const { lost, others, refs, victim } = yield* prepare("kill")
@@ -62,9 +62,7 @@ describe("one node of three", () => {
           const now = after.refs[index]!
           if (lost.includes(ref)) assert.isAbove(now.epoch, ref.epoch, ref.name)
           else assert.deepStrictEqual(now, ref)
-          for (const totals of after.totals) {
-            assert.strictEqual(totals[index], lost.includes(ref) ? START : TOTAL, ref.name)
-          }
+          for (const totals of after.totals) assert.strictEqual(totals[index], TOTAL, ref.name)
         }
         yield* seeEachOther(others)
       }),
