@@ -41,6 +41,13 @@ const listeners = new Map<EndSignal, () => void>()
 /** When a signal has begun to close a node. A signal that every node leaves to the application doesn't count. */
 let firstSignalAtMs: number | undefined
 let shutdownPromise: Promise<void> | undefined
+/** The events that have lost a listener since the last microtask, as a signal does when a `once` listener runs. */
+const justRemoved = new Set<string | symbol>()
+
+const onListenerRemoved = (event: string | symbol): void => {
+  justRemoved.add(event)
+  queueMicrotask(() => justRemoved.delete(event))
+}
 
 /**
  * Counts the signal listeners of the package signal-exit (versions 3 and 4), which many dependencies load. Those
@@ -58,7 +65,8 @@ const countSignalExitListeners = (): number =>
  */
 const isHandledByApplication = async (signal: EndSignal): Promise<boolean> => {
   const hasOwnListener = (): boolean => process.listenerCount(signal) > 1 + countSignalExitListeners()
-  if (!hasOwnListener()) return false
+  // Deno ignores `prependListener` for signals, so an earlier `once` listener has already run, and is gone.
+  if (!hasOwnListener()) return justRemoved.has(signal)
   const { kill } = process
   let isPassedOn = false
   process.kill = (pid, raisedSignal) => {
@@ -127,9 +135,11 @@ const startListening = (): void => {
   for (const signal of endSignals()) listeners.set(signal, () => onSignal(signal))
   // Sworm's listener runs first, so that it can count `once` listeners before they are removed.
   for (const [signal, listener] of listeners) process.prependListener(signal, listener)
+  process.on("removeListener", onListenerRemoved)
 }
 
 const stopListening = (): void => {
+  process.off("removeListener", onListenerRemoved)
   for (const [signal, listener] of listeners) process.off(signal, listener)
   listeners.clear()
 }

@@ -39,8 +39,13 @@ const ways: Readonly<Record<string, () => unknown>> = {
     }
   },
   "its own listener": () => {
-    process.once("SIGTERM", () => record("handled"))
-    return start()
+    // The node must still be running once the listener has finished its own work.
+    process.once("SIGTERM", async () => {
+      await (await node).run(Effect.andThen(Effect.sleep(100), begin))
+      record("handled")
+    })
+    const node = start()
+    return node
   },
   "Setup.runMain": () => Setup.runMain(Effect.provide(serve, App)),
   "Effect's runMain": () => NodeRuntime.runMain(Effect.provide(serve, App)),
