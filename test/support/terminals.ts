@@ -109,6 +109,13 @@ export const assertKeepsCounting = async (open: (port: 4101 | 4102) => Terminal)
   // A lost state, or a second cluster, would repeat a count.
   assert.deepStrictEqual(counts, [...new Set(counts)], outputs)
   assert.include(interrupted.output, "has left the cluster", interrupted.output)
-  assert.deepStrictEqual(outputs.match(/\] (ERROR|WARN.*(option|two copies of the package|lost)).*/gi), null, outputs)
+  // A state in memory ends with the last node, which says so.
+  const complaints = outputs.match(/\] (ERROR|WARN.*(option|two copies of the package|lost)).*/gi) ?? []
+  assert.deepStrictEqual(
+    complaints.filter((line) => !line.includes("The last node of this cluster leaves")),
+    [],
+    outputs
+  )
+  assert.isAtMost(complaints.length, 1, outputs)
   return interrupted
 }

@@ -117,7 +117,7 @@ describe("the last node", () => {
   })
 
   it.each([
-    [undefined, [expect.stringMatching(/1 states are lost: "x" of "Jobs"/)]],
+    [undefined, [expect.stringMatching(/1 state is lost: "x" of "Jobs"/)]],
     [false, []]
   ])(
     "warns that it loses a state with snapshots unless that loss is declared (durable: %s)",
