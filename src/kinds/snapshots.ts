@@ -65,7 +65,12 @@ export const snapshotOfCommit = (
     isComplete: snapshots!.isAtomic,
     type: type.name,
     state: EMPTY_STATE,
-    handled: encodeDedup(core.parts, sworm, name, process, { answered, watermarks, isForFailover: true })
+    handled: encodeDedup(core.parts, sworm, name, process, {
+      answered,
+      watermarks,
+      isForFailover: true,
+      maxResponseBytes: snapshots!.committer.maxResponseBytes
+    })
   }
 }
 
@@ -115,7 +120,8 @@ export const finalSnapshot = (
     state: bytesOf(packed),
     handled: encodeDedup(core.parts, process.sworm, process.name, process, {
       watermarks,
-      isForFailover: kind !== "retained"
+      isForFailover: kind !== "retained",
+      maxResponseBytes: process.snapshots?.committer.maxResponseBytes
     })
   }
 }

@@ -24,6 +24,13 @@ import type { SnapshotReplication } from "./replication.ts"
  * snapshot also has to fit the remembered responses into its request.
  */
 const MAX_STATE_RATIO = 1.5
+/** The room for the responses to remote calls, as a multiple of `maxStateBytes`. Those for idempotency keys take as much. */
+const MAX_RESPONSES_RATIO = 0.25
+/**
+ * This many times `mailboxCapacity` turns may wait for the replicas. A quick handler needs no mailbox for a burst, which
+ * must stay true although all turns of the burst end within one round trip.
+ */
+const WAITING_TURNS_RATIO = 64
 
 const storedExit = Exit.succeed(STORED)
 const failedExit = Exit.succeed(FAILED)
@@ -98,6 +105,14 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
   /** A side of a network partition that has no quorum acknowledges nothing. */
   mayCommit({ hosted }: LocalProcess): boolean {
     return this.#core.quorum.doLiveMembersFormQuorum(hosted)
+  }
+
+  get maxResponseBytes(): number {
+    return MAX_RESPONSES_RATIO * this.#core.parts.options.maxStateBytes
+  }
+
+  maxWaitingTurns(mailboxCapacity: number): number {
+    return WAITING_TURNS_RATIO * mailboxCapacity
   }
 
   whyTooLarge(stateBytes: number): string | undefined {

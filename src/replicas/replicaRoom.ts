@@ -51,7 +51,7 @@ interface ReceivedNotice {
 
 /** Explains that a replica has rejected a snapshot for a lack of room. */
 export const describeFullReplica = (subject: string): string =>
-  `${subject} has reached snapshotBytes or its memory limit. ${ADVICE}`
+  `${subject} has reached snapshotBytes or its memory limit, or has a lower maxStateBytes. ${ADVICE}`
 
 /** Tracks which nodes have little room for snapshots, and which processes wait for room. */
 export class ReplicaRoom {

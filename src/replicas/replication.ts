@@ -4,8 +4,9 @@
  * waits for their responses (`stateRestorer.ts`), even if the members have changed since (failure history H23 in
  * protocol.md).
  */
-import { Effect, Exit, Metric } from "effect"
+import { type Cause, Effect, Exit, Metric } from "effect"
 import type { ReplicaReply } from "../messaging/requests/messages/images.ts"
+import { hasFailedAs, type NoResponse } from "../messaging/requests/exchange.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import type { Host } from "../node/placement/hosts.ts"
@@ -180,9 +181,9 @@ export class SnapshotReplication {
       this.#room.noteWaiting(process)
       return Exit.succeed(FAILED)
     }
-    const sent = this.#sender.send(section, sending)
-    const answered = Fiberless.andThen(sent, this, this.#onReply, { process, section, bytes: sending.bytes })
-    return Fiberless.orElse(answered, this, this.#onNoResponse, section)
+    const delivery: SnapshotDelivery = { process, section, bytes: sending.bytes }
+    const answered = Fiberless.andThen(this.#sender.send(section, sending), this, this.#onReply, delivery)
+    return Fiberless.orElse(answered, this, this.#onNoResponse, delivery)
   }
 
   #onReply(
@@ -194,8 +195,13 @@ export class SnapshotReplication {
     return Exit.succeed(outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED)
   }
 
-  #onNoResponse(_: unknown, section: SectionId): Effect.Effect<CommitOutcome> {
-    if (this.#core.parts.authority === undefined) this.#avoid(nodeOf(section))
+  #onNoResponse(
+    cause: Cause.Cause<NoResponse>,
+    { bytes, process, section }: SnapshotDelivery
+  ): Effect.Effect<CommitOutcome> {
+    // A node with a lower `maxStateBytes` is healthy, and merely has no room for this snapshot.
+    if (hasFailedAs(cause, "TooLarge")) this.#noteFull(nodeOf(section), process, bytes)
+    else if (this.#core.parts.authority === undefined) this.#avoid(nodeOf(section))
     else this.#avoidWhileSilent(section)
     return Exit.succeed(FAILED)
   }

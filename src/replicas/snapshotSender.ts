@@ -2,7 +2,8 @@
  * Sends snapshots to replicas. For a large state, only a patch against the previous snapshot is sent, if the replica
  * has that snapshot and supports patches.
  */
-import { Cause, type Effect, Exit } from "effect"
+import { type Cause, type Effect, Exit } from "effect"
+import { hasFailedAs } from "../messaging/requests/exchange.ts"
 import type { Bequest, PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
 import type { NoResponse, Requests } from "../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
@@ -140,8 +141,6 @@ export class SnapshotSender {
 
 /** Treats a patch on which the replica has failed like one for which it has no base. */
 const asNoBase = (cause: Cause.Cause<NoResponse>): Effect.Effect<ReplicaReply, NoResponse> =>
-  cause.reasons.some((reason) => Cause.isFailReason(reason) && reason.error.reason === "Died")
-    ? Exit.succeed({ outcome: "no base", promised: 0 })
-    : Exit.failCause(cause)
+  hasFailedAs(cause, "Died") ? Exit.succeed({ outcome: "no base", promised: 0 }) : Exit.failCause(cause)
 
 const timeoutFor = (stateBytes: number): number => stateBytes < MIB ? REPLICA_TIMEOUT_MS : LARGE_TIMEOUT_MS

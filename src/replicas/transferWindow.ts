@@ -1,5 +1,6 @@
 /** Limits the bytes of the snapshots that are in flight to each node. */
-import { Cause, Effect, Exit } from "effect"
+import { Effect, Exit } from "effect"
+import { hasFailedAs } from "../messaging/requests/exchange.ts"
 import type { ReplicaReply } from "../messaging/requests/messages/images.ts"
 import type { NoResponse } from "../messaging/requests/requests.ts"
 import * as Fiberless from "../util/effect/fiberless.ts"
@@ -72,7 +73,9 @@ export class TransferWindow {
     lane.bytes -= transfer.bytes
     lane.count--
     // The waiting transfers fail with this one, since each window of them would otherwise wait for its own timeout.
-    const failed = lane.waiting.size > 0 && isUnreachable(exit) ? [...lane.waiting] : undefined
+    const failed = lane.waiting.size > 0 && Exit.isFailure(exit) && hasFailedAs(exit.cause, "Unreachable")
+      ? [...lane.waiting]
+      : undefined
     if (failed !== undefined) lane.waiting.clear()
     this.#advance(transfer.node, lane)
     requester.answer(exit)
@@ -92,7 +95,3 @@ export class TransferWindow {
     if (lane.count === 0) this.#lanes.delete(node)
   }
 }
-
-const isUnreachable = (exit: Exit.Exit<unknown, NoResponse>): boolean =>
-  Exit.isFailure(exit) &&
-  exit.cause.reasons.some((reason) => Cause.isFailReason(reason) && reason.error.reason === "Unreachable")

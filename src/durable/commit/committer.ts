@@ -140,6 +140,15 @@ export class RowCommitter implements Committer<LocalProcess>, ProcessStore<Local
       (!snapshots!.isCommitting && quorum.haveOtherMembersStopped(hosted))
   }
 
+  get maxResponseBytes(): number {
+    return Infinity
+  }
+
+  /** The waiting turns share one transaction, which must stay small. */
+  maxWaitingTurns(mailboxCapacity: number): number {
+    return mailboxCapacity
+  }
+
   /** Each store has its own limit, and reports it when it rejects a commit. */
   whyTooLarge(): undefined {
     return undefined

@@ -4,12 +4,13 @@
  * late retries of old calls again. The node holds the table, since it must outlive the process. The table is captured
  * when the process's state is sent to another node or to the store, and installed once the new instance has started.
  */
-import type { CallTable, MovedCall } from "../../protocol/rules/calls.ts"
+import { type CallTable, type MovedCall, WATERMARK_SEQ } from "../../protocol/rules/calls.ts"
 import type { CastProgress } from "../../protocol/rules/casts.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { CALL_ERROR, STREAM } from "../../protocol/wire/callFrames.ts"
 import { asArray, asCount, asSection, asText } from "../../protocol/wire/decoders.ts"
+import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
 
 /** The members of a process that are needed to install its deduplication table. */
 interface ProcessWithSnapshots {
@@ -48,6 +49,8 @@ export interface DedupTableOptions {
    * whereas after a move their calls are retried.
    */
   readonly isForFailover?: boolean
+  /** The room for responses. The earliest responses beyond it only record that their calls were executed. */
+  readonly maxResponseBytes?: number | undefined
 }
 
 const NONE: ReadonlyArray<never> = []
@@ -60,7 +63,7 @@ export const encodeDedup = <P>(
   sworm: string,
   name: string,
   process: P | undefined,
-  { answered = NONE, watermarks, isForFailover = false }: DedupTableOptions
+  { answered = NONE, watermarks, isForFailover = false, maxResponseBytes = Infinity }: DedupTableOptions
 ): ReadonlyArray<unknown> => {
   const calls: ReadonlyArray<MovedCall> = dispatch.calls.hasCallers
     ? dispatch.calls.movingWith(keyOf(sworm, name))
@@ -68,7 +71,10 @@ export const encodeDedup = <P>(
   const casts = process === undefined ? NONE : dispatch.casts.progress(process)
   if (calls.length + answered.length + casts.length + watermarks.length === 0) return EMPTY_TABLE
   return [
-    (isForFailover ? encodeCallsForSnapshot : encodeCallsForMove)(calls.concat(answered), nowMs()),
+    (isForFailover ? encodeCallsForSnapshot : encodeCallsForMove)(
+      withinBytes(calls.concat(answered), maxResponseBytes),
+      nowMs()
+    ),
     encodeCasts(casts),
     watermarks
   ]
@@ -156,6 +162,27 @@ const LOST_STREAM_RESPONSE = [CALL_ERROR, ["OutcomeUnknown", "the stream's node 
 /** Encodes responses for an instance that starts after this node is lost, for which open streams have failed. */
 const encodeCallsForSnapshot = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
   calls.map((call) => encodeMovedCall(isStream(call) ? { ...call, reply: LOST_STREAM_RESPONSE } : call, nowMs))
+
+/** A response of up to this size is never omitted, since `OMITTED_RESPONSE` would take as much room. */
+const SMALL_RESPONSE_BYTES = 100
+const OMITTED_RESPONSE = [CALL_ERROR, ["OutcomeUnknown", "it was executed, but its response was lost with its node"]]
+
+/**
+ * Replaces the responses that exceed `maxBytes` together, in place. The latest responses stay, since the callers have most
+ * likely received the others.
+ */
+const withinBytes = (calls: Array<MovedCall>, maxBytes: number): ReadonlyArray<MovedCall> => {
+  let remainingBytes = maxBytes
+  for (let at = maxBytes === Infinity ? -1 : calls.length - 1; at >= 0; at--) {
+    const call = calls[at]!
+    const bytes = estimateBytes(call.reply)
+    if (bytes <= remainingBytes) remainingBytes -= bytes
+    else if (bytes > SMALL_RESPONSE_BYTES && call.seq !== WATERMARK_SEQ) {
+      calls[at] = { ...call, reply: OMITTED_RESPONSE }
+    }
+  }
+  return calls
+}
 
 const isStream = ({ reply }: MovedCall): boolean => (reply as readonly [number])[0] === STREAM
 

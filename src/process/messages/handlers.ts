@@ -302,9 +302,9 @@ export class ProcessHandlers {
 
   /** Whether the turn of a message may share a commit with the turns before and after it. */
   #mayShareCommit({ message }: Envelope): boolean {
-    const { mailboxCapacity, snapshot } = this.#process.options
+    const { isStopDue, options: { mailboxCapacity, snapshot }, snapshots } = this.#process
     return (snapshot?.groupCommit === true || message.isStoredSendsMessage === true) && !message.isStream &&
-      !this.#process.isStopDue && (this.#concurrent?.heldReplies ?? 0) < mailboxCapacity
+      !isStopDue && (this.#concurrent?.heldReplies ?? 0) < snapshots!.committer.maxWaitingTurns(mailboxCapacity)
   }
 
   begin(envelope: Envelope): void {

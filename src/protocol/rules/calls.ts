@@ -83,7 +83,7 @@ export interface MovedCall {
  * When a process moves, each caller's watermark for that process is sent among the responses, as a pseudo-call with
  * this call number. No real call has this number.
  */
-const WATERMARK_SEQ = 0
+export const WATERMARK_SEQ = 0
 
 const isCallBelowWatermark = ({ watermark, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
   seq < watermark ||

@@ -1,6 +1,6 @@
 // A process with a state and no option replicates each change, with group commit.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Layer, Ref, Schema } from "effect"
+import { Effect, Exit, Layer, Ref, Result, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
@@ -17,6 +17,7 @@ const Ticket = Process.make("Ticket", {
     Rpc.make("NextAndFail", { error: Declined }),
     Rpc.make("NextAndDie"),
     Rpc.make("AddHalf"),
+    Rpc.make("Print", { payload: { bytes: Schema.Int }, success: Schema.String }),
     Rpc.make("Replace", { success: State }),
     Rpc.make("Get", { success: Schema.Int })
   ]
@@ -40,6 +41,7 @@ const Live = Layer.provide(Desks.layer, [
       Next: (_, { state }) => next(state),
       NextAndFail: (_, { state }) => Effect.flatMap(next(state), (state) => Effect.fail(new Declined({ state }))),
       NextAndDie: (_, { state }) => Effect.andThen(next(state), Effect.die("boom")),
+      Print: ({ bytes }, { state }) => Effect.as(next(state), "x".repeat(bytes)),
       AddHalf: (_, { state }) => Ref.update(state, (now) => ({ ...now, count: now.count + 0.5 })),
       Replace: (_, { state }) => Ref.setAndGet(state, replacement),
       Get: (_, { state }) => Effect.map(Ref.get(state), ({ count }) => count)
@@ -141,6 +143,51 @@ it("a turn whose state is too large for a replica fails with the limit, and the 
   expect(await note(220_000)).toEqual(Exit.void)
   expect(String(await note(600_000))).toMatch(/Crashed.*too much for a replica with maxStateBytes of 150000/)
   expect(await note(10)).toEqual(Exit.void)
+})
+
+describe("a burst", { timeout: TIMEOUT_MS }, () => {
+  it.each(["a", "b"])("of 5,000 casts and 5,000 calls from %s to a quick handler loses none", async (node) => {
+    const cluster = new EngineCluster(thingsOf(new Stage()))
+    await cluster.form("a", "b")
+    await cluster.get("a", (things) => things.ensure(Thing, "x@a", { start: 0 }).Add({ by: 1 }))
+    const burst = <A, E>(send: Effect.Effect<A, E>) => Effect.replicateEffect(send, 5000, { concurrency: "unbounded" })
+    await cluster.get(node, (things) => burst(things.cast(Thing, "x@a", "Add", { by: 1 })))
+    await cluster.get(node, (things) => burst(things.client(Thing, "x@a").Add({ by: 1 })))
+    await cluster.pass(1000)
+    expect(await cluster.get(node, (things) => things.client(Thing, "x@a").Get())).toBe(10_001)
+  })
+
+  it("of responses that no snapshot can hold is answered, and a failover runs none of its calls again", async () => {
+    const cluster = new EngineCluster({ service: Desks, layer: Live }, { settings: { maxStateBytes: 100_000 } })
+    await cluster.form("a", "b", "c")
+    const deskOf = (desks: typeof Desks.Service) => desks.ensure(Ticket, "desk@a", {}, { timeout: "30 seconds" })
+    const burst = (desks: typeof Desks.Service) =>
+      Effect.replicateEffect(Effect.result(deskOf(desks).Print({ bytes: 10_000 })), 40, { concurrency: "unbounded" })
+    await cluster.get("c", (desks) => deskOf(desks).Next())
+    expect((await cluster.get("c", burst)).filter(Result.isSuccess)).toHaveLength(40)
+
+    // The calls of "c" still arrive, and "b" keeps the snapshots, but no response returns.
+    cluster.world.network.cut("a", "c")
+    const unanswered = cluster.begin("c", burst)
+    await cluster.pass(100)
+    cluster.world.crash("a")
+    const results = Effect.runSync(await cluster.ended(unanswered))
+    const failures = results.filter(Result.isFailure).map(({ failure }) => failure.message)
+    expect(failures.length).toSatisfy((count: number) => count > 0 && count < 40)
+    for (const message of failures) expect(message).toMatch(/OutcomeUnknown.*it was executed/)
+    expect(await cluster.get("c", (desks) => deskOf(desks).Get())).toBe(81)
+  })
+})
+
+it("a call names the limit if its only replica has a lower maxStateBytes", async () => {
+  const cluster = clusterOf({ settings: (id) => id === "old2" ? { maxStateBytes: 150_000 } : {} })
+  await cluster.form("old1", "old2")
+  await register(cluster, "old1", "x@old1", "Member")
+  const exit = await cluster.get(
+    "old1",
+    (users) => Effect.exit(clientOf(users, "x@old1", "Member").Note({ bytes: 600_000 }))
+  )
+  expect(String(exit)).toMatch(/Timeout.*no replica has room .* lower maxStateBytes/)
 })
 
 it("a durable sworm rejects snapshot: false", () => {
