@@ -41,7 +41,7 @@ const ways: Readonly<Record<string, () => unknown>> = {
   "its own listener": () => {
     // The node must still be running once the listener has finished its own work.
     process.once("SIGTERM", async () => {
-      await (await node).run(Effect.andThen(Effect.sleep(100), begin))
+      await (await node).run(Effect.delay(Counters.use((counters) => counters.count()), 500))
       record("handled")
     })
     const node = start()

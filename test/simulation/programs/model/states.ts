@@ -197,7 +197,10 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "no node has room",
-  cites: ["cluster-reference", "emits StateLost for each state that no node has accepted."],
+  cites: [
+    "cluster-reference",
+    "A leaving node keeps offering its processes until its shutdown times out, and emits StateLost"
+  ],
   applies: (mark, facts) =>
     !facts.program.durable &&
     leavingHoldersOf(mark, facts).some(({ endMs, leavingMs, node }) =>
@@ -209,7 +212,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "shutdown delayed",
-  cites: ["cluster-reference", "This row also applies if a handler delays a shutdown beyond shutdownTimeout"],
+  cites: ["cluster-reference", "This row also applies if a process hasn't closed when a shutdown runs out of time"],
   applies: (mark, facts) =>
     leavingHoldersOf(mark, facts).some(({ leavingMs }) => {
       const limitMs = facts.program.durable ? T.LAST_COMMIT_MS : T.STANDSTILL_MS

@@ -74,7 +74,7 @@ export const isBackingOff = (name: string, period: Period, facts: Facts): boolea
 
 export const DISTURBED_REQUEST: Allowance<Step> = {
   id: "fault on its path",
-  cites: ["postgres", "Writes, registrations, moves and failovers wait."],
+  cites: ["postgres", "Writes, registrations, moves and failovers wait"],
   applies: (request, { faults }) => faults.onRequest(request).length > 0
 }
 
@@ -82,7 +82,7 @@ export const NO_ROOM: Allowance<Step> = {
   id: "no node has room",
   cites: [
     "operate",
-    "A full node starts no more processes, accepts none from leaving nodes, and keeps no more snapshots for other nodes."
+    "A full node starts no more processes, accepts none from leaving nodes, and uses only a small reserve for further snapshots"
   ],
   applies: (request, facts) => subjectsOf(request, facts).some((name) => facts.faults.waitsForRoom(name, request))
 }
