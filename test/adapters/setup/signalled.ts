@@ -39,11 +39,9 @@ const ways: Readonly<Record<string, () => unknown>> = {
     }
   },
   "its own listener": () => {
-    // The node must still be running once the listener has finished its own work.
-    process.once("SIGTERM", async () => {
-      await (await node).run(Effect.delay(Counters.use((counters) => counters.count()), 500))
-      record("handled")
-    })
+    // The delay gives a wrong shutdown the time to show.
+    const status = Effect.delay(Membership.Membership.use(({ self }) => self), 200)
+    process.once("SIGTERM", async () => record(`handled while ${(await (await node).run(status)).status}`))
     const node = start()
     return node
   },

@@ -83,9 +83,10 @@ describe("a signal", () => {
   }
 
   it("is left to the program's own listener, and closes the node once that listener is gone", async () => {
-    const { ended, expectHandoff, recorded, signal } = await startPair("its own listener")
+    const { ended, expectHandoff, progress, recorded, signal } = await startPair("its own listener")
     signal("SIGTERM")
     await recorded("handled")
+    expect(progress()).toContain("handled while alive")
     signal("SIGTERM")
     expect(await ended).toBe(0)
     await expectHandoff()
