@@ -39,9 +39,11 @@ const ways: Readonly<Record<string, () => unknown>> = {
     }
   },
   "its own listener": () => {
-    // The delay gives a wrong shutdown the time to show.
-    const status = Effect.delay(Membership.Membership.use(({ self }) => self), 200)
-    process.once("SIGTERM", async () => record(`handled while ${(await (await node).run(status)).status}`))
+    process.once("SIGTERM", async () => {
+      // The delay gives a wrong shutdown the time to show.
+      await Effect.runPromise(Effect.sleep(200))
+      record(`handled while ${(await (await node).run(Membership.Membership.use(({ self }) => self))).status}`)
+    })
     const node = start()
     return node
   },
