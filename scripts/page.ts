@@ -28,7 +28,7 @@ const bundle = (entry: string): string => {
     lineLimit: 120,
     charset: "utf8",
     format: "iife",
-    target: "es2022",
+    target: "es2025",
     legalComments: "none",
     banner: { js: licences(), css: licences() }
   })

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs"
 import { dirname, isAbsolute, join, sep } from "node:path"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
+import { exitOnOldNode } from "./nodeVersion.mjs"
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
 
@@ -14,20 +15,15 @@ const isTemporaryClone = root.split(sep).includes("_cacache") || root.endsWith("
 /** npm sets this variable to the folder's path if it is about to copy the folder, and to a `file:` URL if it links the folder. */
 const isCopied = isAbsolute(process.env.npm_package_resolved ?? "")
 
-/** On an older Node, the build runs `npm ci` in order to get Deno, and that command runs this script again. */
-const isBuilding = process.env.SWORM_BUILDING === root
-
 /** Changes the paths in the manifest of dist/ to paths from the root. */
 const moved = (value) => {
   if (typeof value === "string") return value.replace(/^\.\//, "./dist/")
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, moved(inner)]))
 }
 
-if (isTemporaryClone && !isBuilding) {
-  // npm has installed what the build needs, except for a runtime that reads TypeScript: the task gets one
-  const build = process.features.typescript ? ["scripts/build.ts"] : ["scripts/task.mjs", "build"]
-  const env = { ...process.env, SWORM_BUILDING: root }
-  const { status } = spawnSync(process.execPath, build, { cwd: root, env, stdio: "inherit" })
+if (isTemporaryClone) {
+  exitOnOldNode()
+  const { status } = spawnSync(process.execPath, ["scripts/build.ts"], { cwd: root, stdio: "inherit" })
   if (status !== 0) process.exit(status ?? 1)
   // The new manifest has no scripts, so npm doesn't build again when it packs the clone.
   const { bin, exports, imports, ...manifest } = JSON.parse(readFileSync(join(root, "dist/package.json"), "utf8"))
@@ -39,7 +35,7 @@ if (isTemporaryClone && !isBuilding) {
     files: ["dist"]
   }
   writeFileSync(join(root, "package.json"), `${JSON.stringify(built, null, 2)}\n`)
-} else if (!isTemporaryClone && isCopied) {
+} else if (isCopied) {
   // A copy of the sources would install without an error, and fail at each import.
   await import("./prepack.mjs")
 }

@@ -14,7 +14,7 @@ export type RuntimeName = "node" | "deno" | "bun"
 export interface Runtime {
   /** Which runtime it is. */
   readonly name: RuntimeName
-  /** The version, as `24.21.0`. */
+  /** The version, as `26.10.0`. */
   readonly version: string
   /** Absolute path of the executable: give it to `spawn` with {@link Runtime.argsFor}. */
   readonly command: string
@@ -133,10 +133,7 @@ const printedVersionOf = (name: RuntimeName, command: string): string => {
 }
 
 const versionOf = (name: RuntimeName, command: string): string | undefined => {
-  const match = /(\d+)\.(\d+)\.\d+\S*/.exec(printedVersionOf(name, command))
-  if (match === null) return undefined
-  return name !== "node" || stripsTypes(Number(match[1]), Number(match[2])) ? match[0] : undefined
+  const [version] = /\d+\.\d+\.\d+\S*/.exec(printedVersionOf(name, command)) ?? []
+  // A user of Deno or Bun may have an unsupported Node on PATH.
+  return name === "node" && parseInt(version ?? "") < 26 ? undefined : version
 }
-
-const stripsTypes = (major: number, minor: number): boolean =>
-  major >= 24 || (major === 23 && minor >= 6) || (major === 22 && minor >= 18)

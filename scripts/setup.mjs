@@ -1,5 +1,5 @@
 // Installs the dependencies when they are missing or out of date; otherwise does nothing.
-// Plain JavaScript: runs on Node 20, Deno and Bun. Prints on stderr only, stdout belongs to the task that follows.
+// Plain JavaScript, like task.mjs, which imports it. Prints on stderr only, stdout belongs to the task that follows.
 import { spawnSync } from "node:child_process"
 import { createHash } from "node:crypto"
 import { existsSync, readdirSync, readFileSync, realpathSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs"

@@ -1,16 +1,17 @@
 #!/usr/bin/env -S deno run -A
 // Runs a task of the project: `node scripts/task.mjs demo`, the same with `bun`, or `./scripts/task.mjs demo` (Deno).
-// It installs what is missing and then starts the task's script on a runtime that reads TypeScript.
-// Plain JavaScript, because Node 20 is enough to start it.
+// It installs what is missing and then starts the task's script.
+// Plain JavaScript, because `bun run` starts this file with whichever Node is on PATH.
 //
 // The tasks in deno.json call this file by its path: a task that says `deno …` would run
 // node_modules/.bin/deno, a native binary, as JavaScript once npm has installed that package.
 import { spawn } from "node:child_process"
-import { existsSync, realpathSync } from "node:fs"
+import { realpathSync } from "node:fs"
 import { constants } from "node:os"
-import { dirname, join } from "node:path"
+import { dirname } from "node:path"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
+import { exitOnOldNode } from "./nodeVersion.mjs"
 import { setup } from "./setup.mjs"
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
@@ -45,24 +46,16 @@ const aliases = {
   "docs:dev": [...tasks.docs, "--dev"]
 }
 
-const denoFlags = ["run", "-A", "--quiet"]
-
-/** The runtime of this task if it can run TypeScript, otherwise the Deno in node_modules. */
+/** Returns the command of the runtime that the user has started the task with. */
 const runtime = () => {
   const self = realpathSync(process.execPath)
-  if ("Deno" in globalThis) return [self, ...denoFlags]
+  if ("Deno" in globalThis) return [self, "run", "-A", "--quiet"]
   if ("Bun" in globalThis) return [self]
   // `bun run` calls a script's `node` with the Node on PATH, if there is one
   const packageManager = process.env.npm_config_user_agent ?? ""
   if (packageManager.startsWith("bun/") && process.env.npm_execpath) return [process.env.npm_execpath]
-  if (process.features.typescript) return [self]
-  const deno = join(root, "node_modules/deno", process.platform === "win32" ? "deno.exe" : "deno")
-  if (existsSync(deno)) return [deno, ...denoFlags]
-  console.error(
-    `task: Node ${process.version} cannot run TypeScript, and Deno's install script has not run. ` +
-      "Use Node 22.18 or later, or run: node node_modules/deno/install.cjs"
-  )
-  process.exit(1)
+  exitOnOldNode()
+  return [self]
 }
 
 const [name = "", ...rest] = process.argv.slice(2)
@@ -72,9 +65,9 @@ if (task === undefined) {
   process.exit(1)
 }
 
+const [command, ...options] = runtime()
 // The output of a failed installation can be long, and `exit` would cut off what a pipe hasn't taken yet.
 if (!setup()) await new Promise(() => process.stderr.write("", () => process.exit(1)))
-const [command, ...options] = runtime()
 const [script, ...args] = task
 // `deno task demo -- --json` hands over the `--` as well
 const child = spawn(command, [...options, script, ...args, ...rest.filter((arg, at) => at > 0 || arg !== "--")], {

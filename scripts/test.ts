@@ -64,7 +64,7 @@ const planned = new Set(plan.flatMap((stage) => "files" in stage ? stage.files :
 if (planned.size < files.length) {
   console.log(`Running ${planned.size} of ${files.length} test files. The option "--suite all" runs all of them.`)
 }
-if (replacesNode) console.log(`The tests run on ${substitute}. With Node 22.18 or later, they would run on Node.`)
+if (replacesNode) console.log(`The tests run on ${substitute}. With Node 26 or later, they would run on Node.`)
 const [tested, simulated] = await Promise.all([
   runInOrder(plan.filter((stage) => "files" in stage), (stage) => {
     console.log(`\n=== ${titleOf(stage)} ===`)

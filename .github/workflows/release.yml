@@ -24,7 +24,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      # Trusted publishing needs a runner that GitHub hosts, Node 22.14 and npm 11.5.1, or later versions.
+      # Trusted publishing needs a runner that GitHub hosts.
       - uses: actions/setup-node@v5
         with:
           node-version: 26

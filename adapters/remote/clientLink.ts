@@ -22,8 +22,7 @@ export interface ConnectOptions {
    */
   readonly url: string
   /**
-   * The transport, `"websocket"` or `"http"`. A runtime without `WebSocket`, such as Node 20, uses HTTP. Default: a
-   * WebSocket, or HTTP if the server does not accept WebSockets.
+   * The transport, `"websocket"` or `"http"`. Default: a WebSocket, or HTTP if the server does not accept WebSockets.
    */
   readonly protocol?: "websocket" | "http" | undefined
   /**
@@ -94,7 +93,7 @@ export const makeLink = (
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
     checkedOptions("the client", Known.connect, { protocol, ...otherOptions })
-    const openSocket = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
+    const openSocket = webSocket ?? ((url: string) => new WebSocket(url))
     const connectMs = millisOfOption("connectTimeout", connectTimeout)
     const [platform, services, nowMs] = [
       yield* CurrentPlatform,
@@ -111,7 +110,7 @@ export const makeLink = (
         : makeHttpTransport(httpUrl, connectMs, platform)
       return platform.isPage() ? shareStreams(send) : { send, run: Effect.never }
     }
-    const socketSettings = httpUrl !== undefined && openSocket !== undefined && protocol !== "http" && {
+    const socketSettings = httpUrl !== undefined && protocol !== "http" && {
       url: httpUrl.replace("http", "ws"),
       connectMs,
       nowMs,

@@ -73,12 +73,7 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
       send: (statement) => queryOrReserve(queryIfFree, statement, () => withTimeout(sendToPostgres(reserve, statement)))
     }))
   }
-  // Drivers on Node 22 bind an empty byte array as NULL, so an empty string is passed instead, as in sqliteThread.ts.
-  const run = ({ params, sql: text }: Statement) =>
-    sql.unsafe<SqlRows[number]>(
-      text,
-      params.map((param) => param instanceof Uint8Array && param.length === 0 ? "" : param)
-    )
+  const run = ({ params, sql: text }: Statement) => sql.unsafe<SqlRows[number]>(text, params)
   // Tracing is disabled, since each poll would create a trace.
   return Effect.succeed({
     dialect,

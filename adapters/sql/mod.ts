@@ -40,7 +40,7 @@ export interface SqliteOptions extends ImportOptions {
 }
 
 /**
- * Stores names and state in one SQLite file, using the built-in SQLite module of Deno, Bun, or Node 22.13 or later.
+ * Stores names and state in one SQLite file, using the built-in SQLite module of Deno, Bun or Node.
  * A write succeeds only once it is on disk, and concurrent writes share one flush.
  *
  * @example

@@ -5,7 +5,6 @@
  */
 import { Effect } from "effect"
 import type { WrittenName } from "../../src/model/rows/nameRecords.ts"
-import { getOrInsert } from "../../src/util/getOrInsert.ts"
 import { type Database, SHARED_LOCK_MS, type Statement } from "./database.ts"
 import {
   type EncodedCommit,
@@ -131,7 +130,7 @@ export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCo
     }
     const [hasRecords, hasItems] = [records.length > 0, items.length > 0]
     return {
-      sql: getOrInsert(sqlCache, `${hasRecords} ${hasItems}`, () => commitSql(tables, hasRecords, hasItems)),
+      sql: sqlCache.getOrInsertComputed(`${hasRecords} ${hasItems}`, () => commitSql(tables, hasRecords, hasItems)),
       params: [
         ...packedParams(ROW_TYPES.length + 1, rows),
         ...hasRecords ? packedParams(RECORD_TYPES.length, records) : [],

@@ -5,7 +5,7 @@ import { existsSync, writeFileSync } from "node:fs"
 import { link, mkdir, realpath, rm, writeFile } from "node:fs/promises"
 import { dirname, join, resolve } from "node:path"
 import { Worker } from "node:worker_threads"
-import { SnapshotStoreError } from "../../src/SwormError.ts"
+import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { checkRuntime } from "../../src/util/runtime.ts"
 import type { Database, SqlRows } from "./database.ts"
 import { type Failure, storeError } from "./errors.ts"
@@ -31,9 +31,6 @@ const setup: ReadonlyArray<string> = [
   // The write-ahead log grows while a backup reads, and shrinks to this many bytes afterwards.
   "PRAGMA journal_size_limit = 67108864"
 ]
-
-const NO_MODULE = "this runtime has no SQLite of its own. Use Node 22.13 or later, Deno or Bun; " +
-  'or use "Sql.layer" with a SqlClient'
 
 type ThreadRequest =
   | { readonly open: { readonly file: string; readonly setup: ReadonlyArray<string> } }
@@ -78,10 +75,7 @@ export const openExisting = (
     yield* Effect.orDie(checkRuntime)
     // The path is made absolute, since SQLite gives some names a special meaning, such as ":memory:".
     const file = resolve(path)
-    const toStoreError = (failure: Failure): SnapshotStoreError =>
-      failure.code === "NoModule"
-        ? new SnapshotStoreError({ detail: `${NO_MODULE} (${failure.message})` })
-        : storeError(file, failure)
+    const toStoreError = (failure: Failure): SnapshotStoreError => storeError(file, failure)
     const thread = yield* Effect.acquireRelease(
       // Node's permission model can forbid threads.
       Effect.try({ try: () => new SqliteThread(limitMs), catch: (error) => toStoreError({ message: String(error) }) }),

@@ -46,8 +46,6 @@ export const packStatements = (input: ReadonlyArray<Statement>): PackedStatement
  */
 export const program = `
 import("node:worker_threads").then(({ parentPort }) => {
-  // Node 22 and 24 would warn in every program that their SQLite module is experimental.
-  process.removeAllListeners("warning")
   const isBun = "Bun" in globalThis
   const prepared = new Map()
   let Connection
@@ -77,8 +75,7 @@ import("node:worker_threads").then(({ parentPort }) => {
   const unpacked = ({ statements, ...buffers }) => {
     const [lengths, bytes] = [new Uint32Array(buffers.lengths), new Uint8Array(buffers.bytes)]
     let [part, at] = [0, 0]
-    // Node 22 binds empty bytes as NULL. An empty string is cast to empty bytes, and sorts before all bytes.
-    const next = (length) => length === 0 ? "" : bytes.subarray(at, at += length)
+    const next = (length) => bytes.subarray(at, at += length)
     const valueOf = (param) => param === true ? next(lengths[part++]) : param
     return statements.map(({ sql, times, params }) => ({ sql, times, params: params.map(valueOf) }))
   }
@@ -111,9 +108,7 @@ import("node:worker_threads").then(({ parentPort }) => {
 
   const operations = {
     open: async ({ file, setup }) => {
-      const module = await import(isBun ? "bun:sqlite" : "node:sqlite").catch((error) => {
-        throw Object.assign(new Error(error.message), { errcode: "NoModule" })
-      })
+      const module = await import(isBun ? "bun:sqlite" : "node:sqlite")
       Connection = isBun ? module.Database : module.DatabaseSync
       database = new Connection(file)
       for (const sql of setup) retryWhileBusy(() => run({ sql, params: [] }))

@@ -17,8 +17,6 @@ const ENTRY_PATTERN = /^(?:([a-z][a-z\d+.-]*):\/\/)?(\*\.)?(\[[^\]]*\]|[^:/?#@*,
 
 const isLocal = (host: string): boolean => /^(?:(?:.*\.)?localhost|127(?:\.\d+){3}|\[::1\])$/iu.test(host)
 
-const escapeRegExp = (text: string): string => text.replace(/[$()*+.?[\\\]^{|}]/gu, "\\$&")
-
 /** Returns a pattern for the origins that an entry matches, or a string that explains why the entry is unusable. */
 const patternOf = (entry: string): RegExp | string => {
   // Browsers send the origin "null" for sandboxed frames and local files.
@@ -36,7 +34,7 @@ const patternOf = (entry: string): RegExp | string => {
   if (!addresses.every((address) => URL.canParse(address))) return "its host or its port is invalid"
   // `URL` normalizes origins as browsers do: in lower case, in Punycode, and without the default port.
   const originPatterns = addresses.map((address) => new URL(address)).map(({ host, protocol }) =>
-    `${escapeRegExp(protocol)}//${subdomains === undefined ? "" : "(?:[a-z\\d_-]+\\.)+"}${escapeRegExp(host)}`
+    `${RegExp.escape(protocol)}//${subdomains === undefined ? "" : "(?:[a-z\\d_-]+\\.)+"}${RegExp.escape(host)}`
   )
   return new RegExp(`^(?:${originPatterns.join("|")})${port === "*" ? "(?::\\d+)?" : ""}$`, "iu")
 }

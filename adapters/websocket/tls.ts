@@ -110,7 +110,7 @@ export const isValidForBothRoles = (der: Uint8Array): boolean => {
 
 /**
  * Trusts an authority in `ca` even if its own issuer is missing: cert-manager writes only the issuing authority to
- * `ca.crt`. Deno always does this; Node supports the option since 20.18 and 22.9.
+ * `ca.crt`. Deno does this even without the option.
  */
 export const PARTIAL_CHAIN_OPTIONS = { allowPartialTrustChain: true }
 

@@ -9,7 +9,7 @@ services:
       interval: 1s
       retries: 60
   invoices:
-    image: node:24
+    image: node:26
     depends_on:
       database:
         condition: service_healthy

@@ -47,7 +47,7 @@ const judgeAll = async (
   { fresh, jobs = Math.min(4, availableParallelism()), remap, seconds, thorough }: Options
 ): Promise<number> => {
   const node = findRuntime("node")
-  if (node === undefined) throw new MutateError("the tests of the mutants need Node 22.18 or later on the PATH")
+  if (node === undefined) throw new MutateError("the tests of the mutants need Node 26 or later on the PATH")
   const copies = Array.from({ length: jobs }, () => new Copy(node.command, files))
   const code = files.filter((file) => /(?<!\.test)\.ts$/.test(file) || file === "package-lock.json")
   const codeVersion = hashOf(code.map(read).join("\0"))

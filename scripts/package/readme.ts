@@ -5,7 +5,7 @@ const INSTALLATION = `## Install
 \`\`\`sh
 deno add npm:@sworm/sworm npm:effect npm:@types/node
 bun add @sworm/sworm effect
-npm install @sworm/sworm effect tsx
+npm install @sworm/sworm effect
 \`\`\`
 
 `

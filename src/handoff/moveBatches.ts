@@ -3,7 +3,6 @@ import { Effect, Exit } from "effect"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffError } from "../SwormError.ts"
-import { getOrInsert } from "../util/getOrInsert.ts"
 import { inGroups } from "../util/pacing/timeSlicing.ts"
 import { forEachPaced, inBatches, type MovePace, paceForBatches } from "./moveConcurrency.ts"
 import { isBatchable, isLarge } from "./packProcess.ts"
@@ -77,7 +76,7 @@ export const moveInBatches = (
       if (to === undefined) continue
       // Each type gets its own batch, so that a slow `init` delays no other type.
       const key = `${to} ${process.type.name}`
-      getOrInsert(groups, key, () => ({ to, processes: [] })).processes.push(process)
+      groups.getOrInsertComputed(key, () => ({ to, processes: [] })).processes.push(process)
       const section = core.hosts.at(process.sworm, to)?.section
       if (section !== undefined) arrivalCallbacks.push(core.hosts.expect(process.sworm, section))
     }

@@ -4,7 +4,6 @@
  */
 import type { HostedType } from "../model/hosted/hostedSworm.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** Whether the instance may have to close before the next one starts. The result ignores `beginHandoff`. */
 const mayCloseFirst = ({ lifecycle, options, type }: LocalProcess): boolean =>
@@ -22,7 +21,7 @@ export const inWaves = (
   const waves: ReadonlyArray<Array<LocalProcess>> = [[], [], []]
   const counts = new Map<HostedType, Map<string | undefined, number>>()
   const nextWave = (process: LocalProcess): number => {
-    const countByTarget = getOrInsert(counts, process.type, () => new Map<string | undefined, number>())
+    const countByTarget = counts.getOrInsertComputed(process.type, () => new Map<string | undefined, number>())
     const target = targetOf(process)
     const count = countByTarget.get(target) ?? 0
     countByTarget.set(target, count + 1)
@@ -37,7 +36,7 @@ export class RebalancingRound {
   readonly #postponingTargets = new Map<HostedType, Set<string>>()
 
   onPostponed({ type }: LocalProcess, target: string): void {
-    getOrInsert(this.#postponingTargets, type, () => new Set<string>()).add(target)
+    this.#postponingTargets.getOrInsertComputed(type, () => new Set<string>()).add(target)
   }
 
   isPostponed({ type }: LocalProcess, target: string): boolean {

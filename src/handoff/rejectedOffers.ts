@@ -10,7 +10,6 @@ import type { SectionId } from "../protocol/rules/ids.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
-import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** The reasons for rejecting a move that won't change until the target node restarts. */
 const PERMANENT_REASONS: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
@@ -57,7 +56,7 @@ export class RejectedOffers {
   record(process: LocalProcess, by: SectionId, reason: HandoffFailure, detail: string): void {
     const isPermanent = PERMANENT_REASONS.includes(reason)
     if (!isPermanent && !TEMPORARY_REASONS.includes(reason)) return
-    getOrInsert(this.#rejections, process, () => new Map()).set(by, { isPermanent, detail })
+    this.#rejections.getOrInsertComputed(process, () => new Map()).set(by, { isPermanent, detail })
     if (reason !== "Unreachable") return
     for (const section of this.#unresponsiveUntil.keys()) {
       if (!this.#isUnresponsive(section)) this.#unresponsiveUntil.delete(section)

@@ -7,7 +7,6 @@ import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import * as Trials from "../protocol/rules/trialMoves.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
-import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** How often an overdue trial looks for calls that are about to time out. */
 const CALL_CHECK_MS = 100
@@ -155,6 +154,6 @@ export class TrialMoves {
   }
 
   of(sworm: string, type: HostedType): TypeTrials {
-    return getOrInsert(this.#byType, keyOf(sworm, type.name), () => new TypeTrials(this.#core))
+    return this.#byType.getOrInsertComputed(keyOf(sworm, type.name), () => new TypeTrials(this.#core))
   }
 }

@@ -25,7 +25,6 @@ import {
   type SettingDifference as Differing
 } from "../protocol/rules/settings.ts"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
-import { getOrInsert } from "../util/getOrInsert.ts"
 import { info, logWarning, warn } from "../util/log.ts"
 
 /**
@@ -251,7 +250,7 @@ export class SettingsCheck {
 
   #differencesFromPeer(peerSettings: Settings): ReadonlyArray<Differing> {
     const { compared, settings } = this.#ownSettings()
-    return getOrInsert(compared, peerSettings, () => compare(settings, peerSettings.settings))
+    return compared.getOrInsertComputed(peerSettings, () => compare(settings, peerSettings.settings))
   }
 
   /**

@@ -5,16 +5,13 @@
 import { Effect } from "effect"
 import { InvalidInput } from "../SwormError.ts"
 
-/**
- * The oldest supported versions, in ascending order. An entry covers the rest of its major version, and the last entry
- * also covers all later versions. `test/package/oldestRuntimes.real.test.ts` follows the README on each of them.
- */
+/** The oldest supported versions. `test/package/oldestRuntimes.real.test.ts` follows the README on each of them. */
 export const MINIMUM_VERSIONS = {
-  Deno: ["2.9"],
+  Deno: "2.9",
   // TLS between nodes fails on the first releases of Bun 1.4.
-  Bun: ["1.4.4"],
-  // Node 21 and the first releases of Node 22 lack `process.getBuiltinModule`.
-  Node: ["20.19", "22.3"]
+  Bun: "1.4.4",
+  // Node 26.0 is untested.
+  Node: "26.1"
 } as const
 
 type RuntimeName = keyof typeof MINIMUM_VERSIONS
@@ -34,22 +31,15 @@ export interface RuntimeProcess {
 /** Returns the global `process`, which browsers lack. */
 export const currentProcess = (): RuntimeProcess | undefined => (globalThis as { process?: RuntimeProcess }).process
 
-/** Describes the supported versions of a runtime, as in "Node 20.19 or a later 20.x, or 22.3 or later". */
-export const supportedVersionsOf = (name: RuntimeName): string => {
-  const ranges = MINIMUM_VERSIONS[name].map((minimum, index, { length }) =>
-    index === length - 1 ? `${minimum} or later` : `${minimum} or a later ${parseInt(minimum)}.x`
-  )
-  return `${name} ${ranges.join(", or ")}`
-}
+/** Describes the supported versions of a runtime, as in "Deno 2.9 or later". */
+export const supportedVersionsOf = (name: RuntimeName): string => `${name} ${MINIMUM_VERSIONS[name]} or later`
 
 const numbersOf = (version: string): ReadonlyArray<number> => version.split(".").map((part) => parseInt(part))
 
 const isSupported = (name: RuntimeName, version: string): boolean => {
   const [major = 0, minor = 0, patch = 0] = numbersOf(version)
-  return MINIMUM_VERSIONS[name].some((minimum, index, { length }) => {
-    const [minMajor = 0, minMinor = 0, minPatch = 0] = numbersOf(minimum)
-    return major === minMajor ? (minor - minMinor || patch - minPatch) >= 0 : major > minMajor && index === length - 1
-  })
+  const [minMajor = 0, minMinor = 0, minPatch = 0] = numbersOf(MINIMUM_VERSIONS[name])
+  return (major - minMajor || minor - minMinor || patch - minPatch) >= 0
 }
 
 /** Returns the error for a runtime that Sworm doesn't support, or `undefined` if Sworm supports the runtime. */
@@ -64,7 +54,7 @@ export const runtimeErrorOf = (process: RuntimeProcess | undefined): InvalidInpu
   }
   if (process?.getBuiltinModule !== undefined) return undefined
   const detail = "this runtime has no process.getBuiltinModule, which Sworm needs to keep the contexts of requests " +
-    `apart. Run the server on ${(["Deno", "Bun", "Node"] as const).map(supportedVersionsOf).join("; or on ")}`
+    `apart. Run the server on ${(["Deno", "Bun", "Node"] as const).map(supportedVersionsOf).join(", or on ")}`
   return new InvalidInput({ what: "runtime", detail })
 }
 

@@ -24,14 +24,17 @@ import {
   timeout_ms,
   tsc,
   tsconfig,
+  useEsModules,
   useProjects
 } from "./projects.ts"
 
 const { assertCounts, assertRunsInTwoTerminals, folder, installPackage, place, sh, writeFiles, writeTutorial } =
   useProjects()
 
-const [NODE_20] = MINIMUM_VERSIONS.Node
-const onNode20 = needing(withNode(NODE_20))
+const OLDEST_NODE = MINIMUM_VERSIONS.Node
+const UNSUPPORTED_NODE = "24"
+const onUnsupportedNode = needing(withNode(UNSUPPORTED_NODE))
+const REFUSAL = new RegExp(`Node ${UNSUPPORTED_NODE}\\S+ is not supported\\. Sworm needs Node ${OLDEST_NODE} or later`)
 
 const PRINTS_HELLO = /^Hello from lobby$/m
 
@@ -110,17 +113,26 @@ for (const clone of ["fresh", "installed"]) {
   })
 }
 
-for (const version of MINIMUM_VERSIONS.Node) {
-  needing(withNode(version)).it(`the README's commands work with Node ${version}, and keep the settings`, async () => {
-    const [app, node] = [`node${version}/app`, folderOfNode(version)]
+needing(withNode(OLDEST_NODE)).it(
+  `the README's commands work with Node ${OLDEST_NODE}, and keep the settings`,
+  async () => {
+    const [app, node] = ["oldest-node/app", folderOfNode(OLDEST_NODE)]
     const settings = { name: "mine", type: "commonjs" }
-    sh("", `git clone --quiet "file://${root}" node${version}/sworm`)
+    sh("", `git clone --quiet "file://${root}" oldest-node/sworm`)
     writeFiles(app, [...readmeFiles, ["package.json", JSON.stringify(settings)]])
-    assert.match(sh(app, `${readmeCommands.node.install}\n${readmeCommands.node.test}`, node), /\bpass 1\b/)
+    sh(app, readmeCommands.node.install, node)
     assert.deepInclude(JSON.parse(readFileSync(join(place, app, "package.json"), "utf8")), settings)
+
+    // The install page tells a CommonJS project to use the extension `.mts`.
+    const asMts = (text: string): string => text.replaceAll(/\.ts\b/g, ".mts")
+    writeFiles(app, [...readmeFiles].map(([file, code]) => [asMts(file), asMts(code)]))
+    assert.match(sh(app, asMts(readmeCommands.node.test), node), /\bpass 1\b/)
+
+    assert.match(sh(app, `${useEsModules}\n${readmeCommands.node.test}`, node), /\bpass 1\b/)
     await assertRunsInTwoTerminals(app, readmeCommands.node.run, `${node}${delimiter}${process.env["PATH"]}`)
-  }, timeout_ms)
-}
+  },
+  timeout_ms
+)
 
 needing(onNode).it("a clone that Deno has installed without npm can run TypeDoc", () => {
   sh("", `git clone --quiet "file://${root}" only-deno`)
@@ -132,28 +144,21 @@ needing(onNode).it("a clone that Deno has installed without npm can run TypeDoc"
 needing(onNode).describe("[U6] the installed package", () => {
   beforeAll(installPackage, timeout_ms)
 
-  onNode20.it("runs compiled and bundled on Node 20, and names the required version on older ones", () => {
+  onUnsupportedNode.it("runs compiled and bundled, and names the required version on an older Node", () => {
     const esbuild = `${join(root, "node_modules/.bin/esbuild")} --format=esm --platform=node`
     copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
     sh("package", `${esbuild} counter.ts --outfile=counter.mjs && ${esbuild} --bundle pair.ts --outfile=../pair.mjs`)
-    const node = folderOfNode(NODE_20)
-    assert.match(sh("package", "node --version", node), /^v20\./)
-    assert.match(sh("package", "node counter.mjs", node), PRINTS_42)
-    assert.match(sh("", "node pair.mjs", node), /^2 members$/m)
-    assert.include(sh("sworm", "node scripts/task.mjs sim -- --seeds 1", node), "1 passed, 0 failed")
-    // an older one is imitated: all that Sworm asks for is its version
-    const older =
-      `--import 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "18.20.4" })'`
-    for (const program of ["package/counter.mjs", "pair.mjs"]) {
-      const said = sh("", `node ${older} ${program} 2>&1 || true`, node)
-      assert.match(said, /Invalid runtime: Node 18\.20\.4 is not supported\. Sworm needs Node 20\.19 /)
+    assert.match(sh("package", "node counter.mjs"), PRINTS_42)
+    assert.match(sh("", "node pair.mjs"), /^2 members$/m)
+    for (const program of ["package/counter.mjs", "pair.mjs", "sworm/scripts/task.mjs test"]) {
+      assert.match(sh("", `! node ${program} 2>&1`, folderOfNode(UNSUPPORTED_NODE)), REFUSAL)
     }
   }, timeout_ms)
 
-  for (const { install, name, need, version } of oldestRuntimes.filter(({ name }) => name !== "node")) {
+  for (const { install, name, need, version } of oldestRuntimes) {
     needing(need).it(`runs on ${name} ${version}, which can import each module`, () => {
       copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
-      const [path, run] = [install(join(place, `oldest-${name}`)), name === "deno" ? "deno run -A" : name]
+      const [path, run] = [install(join(place, `runtime-${name}`)), name === "deno" ? "deno run -A" : name]
       assert.match(sh("package", `${run} pair.ts`, path), /^2 members$/m)
       const imports = entries.filter((entry) => !/(react|yjs)$/.test(entry)).map((entry) => `import "${entry}"`)
       writeFiles("package", [["entries.mjs", imports.join("\n")]])
@@ -210,10 +215,9 @@ needing(onNode).describe("[U6] the installed package", () => {
     assert.match(sh("url", "npx --no-install sworm --version"), /^sworm v/)
   }, timeout_ms)
 
-  onNode20.it("is also built with Node 20, which runs no TypeScript", () => {
-    const node = folderOfNode(NODE_20)
-    assert.match(sh(folder("url20"), fromUrl.replace(/^node .*# before .*: /m, ""), node), PRINTS_HELLO)
-    assert.match(sh("url20", "npx --no-install sworm --version", node), /^sworm v/m)
+  onUnsupportedNode.it("isn't built by an older Node, and the error names the required version", () => {
+    const commands = `echo {} > package.json && ! ${readmeCommands.node.install} 2>&1`
+    assert.match(sh(folder("url-unsupported"), commands, folderOfNode(UNSUPPORTED_NODE)), REFUSAL)
   }, timeout_ms)
 
   it("is installed from the repository's URL by Bun", () => {
@@ -233,17 +237,17 @@ needing(onNode).describe("[U6] the installed package", () => {
     const program = "test/types/api.test-d.ts"
     copyFileSync(join(root, program), join(place, "package/api.ts"))
     copyFileSync(join(root, "test/package/conform.ts"), join(place, "package/conform.ts"))
-    sh("package", "npm install --save-dev @types/node@24")
+    sh("package", "npm install --save-dev @types/node@26")
     const everyWay = [["nodenext", "nodenext"], ["esnext", "bundler"]]
     for (const [version, settings] of [["latest", everyWay], [oldest, everyWay.slice(0, 1)]] as const) {
       sh("package", `npm install effect@${version}`)
       for (const [module, moduleResolution] of settings) {
         const compilerOptions = {
           ...{
-            target: "es2022",
+            target: "es2025",
             module,
             moduleResolution,
-            lib: ["es2023", "esnext.disposable", "dom"],
+            lib: ["es2025", "esnext.disposable", "dom"],
             types: ["node"]
           },
           ...{ strict: true, noEmit: true, skipLibCheck: false, allowImportingTsExtensions: true }

@@ -6,7 +6,15 @@ import process from "node:process"
 import { root } from "../../scripts/run.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { oldestRuntimes } from "../support/oldestRuntimes.ts"
-import { blocksOf, fromCloneInProject, readmeCommands, readmeFiles, timeout_ms, useProjects } from "./projects.ts"
+import {
+  blocksOf,
+  fromCloneInProject,
+  readmeCommands,
+  readmeFiles,
+  timeout_ms,
+  useEsModules,
+  useProjects
+} from "./projects.ts"
 
 const { assertRunsInTwoTerminals, place, sh, writeFiles } = useProjects()
 
@@ -25,7 +33,7 @@ for (const { install, name, need, version } of oldestRuntimes) {
       folder = install(join(place, `${home}-runtime`))
       assert.match(inProject(`${name} --version`), new RegExp(`${version}\\b`))
       sh(isByPath ? project : home, `git clone --quiet --depth 1 "file://${root}" sworm`)
-      inProject(isByPath ? byPathForNode : commands.install)
+      inProject(isByPath ? `${byPathForNode} && ${useEsModules}` : commands.install)
     }, timeout_ms)
 
     it("passes the README's test", () => {

@@ -62,7 +62,7 @@ needing(onNode).describe("[U6] the packed package", () => {
     const app = "package/setup"
     beforeAll(() => {
       writeTutorial(app)
-      sh("package", "npm install --save-dev @types/node@24")
+      sh("package", "npm install --save-dev @types/node@26")
       assert.isFalse(existsSync(join(place, "package/node_modules/@effect/sql-pg")))
     }, timeout_ms)
 

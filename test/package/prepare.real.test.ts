@@ -10,8 +10,8 @@ import { timeout_ms, useProjects } from "./projects.ts"
 
 const { folder, place, sh } = useProjects()
 
-const { name, scripts, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
-const manifest = { name, version, type: "module" }
+const { engines, name, scripts, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
+const manifest = { name, version, engines, type: "module" }
 const built = { ...manifest, bin: { sworm: "mod.js" }, exports: { ".": "./mod.js" }, imports: {} }
 const files = {
   "package.json": JSON.stringify({ ...manifest, exports: { ".": "./mod.ts" }, scripts }),
@@ -36,7 +36,7 @@ needing(onNode).describe("the prepare script", () => {
   beforeAll(() => {
     mkdirSync(join(place, "sworm/scripts"), { recursive: true })
     for (const [path, text] of Object.entries(files)) writeFileSync(join(place, "sworm", path), text)
-    for (const path of ["scripts/prepare.mjs", "scripts/prepack.mjs"]) {
+    for (const path of ["scripts/nodeVersion.mjs", "scripts/prepare.mjs", "scripts/prepack.mjs"]) {
       copyFileSync(join(root, path), join(place, "sworm", path))
     }
     sh("sworm", "git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a")

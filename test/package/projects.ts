@@ -50,6 +50,9 @@ export const readmeCommands: Readonly<Record<RuntimeName, ReturnType<typeof read
   node: readmeCommandsOf("npm", "node")
 }
 
+/** The README's command that makes Node read a project's files as ES modules. */
+export const useEsModules: string = /`(npm pkg set .*?)`/.exec(readme)![1]!
+
 const [hello = ""] = blocksOf("README.md", "Example", RELEASED)
 export const [counter = ""] = blocksOf("docs/index.md", "Durable state", RELEASED_TUTORIAL)
 export const [fromPackage = ""] = blocksOf("docs/install.md", "Build the package once")

@@ -16,9 +16,7 @@ it.each(NAMES)("the README and the install page name the supported versions of %
 })
 
 it("the package and its lock file have the supported versions as their engines", () => {
-  const rangeOf = (minimums: ReadonlyArray<string>): string =>
-    minimums.map((minimum, index) => `${index === minimums.length - 1 ? ">=" : "^"}${minimum}`).join(" || ")
-  const engines = Object.fromEntries(NAMES.map((name) => [name.toLowerCase(), rangeOf(MINIMUM_VERSIONS[name])]))
+  const engines = Object.fromEntries(NAMES.map((name) => [name.toLowerCase(), `>=${MINIMUM_VERSIONS[name]}`]))
   assert.deepStrictEqual(JSON.parse(read("package.json")).engines, engines)
   assert.deepStrictEqual(JSON.parse(read("package-lock.json")).packages[""].engines, engines)
 })

@@ -17,6 +17,6 @@ export const withNode = (release: string): Need => ({
   otherwise: `no Node ${release}: put it on PATH, or install micromamba, which gets it from conda-forge`
 })
 
-/** The folder with the `node` of a release, such as "20" or "22.13.0". */
+/** The folder with the `node` of a release, such as "24" or "26.1". */
 export const folderOfNode = (release: string): string =>
   onPath(release) ?? execFileSync(join(root, ".ci/node"), [release], { encoding: "utf8", timeout: 240_000 }).trim()

@@ -1,6 +1,6 @@
 /**
  * Implements Effect's `HttpServer` on `node:http`, which all three runtimes support. It serves the routes of `web` and
- * `observe`. `@effect/platform-node` is not used, since it requires a newer Node than Sworm does.
+ * `observe`. `@effect/platform-node` is not used, so that users need no further package.
  * `test/adapters/web/contract.real.portable.test.ts` compares the two servers.
  */
 import { Effect, type Scope } from "effect"
@@ -25,7 +25,7 @@ import {
 } from "./appRunner.ts"
 import { IncomingBody } from "./incomingBody.ts"
 import type { AppResponse } from "./response.ts"
-import { onlyWebSockets, type WebSocketAcceptor } from "./upgrades.ts"
+import { asksForWebSocket, type WebSocketAcceptor } from "./upgrades.ts"
 
 /**
  * How long an idle connection stays open. Load balancers reuse idle connections for 60 seconds. The server waits
@@ -119,7 +119,7 @@ export const openServer = Effect.fnUntraced(function* (
     serveUpgrade(host, webSockets!, { incoming, stream, head })
   }
 
-  const server = createServer(webSockets === undefined ? {} : onlyWebSockets, onRequest)
+  const server = createServer(webSockets === undefined ? {} : { shouldUpgradeCallback: asksForWebSocket }, onRequest)
   server.on(
     "checkContinue",
     (incoming, outgoing) => onRequest(incoming, outgoing, () => outgoing.headersSent || outgoing.writeContinue())

@@ -5,7 +5,7 @@
  */
 import type { Effect, Scope } from "effect"
 import type { Socket } from "effect/socket"
-import { IncomingMessage, type ServerOptions, ServerResponse } from "node:http"
+import { type IncomingMessage, ServerResponse } from "node:http"
 import type { Socket as NetSocket } from "node:net"
 import type { Duplex } from "node:stream"
 
@@ -33,30 +33,6 @@ export interface WebSocketAcceptor {
 
 export const asksForWebSocket = ({ headers, method }: IncomingMessage): boolean =>
   method === "GET" && headers.upgrade?.toLowerCase() === "websocket"
-
-const HAS_UPGRADE = Symbol("hasUpgrade")
-
-/**
- * A request class that lets only WebSocket and `CONNECT` requests be upgraded. Node 20 has no `shouldUpgradeCallback`,
- * and instead reads the request's `upgrade` property, which its parser sets.
- */
-class SelectiveMessage extends IncomingMessage {
-  declare [HAS_UPGRADE]: boolean | null
-
-  get upgrade(): boolean {
-    return this[HAS_UPGRADE] === true && (this.method === "CONNECT" || asksForWebSocket(this))
-  }
-
-  set upgrade(hasUpgrade: boolean | null) {
-    this[HAS_UPGRADE] = hasUpgrade
-  }
-}
-
-/** The options that make `createServer` upgrade only WebSockets. Bun uses only the callback. */
-export const onlyWebSockets = {
-  IncomingMessage: SelectiveMessage,
-  shouldUpgradeCallback: asksForWebSocket
-} as ServerOptions
 
 /**
  * Creates the response for a request that the app has not upgraded. The connection closes afterwards, since no parser

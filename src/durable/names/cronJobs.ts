@@ -9,7 +9,6 @@ import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import { polling } from "../../util/time/pollingLoops.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { WakeLimiter } from "./wakeLimiter.ts"
@@ -57,8 +56,7 @@ export class CronJobs {
 
   #remember(sworm: string, name: string, claim: Claim | undefined): void {
     if (claim?.extras?.timers.some(({ cron }) => cron !== undefined) !== true) return
-    const jobs = getOrInsert(
-      this.#sworms,
+    const jobs = this.#sworms.getOrInsertComputed(
       sworm,
       (): SwormJobs => ({ names: new Set(), hosts: this.#hostsOf(sworm), toWake: new Set(), hasWarned: false })
     )

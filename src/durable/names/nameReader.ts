@@ -3,7 +3,6 @@ import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { Deferred, Effect, Exit } from "effect"
 import type { StoredName } from "../../model/rows/nameRecords.ts"
 import type { StoredParts } from "../../model/rows/transactions.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import { inGroups } from "../../util/pacing/timeSlicing.ts"
 import type { RecentRecords } from "./recentRecords.ts"
 import type { StoreAccess } from "./storeAccess.ts"
@@ -31,8 +30,8 @@ export class NameReader {
   read(sworm: string, name: string): Effect.Effect<StoredName | undefined, string> {
     return Effect.suspend(() => {
       if (this.#queuedReads.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
-      const names = getOrInsert(this.#queuedReads, sworm, () => new Map())
-      return Deferred.await(getOrInsert(names, name, () => Deferred.makeUnsafe()))
+      const names = this.#queuedReads.getOrInsertComputed(sworm, () => new Map())
+      return Deferred.await(names.getOrInsertComputed(name, () => Deferred.makeUnsafe()))
     })
   }
 

@@ -9,7 +9,6 @@
 import { Cause, Effect } from "effect"
 import type { NamedRow } from "../../model/hosted/projections.ts"
 import type { ChangeMarker } from "./rules.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import type { TableAccess } from "./tableAccess.ts"
@@ -67,7 +66,7 @@ export class MarkerDrain {
       last = page.at(-1)
       const byName = new Map<string, Array<ChangeMarker>>()
       for (const marker of page.toSorted((a, b) => a.atMs - b.atMs)) {
-        getOrInsert(byName, marker.name, () => []).push(marker)
+        byName.getOrInsertComputed(marker.name, () => []).push(marker)
       }
       const written = yield* this.#writeNames(yield* this.#namesInOrder(byName))
       const finished = page.filter(({ name }) => written.has(name))

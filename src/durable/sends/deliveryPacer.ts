@@ -10,7 +10,6 @@ import { Effect, Function } from "effect"
 import type { CoreParts } from "../../node/coreParts.ts"
 import type { SendAddress } from "./rules.ts"
 import { StallSemaphore } from "../../util/concurrency/stallSemaphore.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 
 /** The number of permits for each sworm while the store is congested. */
 const PERMITS_DURING_CONGESTION = 4
@@ -40,8 +39,7 @@ export class DeliveryPacer {
     const { directory } = this.#parts
     const isRunning = (): boolean => directory.find(sworm, name) !== undefined
     if (isRunning()) return deliver(Function.constVoid)
-    const semaphore = getOrInsert(
-      this.#semaphores,
+    const semaphore = this.#semaphores.getOrInsertComputed(
       sworm,
       () => new StallSemaphore(this.#permits, STALL_MS, this.#parts)
     )

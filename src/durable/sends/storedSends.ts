@@ -38,7 +38,6 @@ import type { Claim } from "../../protocol/rules/claims.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { InvalidInput } from "../../SwormError.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import { polling } from "../../util/time/pollingLoops.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import { DefectCounts } from "./defectCounts.ts"
@@ -207,7 +206,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   #sendStateOf(process: LocalProcess): SendState {
     const nextSeries = (): string => `${this.#parts.core.parts.node.section}/${++this.#lastSeries}`
-    return getOrInsert(this.#sendStates, process, () => new SendState(process, this.#router, nextSeries()))
+    return this.#sendStates.getOrInsertComputed(process, () => new SendState(process, this.#router, nextSeries()))
   }
 
   // ---- turns

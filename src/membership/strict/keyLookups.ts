@@ -5,7 +5,6 @@
 import { Cause, Effect, Exit } from "effect"
 import { readKeys } from "./readKeys.ts"
 import type { KeyValue, SharedStore, StoreError } from "./sharedStore.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 
 type Resume = (result: Exit.Exit<KeyValue | undefined, StoreError>) => void
 
@@ -34,7 +33,7 @@ export class KeyLookups {
   /** Reads the current value of a key. The result never comes from a request that was sent before this call. */
   read(key: string): Effect.Effect<KeyValue | undefined, StoreError> {
     return Effect.callback((resume) => {
-      const callers = getOrInsert(this.#callersByKey, key, () => new Set()).add(resume)
+      const callers = this.#callersByKey.getOrInsertComputed(key, () => new Set()).add(resume)
       if (!this.#isReading) {
         this.#isReading = true
         this.#fork(Effect.onInterrupt(this.#readBatches, () => Effect.sync(() => this.#failAll())))

@@ -19,7 +19,6 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 import { Unavailable } from "../../SwormError.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { Alarms } from "../../util/time/alarms.ts"
 import type { LastWritesStatus, Sections as Contract } from "../backend.ts"
 import type { Commits } from "./commits.ts"
@@ -111,7 +110,7 @@ export class StoreSections implements Contract {
     if (mode === "live" && this.#isPrepared(key) && this.#owns(key)) this.#namesServingEarly.add(key)
     // The version is recorded as pending. If a later write of the same key comes before this write is sent, only the
     // later write is sent.
-    getOrInsert(this.#pendingByKey, key, () => []).push(version)
+    this.#pendingByKey.getOrInsertComputed(key, () => []).push(version)
     this.#pendingVersions.add(version)
     const { commits, layout } = this.#parts
     const own = this.replica.own

@@ -19,7 +19,6 @@ import {
 import type { KeyValue, RangeResult, WatchBatch } from "./sharedStore.ts"
 import type { KnownName } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 
 export interface MirrorHooks {
@@ -152,7 +151,7 @@ export class StoreMirror {
     if (before?.record._tag === "Alias") this.#aliases.get(before.record.of)?.delete(name)
     if (record === undefined) this.names.delete(name)
     else this.names.set(name, { record, revision })
-    if (record?._tag === "Alias") getOrInsert(this.#aliases, record.of, () => new Set()).add(name)
+    if (record?._tag === "Alias") this.#aliases.getOrInsertComputed(record.of, () => new Set()).add(name)
     if (before?.record._tag === "Alias" && this.#aliases.get(before.record.of)?.size === 0) {
       this.#aliases.delete(before.record.of)
     }
@@ -331,4 +330,4 @@ const assignVersionsToErasures = (
 }
 
 const changesOf = (changes: Map<SectionId, SectionChanges>, section: SectionId): SectionChanges =>
-  getOrInsert(changes, section, () => ({ version: 0, written: [], erased: [] }))
+  changes.getOrInsertComputed(section, () => ({ version: 0, written: [], erased: [] }))

@@ -5,7 +5,6 @@
 import type { CallerWatermarks } from "../../process/image/dedupTable.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { LocalDispatch } from "./dispatch.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 
 /**
  * The maximum number of nodes whose confirmations are remembered. Beyond this number, all confirmations are forgotten,
@@ -36,7 +35,7 @@ export class ConfirmedWatermarks {
   confirm(target: SectionId, watermarks: CallerWatermarks): void {
     if (watermarks.length === 0) return
     if (!this.#confirmed.has(target) && this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()
-    const confirmed = getOrInsert(this.#confirmed, target, () => new Map())
+    const confirmed = this.#confirmed.getOrInsertComputed(target, () => new Map())
     for (const [caller, watermark] of watermarks) confirmed.set(caller, Math.max(watermark, confirmed.get(caller) ?? 0))
     for (const caller of confirmed.keys()) {
       if (this.#dispatch.calls.watermarkOf(caller) === undefined) confirmed.delete(caller)

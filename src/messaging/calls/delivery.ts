@@ -23,7 +23,6 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { CallCode } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { throttledWarnings } from "../../util/log.ts"
 import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
 import { describeUndeclaredError, encodeExit, encodeReply } from "./responses.ts"
@@ -200,7 +199,7 @@ export class CallDelivery {
     }
     if (seq !== undefined) {
       const cancelAtMs = forwarded.deadlineMs + CANCEL_GRACE_MS
-      getOrInsert(this.#runningCalls, caller, () => new Map()).set(seq, {
+      this.#runningCalls.getOrInsertComputed(caller, () => new Map()).set(seq, {
         process,
         envelope,
         duplicates: 0,

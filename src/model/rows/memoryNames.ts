@@ -1,7 +1,6 @@
 /** Implements the records of names in memory. */
 import { Effect } from "effect"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { DueQuery, NameQuery, NameRecords, StoredName, WrittenName } from "./nameRecords.ts"
 import { SortedKeys } from "./sortedKeys.ts"
 import { storageKey } from "./storageKey.ts"
@@ -87,8 +86,10 @@ export class MemoryNames {
       this.#namesByAlias.get(key)?.delete(name)
       if (this.#namesByAlias.get(key)?.size === 0) this.#namesByAlias.delete(key)
     }
-    for (const key of sortedListKeysOf(record)) getOrInsert(this.#sortedLists, key, () => new SortedKeys()).add(name)
-    for (const key of aliasKeysOf(record)) getOrInsert(this.#namesByAlias, key, () => new Set()).add(name)
+    for (const key of sortedListKeysOf(record)) {
+      this.#sortedLists.getOrInsertComputed(key, () => new SortedKeys()).add(name)
+    }
+    for (const key of aliasKeysOf(record)) this.#namesByAlias.getOrInsertComputed(key, () => new Set()).add(name)
     this.#records.set(storageKey(sworm, name), { ...record, data: record.data.slice() })
     return true
   }

@@ -11,7 +11,6 @@ import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
 import { REDACTED_SCHEMA_ID } from "../../util/effect/effectInternals.ts"
 import { Probe } from "../../util/effect/internalsProbe.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { showPath } from "./errorMessages.ts"
 import {
@@ -260,7 +259,9 @@ const noLeaves = (): LeafValues => ({ values: new Set(), fields: new Map() })
 const leavesOf = (value: unknown, leaves: LeafValues = noLeaves()): LeafValues => {
   const leaf = leafOf(value)
   if (leaf !== undefined) leaves.values.add(leaf)
-  for (const [key, part] of partsOf(value)) leavesOf(part, getOrInsert(leaves.fields, normalizeKey(key), noLeaves))
+  for (const [key, part] of partsOf(value)) {
+    leavesOf(part, leaves.fields.getOrInsertComputed(normalizeKey(key), noLeaves))
+  }
   return leaves
 }
 

@@ -1,6 +1,5 @@
 /** Holds replicated values about processes, such as reports of permanent failures, by sworm, name and writing node. */
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 
 const NO_VALUES: ReadonlyMap<SectionId, never> = new Map<SectionId, never>()
 
@@ -8,8 +7,8 @@ export class ReplicatedRecords<A> {
   readonly #sworms = new Map<string, Map<string, Map<SectionId, A>>>()
 
   set(sworm: string, name: string, section: SectionId, value: A | undefined): void {
-    const names = getOrInsert(this.#sworms, sworm, () => new Map())
-    const valuesBySection = getOrInsert(names, name, () => new Map())
+    const names = this.#sworms.getOrInsertComputed(sworm, () => new Map())
+    const valuesBySection = names.getOrInsertComputed(name, () => new Map())
     if (value !== undefined) valuesBySection.set(section, value)
     else valuesBySection.delete(section)
     if (valuesBySection.size === 0) names.delete(name)

@@ -5,7 +5,6 @@
  */
 import { SortedKeys } from "../../model/rows/sortedKeys.ts"
 import type { StoredQuery } from "../../Registry.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import { SLICE_SIZE } from "../../util/pacing/timeSlicing.ts"
 
 /**
@@ -62,7 +61,7 @@ export class SortedNameCache {
     // A sorted list that was built in a single batch isn't cached, so that listing many small groups doesn't use up
     // memory.
     if (order.unreadNames === undefined) return order.names.page(query)
-    getOrInsert(this.#sworms, sworm, () => new Map()).set(group, order)
+    this.#sworms.getOrInsertComputed(sworm, () => new Map()).set(group, order)
     return undefined
   }
 

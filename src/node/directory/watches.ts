@@ -16,7 +16,6 @@ import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from ".
 import type { ProcessRef } from "../../SwormError.ts"
 import { haveRegistrationsEnded, overlap } from "../../protocol/rules/lives.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import { entryOf, type NameSlot } from "./nameSlot.ts"
 
 /** The most sleeping processes per sworm whose last claims are retained, so that watchers can report their deletion. */
@@ -78,7 +77,7 @@ export class Watches {
   }
 
   #retainSleepingClaim({ name, sworm }: NameSlot, last: Held): void {
-    const sleepers = getOrInsert(this.#sleepingClaims, sworm, () => new OrderedMap())
+    const sleepers = this.#sleepingClaims.getOrInsertComputed(sworm, () => new OrderedMap())
     sleepers.set(name, last)
     if (sleepers.size > MAX_SLEEPERS) sleepers.delete(sleepers.oldest![0])
   }

@@ -16,7 +16,6 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import type { EnsureOutcome, UntilLiving } from "../../Registry.ts"
 import { type ProcessRef, Unavailable } from "../../SwormError.ts"
-import { getOrInsert } from "../../util/getOrInsert.ts"
 import { inGroups } from "../../util/pacing/timeSlicing.ts"
 import type { DeletionBackend } from "./deletionBackend.ts"
 
@@ -102,7 +101,7 @@ export class NotDeletedChecks {
     for (const ref of refs) {
       const node = wouldDeletionWaitForCaller(caller, ref) ? undefined : this.#nodeToConfirm(ref)
       if (node === undefined) livingRefs.add(ref)
-      else getOrInsert(byNode, node, () => []).push(ref)
+      else byNode.getOrInsertComputed(node, () => []).push(ref)
     }
     const confirm = Effect.fnUntraced(
       { self: this },

@@ -66,7 +66,7 @@ class NameSearch {
 
   constructor(directory: Directory, text: string, limit: number) {
     this.#directory = directory
-    this.#pattern = new RegExp(text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"), "i")
+    this.#pattern = new RegExp(RegExp.escape(text), "i")
     this.#bestMatches = new BestMatches(limit)
   }
 

@@ -27,13 +27,10 @@ export const captureContext = (): EnterContext => {
   if (!hasBuiltinModules()) return failToEnter
   const { AsyncResource } = builtinModule<AsyncResourceModule>("node:async_hooks")
   const capturedResource = new AsyncResource("sworm")
-  // Before Node 24, `run` and `enterWith` write into the current resource, so each function needs its own resource.
-  return parseInt(currentProcess()?.versions?.node ?? "") < 24
-    ? (run) => capturedResource.runInAsyncScope(() => new AsyncResource("sworm")).runInAsyncScope(run)
-    : (run) => capturedResource.runInAsyncScope(run)
+  return (run) => capturedResource.runInAsyncScope(run)
 }
 
-/** The properties in which Node's resources hold their stores: one frame since Node 24, and one for each store before. */
+/** The properties in which Node's resources hold their stores. The second is used with `--no-async-context-frame`. */
 const NODE_STORE_KEYS: ReadonlyArray<string | undefined> = ["context_frame", "kResourceStore"]
 
 /** Returns the current context without its stores, which Node and Deno allow only through their internals. */

@@ -8,7 +8,7 @@ import { WebSocket } from "ws"
 import { ActiveRequests } from "../../../adapters/internal/httpServer/activeRequests.ts"
 import { makeAppRunner, serveRequest, serveUpgrade } from "../../../adapters/internal/httpServer/appRunner.ts"
 import { IncomingBody } from "../../../adapters/internal/httpServer/incomingBody.ts"
-import { onlyWebSockets } from "../../../adapters/internal/httpServer/upgrades.ts"
+import { asksForWebSocket } from "../../../adapters/internal/httpServer/upgrades.ts"
 import { ServerSockets } from "../../../adapters/web/sockets.ts"
 import { UnsentBudget } from "../../../adapters/web/unsentBudget.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
@@ -27,7 +27,7 @@ const serve = Effect.fnUntraced(function* (isLeaving: boolean = false) {
   const host = { run, requests, isLeaving: () => isLeaving }
   const sockets = new ServerSockets(undefined, 60_000, new UnsentBudget(Infinity, () => {}))
   yield* Effect.addFinalizer(() => Effect.sync(() => sockets.terminateAll()))
-  const server = createServer(onlyWebSockets)
+  const server = createServer({ shouldUpgradeCallback: asksForWebSocket })
     .on("request", (incoming, outgoing) => serveRequest(host, incoming, outgoing, new IncomingBody(incoming)))
     .on(
       "checkContinue",

@@ -2,13 +2,12 @@
 // Programs on all three runtimes write to one SQLite file, and are killed while they do.
 import { assert, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
-import { spawn, spawnSync } from "node:child_process"
-import { tmpdir } from "node:os"
+import { spawn } from "node:child_process"
 import { join } from "node:path"
 import { createInterface } from "node:readline"
 import { fileURLToPath } from "node:url"
 import * as Sql from "@sworm/sworm/sql"
-import { findRuntime, type Runtime } from "../../../scripts/runtimes.ts"
+import type { Runtime } from "../../../scripts/runtimes.ts"
 import { asOneFile, three } from "../../cluster/harness.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { openLayer, temporary } from "./suite.ts"
@@ -64,12 +63,3 @@ it.live(
     })),
   120_000
 )
-
-it("on a Node without SQLite, the error names the required version", (context) => {
-  const runtime = findRuntime("node")
-  if (runtime === undefined) return context.skip("needs Node")
-  const args = ["--no-experimental-sqlite", asOneFile(program), join(tmpdir(), "sworm-none.db"), "a"]
-  const { status, stderr } = spawnSync(runtime.command, args, { encoding: "utf8" })
-  assert.strictEqual(status, 1)
-  assert.include(stderr, "Use Node 22.13 or later")
-})

@@ -9,14 +9,12 @@ import { promisify } from "node:util"
 import { assert } from "vitest"
 import { root } from "../../../scripts/run.ts"
 import { needing, onLinux, onNode } from "../../support/needs.ts"
-import { oldestRuntimes, oldNode } from "../../support/oldestRuntimes.ts"
+import { oldestRuntimes } from "../../support/oldestRuntimes.ts"
 
 const run = promisify(execFile)
 const LOCKED_MS = 500
 
-const runtimes = [...oldestRuntimes.filter(({ name }) => name !== "node"), oldNode("22.13.0")]
-
-for (const { install, name, need, version } of runtimes) {
+for (const { install, name, need, version } of oldestRuntimes) {
   const flags = name === "deno" ? ["run", "-A"] : []
   needing(onNode, onLinux, need).it(
     `${name} ${version} waits for a lock, and keeps due times over a restart`,

@@ -20,7 +20,7 @@ const messageFor = (versions: NonNullable<RuntimeProcess["versions"]>): string |
 it.each([
   ["deno", ["2.9.0", "2.10.0", "3.0.0"], ["1.46.3", "2.0.0", "2.8.3"]],
   ["bun", ["1.4.4", "1.4.4-canary.1", "1.10.1", "1.5.0", "2.0.0"], ["1.2.0", "1.3.14", "1.4.3"]],
-  ["node", ["20.19.0", "20.20.2", "22.3.0", "23.0.0", "26.10.0"], ["18.20.4", "20.9.0", "20.18.3", "21.7.3", "22.2.0"]]
+  ["node", ["26.1.0", "26.10.0", "27.0.0"], ["20.19.0", "22.22.0", "24.21.0", "25.9.0", "26.0.0"]]
 ])("compares the versions of %s by their numbers", (name, supported, unsupported) => {
   for (const version of supported) assert.isUndefined(messageFor({ node: "18.0.0", [name]: version }), version)
   for (const version of unsupported) assert.include(messageFor({ node: "26.3.0", [name]: version }), version)

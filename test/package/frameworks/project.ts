@@ -45,7 +45,7 @@ const honoOn = (runtime: "Deno" | "Bun"): string =>
   manualFiles["hono.ts"]!.replace(/.*\n$/, new RegExp(`\`(${runtime}\\.serve\\(.*?)\``).exec(page)![1]!)
 
 const compilerOptions = {
-  target: "es2024",
+  target: "esnext",
   module: "esnext",
   moduleResolution: "bundler",
   jsx: "react-jsx",
