@@ -67,3 +67,13 @@ describe("the encoded attachments of a state", () => {
     assert.deepStrictEqual(ResponseCache.decode(bytes, now).encode(), answers.encode())
   })
 })
+
+describe("a change of timers can stay out of the claim", () => {
+  it.each([
+    ["if a short period has ticked", at(10, 100), at(310, 100), true],
+    ["unless its phase has changed", at(10, 100), at(320, 100), false],
+    ["unless the period is long", at(10, 30_000), at(30_010, 30_000), false],
+    ["unless a timer that fires once has moved", at(10), at(20), false],
+    ["unless it is another timer", at(10, 100), at(110, 100, "other"), false]
+  ])("%s", (_, before, after, mayStay) => assert.strictEqual(List.differOnlyInShortTicks([before], [after]), mayStay))
+})
