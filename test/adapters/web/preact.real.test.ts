@@ -67,7 +67,7 @@ const followView = async (preact: string): Promise<void> => {
   })))
 }
 
-for (const [version, name] of [[10, "preact"], [11, "preact11"]] as const) {
+for (const [version, name] of [[10, "preact10"], [11, "preact"]] as const) {
   needing(onNode, withChromium).it(
     `A component of Preact ${version} follows a view, and never shows a previous one`,
     () => followView(name)

@@ -20,16 +20,16 @@ export const pinned = (name: string): string => `${name}@${devDependencies[name]
 /** The packages of the examples. The frameworks are pinned here, so that a clone of Sworm doesn't install them. */
 export const packages: ReadonlyArray<string> = [
   "@hono/node-server@2.2.0",
-  "@sveltejs/adapter-node@6.0.6",
-  "@sveltejs/kit@3.7.0",
-  "@sveltejs/vite-plugin-svelte@7.4.0",
+  "@sveltejs/adapter-node@6.0.7",
+  "@sveltejs/kit@3.7.1",
+  "@sveltejs/vite-plugin-svelte@7.5.0",
   "@types/express@5.0.6",
-  "elysia@1.4.32",
+  "elysia@1.4.34",
   "express@5.3.0",
   "fastify@5.12.10",
-  "hono@5.0.7",
+  "hono@5.0.9",
   "next@16.5.3",
-  "svelte@5.64.0",
+  "svelte@5.66.0",
   ...["@types/node", "@types/react", "effect", "react", "react-dom", "typescript", "vite"].map(pinned)
 ]
 

@@ -100,7 +100,7 @@ export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartPro
   const latestMarks = useRef(marks)
   latestMarks.current = marks
   const element = useRef<HTMLDivElement>(null)
-  const plot = useRef<uPlot>()
+  const plot = useRef<uPlot>(null)
   const [hoveredIndex, setHoveredIndex] = useState<number | null>(null)
   const id = useId()
   const data = useMemo((): uPlot.AlignedData => {

@@ -60,7 +60,7 @@ const TokenForm = ({ onToken }: { readonly onToken: () => void }) => (
  * Moves the focus to a newly opened dashboard page, so that screen readers announce the page. On the page with search
  * results, the search field keeps the focus.
  */
-const useFocus = (path: string): RefObject<HTMLElement> => {
+const useFocus = (path: string): RefObject<HTMLElement | null> => {
   const main = useRef<HTMLElement>(null)
   const shownPath = useRef(path)
   useEffect(() => {
