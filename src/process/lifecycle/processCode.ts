@@ -254,9 +254,10 @@ export class ProcessCode {
 
   // ---- `run` and streams
 
-  /** Keeps `run` from starting again, because another node is about to start the process. */
+  /** Interrupts `run` for good, because another node is about to start the process. */
   forbidRun(): void {
     this.#isRunForbidden = true
+    this.stopRun()
   }
 
   startRun(): void {
