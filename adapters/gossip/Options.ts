@@ -25,8 +25,8 @@ export interface GossipOptions extends EngineOptions {
    *
    * On every node, set this to the number of nodes that start together, so that they form one cluster instead of
    * several. With `"existing"`, this node never forms a cluster. A node that finds an existing cluster joins it
-   * immediately. By default, a node forms a cluster once most of its listed peers, counting itself, have connected or
-   * refused. With `1`, it also does so if all of them time out.
+   * immediately. Unless this option is set, a node also waits until all of its listed peers have connected or
+   * refused. Default 1.
    */
   readonly expect?: number | "existing" | undefined
   /**
@@ -67,8 +67,8 @@ export interface ResolvedGossipOptions extends ResolvedOptions {
   readonly backstopMs: number
   /** Whether a starting node waits for silent peers until the backstop, before it forms a cluster of its own. */
   readonly awaitsSilentPeers: boolean
-  /** Whether a starting node forms no cluster while half of its listed peers are silent. */
-  readonly awaitsMostPeers: boolean
+  /** Whether a starting node forms no cluster while one of its listed peers is silent. */
+  readonly awaitsListedPeers: boolean
 }
 
 const lanTimings = {
@@ -109,5 +109,5 @@ export const resolveGossip = (options: GossipOptions, engine: ResolvedOptions): 
   formDelayMs: millis(options.formDelay, "200 millis"),
   backstopMs: 2 * presets[options.preset ?? "lan"].suspicionMaxMs,
   awaitsSilentPeers: options.formDelay === undefined && (options.expect ?? 1) === 1,
-  awaitsMostPeers: options.formDelay === undefined && options.expect === undefined
+  awaitsListedPeers: options.formDelay === undefined && options.expect === undefined
 })

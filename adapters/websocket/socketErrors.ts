@@ -14,7 +14,7 @@ const DIAL_FAILURES: { readonly [Failure in NetworkFailure]?: DialVerdict } = {
   Timeout: ["Timeout", "no answer in time"],
   NoSuchName: ["Closed", UNRESOLVED_NAME],
   LookupFailed: ["Closed", FAILED_LOOKUP],
-  NoRoute: ["Closed", "there is no route to it: check the address and the network"],
+  NoRoute: ["Timeout", "there is no route to it: check the address and the network"],
   WrongProtocol: ["Closed", "something other than a node answers there: check the port"]
 }
 

@@ -63,7 +63,7 @@ export const join = Effect.fnUntraced(function* (
   else {
     const log = Effect.delay(logSilentPeers(members, search, options), SILENCE_LOG_DELAY_MS)
     yield* Effect.forkScoped(Effect.andThen(firstDialRoundLatch.await, log))
-    if (options.awaitsMostPeers) yield* Effect.forkScoped(warnOfSilentMajority(replication, search, options))
+    if (options.awaitsListedPeers) yield* Effect.forkScoped(warnOfSilentPeers(replication, search, options))
   }
   yield* catchUp(members, replication, options, clock, firstDialRoundLatch, search)
   search?.recordJoin()
@@ -76,19 +76,19 @@ const logSilentPeers = (members: GossipMembers, search: PeerSearch, { backstopMs
   Effect.suspend(() =>
     search.isConclusive || search.silent.length === 0 || members.view().present.length > 1 ? Effect.void : info(
       `This node has no answer from ${listSilent(search)}. It waits ${
-        search.lacksMostPeers ? "for most of its peers" : `for up to ${backstopMs} ms`
+        search.lacksListedPeer ? "for all of its peers" : `for up to ${backstopMs} ms`
       } before it forms a cluster`
     )
   )
 
-/** Logs a warning once the silence of most peers has kept this node from forming a cluster beyond the backstop. */
-const warnOfSilentMajority = Effect.fnUntraced(function* (
+/** Logs a warning once the silence of a peer has kept this node from forming a cluster beyond the backstop. */
+const warnOfSilentPeers = Effect.fnUntraced(function* (
   replication: Replication,
   search: PeerSearch,
   { backstopMs }: ResolvedGossipOptions
 ) {
   do yield* Effect.sleep(backstopMs)
-  while (!replication.synced && !search.lacksMostPeers)
+  while (!replication.synced && !search.lacksListedPeer)
   if (replication.synced) return
   yield* warn(
     `This node forms no cluster and runs no process, because it has no answer from ${listSilent(search)}, where a ` +

@@ -1,8 +1,8 @@
 /**
  * Decides whether a starting node may conclude that no cluster exists (rule R13 in protocol.md). A refusal and an empty
  * list of addresses are answers. A timeout and a failed discovery are not, because the cluster may merely be slow.
- * The backstop ends the wait for a few silent peers, but not for half of them: this node may be cut off from their
- * cluster, and a second cluster would be its own majority.
+ * The backstop doesn't end the wait for a listed address that times out. A majority can shrink to that one node, and a
+ * second cluster would be its own majority.
  * A node of another release shows that a cluster exists, although this node can't join it.
  */
 import { Effect, Latch } from "effect"
@@ -10,7 +10,7 @@ import type { DialRound } from "../membership/dialling.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 
 export interface PeerSearchParts {
-  readonly options: Pick<ResolvedGossipOptions, "awaitsMostPeers" | "awaitsSilentPeers" | "backstopMs">
+  readonly options: Pick<ResolvedGossipOptions, "awaitsListedPeers" | "awaitsSilentPeers" | "backstopMs">
   readonly nowMs: () => number
   /** Returns the ids of the connected peers that have not sent their member list yet. */
   readonly unlistedPeers: () => ReadonlyArray<string>
@@ -55,17 +55,17 @@ export class PeerSearch {
     return options.awaitsSilentPeers ? [...this.#round?.silent ?? [], ...unlistedPeers()] : []
   }
 
-  /** Whether too many of the listed peers are silent for this node to form a cluster, however long it waits. */
-  get lacksMostPeers(): boolean {
-    return this.#parts.options.awaitsMostPeers && this.#round?.isMostlySilent === true
+  /** Whether a listed peer is silent, so that this node forms no cluster, however long it waits. */
+  get lacksListedPeer(): boolean {
+    return this.#parts.options.awaitsListedPeers && this.#round?.isListedPeerSilent === true
   }
 
   /**
-   * Whether no node of another release runs, and all sources have answered, or most have answered and the backstop has
-   * passed.
+   * Whether no node of another release runs, and all sources have answered, or the listed peers have answered and the
+   * backstop has passed.
    */
   get isConclusive(): boolean {
-    if (this.otherRelease !== undefined || this.lacksMostPeers) return false
+    if (this.otherRelease !== undefined || this.lacksListedPeer) return false
     return this.silent.length === 0 || this.#elapsedMs >= this.#parts.options.backstopMs
   }
 

@@ -21,8 +21,8 @@ export const SILENT_DISCOVERY = "its discovery"
 export interface DialRound {
   /** The addresses that have timed out, and `SILENT_DISCOVERY` if discovery has failed. */
   readonly silent: ReadonlyArray<string>
-  /** Whether at least half of the nodes that discovery lists, counting this node, have timed out. */
-  readonly isMostlySilent?: boolean
+  /** Whether any of the addresses that discovery lists has timed out. */
+  readonly isListedPeerSilent?: boolean
   /** The address of a node whose release can't be in one cluster with this one. */
   readonly otherRelease?: string | undefined
 }
@@ -94,11 +94,8 @@ export const makeDial = (
       if (error.reason !== "Refused" || !hasLeft(address, knownMembers)) yield* logFailure(error)
     }
     const timedOut = ofPeers.flatMap(([address, { reason }]) => reason === "Timeout" ? address : [])
-    const isPeer = (address: string): boolean =>
-      address !== transport.address && failures.get(address)?.reason !== "Self" && !hasFamily(family, address)
-    const listedPeers = [...new Set(discoveredAddresses)].filter(isPeer)
     return {
-      isMostlySilent: 2 * listedPeers.filter((address) => timedOut.includes(address)).length >= listedPeers.length + 1,
+      isListedPeerSilent: timedOut.some((address) => discoveredAddresses.includes(address)),
       silent: discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...timedOut] : timedOut,
       otherRelease: ofPeers.find(([, { detail }]) => isVersionMismatch(detail))?.[0]
     }

@@ -15,8 +15,8 @@ interface Situation extends GossipOptions {
   readonly isWithdrawn?: boolean
   /** The addresses whose dials time out. */
   readonly silent?: Array<string>
-  /** Whether the silent addresses are at least half of the listed nodes. */
-  readonly isMostlySilent?: boolean
+  /** Whether discovery lists one of the silent addresses. */
+  readonly isListedPeerSilent?: boolean
   /** The addresses of nodes of another release. */
   readonly otherRelease?: Array<string>
   /** The connected peers that have sent no member list. */
@@ -27,7 +27,7 @@ interface Situation extends GossipOptions {
 const start = Effect.fnUntraced(function* (situation: Situation) {
   const {
     dialMs = 0,
-    isMostlySilent = false,
+    isListedPeerSilent = false,
     isWithdrawn = false,
     others = [],
     silent = [],
@@ -47,7 +47,7 @@ const start = Effect.fnUntraced(function* (situation: Situation) {
     withdrawnAsDuplicate: Effect.never,
     discoveryChanged: Effect.andThen(discovery.await, discovery.close),
     dial: Effect.suspend(() => (seen.dialsMs.push(nowMs()), dialMs === 0 ? Effect.void : Effect.sleep(dialMs))).pipe(
-      Effect.map(() => ({ silent: [...silent], isMostlySilent, otherRelease: otherRelease[0] }))
+      Effect.map(() => ({ silent: [...silent], isListedPeerSilent, otherRelease: otherRelease[0] }))
     ),
     announce: () => seen.syncedMs = nowMs()
   }
@@ -85,7 +85,7 @@ it.effect.each<[string, Situation, number]>([
 it.effect.each<[string, Situation, number]>([
   ["a silent address", { silent: ["b:1"] }, 4200],
   ["a silent address and the preset wan", { silent: ["b:1"], preset: "wan" }, 12_200],
-  ["mostly silent peers and expect: 1", { silent: ["b:1"], isMostlySilent: true, expect: 1 }, 4200],
+  ["a silent listed peer and expect: 1", { silent: ["b:1"], isListedPeerSilent: true, expect: 1 }, 4200],
   ["a peer that has sent no member list", { unlisted: ["b"] }, 4200],
   ["a silent address and a formDelay", { silent: ["b:1"], formDelay: 200 }, 200],
   ["a silent address and as many nodes as expected", { silent: ["b:1"], expect: 2, others: ["x"] }, 200]

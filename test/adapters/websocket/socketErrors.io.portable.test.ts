@@ -17,7 +17,7 @@ describe("a dial that fails", () => {
     [errorOf("HPE_INVALID_CONSTANT"), "Closed", /other than a node/],
     [errorOf("ECONNRESET", "socket\nhang up"), "Closed", /^socket\\nhang up$/],
     // A first node doesn't wait for peers that are switched off, or whose containers don't exist yet.
-    [errorOf("EHOSTUNREACH"), "Closed", /no route/],
+    [errorOf("EHOSTUNREACH"), "Timeout", /no route/],
     [errorOf("EAI_AGAIN", "getaddrinfo EAI_AGAIN peer"), "Closed", /DNS server fails/],
     [errorOf("EPIPE"), "Closed", /^EPIPE$/]
   ] as const
