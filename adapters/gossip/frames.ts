@@ -190,7 +190,7 @@ const decodeUpdates = (input: unknown): ReadonlyArray<Update> =>
     if (labelPairs.length % 2 !== 0) fail("pairs of labels")
     const labelValues: Record<string, string> = Object.create(null)
     for (let i = 0; i + 1 < labelPairs.length; i += 2) labelValues[labelPairs[i]!] = labelPairs[i + 1]!
-    const confirmedStopped = asFlag(forgotten) && asFlag(stopped)
+    const confirmedStopped = asFlag(stopped) && asIndexOf(STATUSES, status) === "dead"
     return {
       id: asText(id),
       boot: asCount(boot),

@@ -185,7 +185,8 @@ const make = Effect.fnUntraced(function* (
     yield* Effect.context<never>()
   )
   yield* Effect.addFinalizer(() => withShutdownClock(sockets.close))
-  const transport = { ...yield* Relaying.make(node.id, sockets), machine: machineId(), deathProofs }
+  const isOnLoopback = server !== undefined && options.advertise === undefined && isLoopback(server.bound.host)
+  const transport = { ...yield* Relaying.make(node.id, sockets), machine: machineId(), isOnLoopback, deathProofs }
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {
     cluster: node.cluster,

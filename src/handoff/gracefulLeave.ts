@@ -189,7 +189,7 @@ export const makeHandOffAll = (
       before.some((member) => core.parts.members.isGone(sectionOf(member)))
     /** Whether the handoff is delayed by a wait that follows a crash, and that ends by itself within seconds. */
     const isDelayedByQuorum = (): boolean =>
-      awaitsDeadMembers() || remainingProcesses().some(({ hosted }) => core.quorum.bansAnyHost(hosted)) ||
+      awaitsDeadMembers() || remainingProcesses().some(({ hosted }) => core.quorum.awaitsAnyHost(hosted)) ||
       swormsWithParkedStates().some((hosted) => core.quorum.isWaiting(hosted))
     /** Completes when no process has moved for `standstillMs`, unless another target node is worth waiting for. */
     const awaitStandstill = Effect.gen(function* () {

@@ -3,15 +3,7 @@
 import { afterAll, assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { becomes } from "./wait.ts"
-import {
-  forget,
-  formCluster,
-  hasLogged,
-  type Library,
-  seesStatus,
-  startCluster,
-  startLibrary
-} from "./library/libraries.ts"
+import { formCluster, type Library, seesStatus, startCluster, startLibrary } from "./library/libraries.ts"
 import type { Title } from "./library/library.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { survivors, three, timeout_ms } from "./harness.ts"
@@ -28,7 +20,7 @@ const TITLES: ReadonlyArray<Title> = [
 ]
 
 needing(onNode).live(
-  "three nodes on Deno and Bun keep every state through a crash loop, a kill with `sworm forget`, and a rolling deploy",
+  "three nodes on Deno and Bun keep every state through a crash loop, a kill of the oldest, and a rolling deploy",
   () =>
     Effect.gen(function* () {
       const sworm = "Majority"
@@ -62,17 +54,15 @@ needing(onNode).live(
         []
       )
 
-      // The last crashed node still has a vote, so two survivors without the oldest node lose the tie until the eviction.
+      // All nodes are on one machine, so each death is proved, and has no vote.
       yield* c.kill
-      yield* hasLogged(a, /has lost its majority.* can't reach "crash-5", "node-c"\./)
-      assert.include(yield* forget(a, c.id), "This side now has a majority")
-      yield* appendToAll(b, "after the eviction")
+      yield* appendToAll(b, "after the kill")
 
       let nodes = [a, b, yield* startLibrary("node-d", { sworm, beside: [a, b], runtime: bun })]
       for (const [at, old] of [...nodes].entries()) {
         nodes.push(yield* startLibrary(`node-next-${at}`, { sworm, beside: nodes, runtime: old.runtime }))
         yield* formCluster(nodes)
-        // The first node leaves just after another crash, when no process can move yet.
+        // The first node leaves just after another crash.
         if (at === 0) {
           const node = yield* startLibrary("crash-late", { sworm, setup, beside: nodes, runtime: bun })
           yield* formCluster([...nodes, node])
@@ -87,5 +77,26 @@ needing(onNode).live(
     }),
   timeout_ms
 )
+
+for (const victim of [0, 1]) {
+  needing(onNode).live(
+    `two nodes on loopback keep every state through a kill of the ${victim === 0 ? "older" : "younger"} one`,
+    () =>
+      Effect.gen(function* () {
+        const runtimeOf = (id: string) => id === "node-a" ? deno : bun
+        const nodes = yield* startCluster(["node-a", "node-b"], (id) => ({ sworm: "Majority", runtime: runtimeOf(id) }))
+        const survivor = nodes[1 - victim]!
+        const titles = nodes.map(({ id }): Title => ({ name: `copy@${id}`, type: "Replicated" }))
+        for (const title of titles) yield* survivor.ask("register", title)
+        const appendToAll = (line: string) =>
+          Effect.forEach(titles, (title) => survivor.ask("append", { ...title, line }))
+        assert.deepStrictEqual(yield* appendToAll("before"), [1, 1])
+        yield* nodes[victim]!.kill
+        assert.deepStrictEqual(yield* appendToAll("after"), [2, 2])
+        assert.deepStrictEqual(survivor.warnings().filter((line) => /has lost its/.test(line)), [])
+      }),
+    timeout_ms
+  )
+}
 
 afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))

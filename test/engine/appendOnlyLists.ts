@@ -106,7 +106,7 @@ export const stall = ({ world }: ListCluster, node: string, ms: number): Effect.
   })
 
 /** Returns the result of an effect, and the virtual milliseconds that it took. */
-export const timed = <A, E>({ world }: ListCluster, effect: Effect.Effect<A, E>) =>
+export const timed = <A, E>({ world }: Pick<TestCluster.Cluster<never>, "world">, effect: Effect.Effect<A, E>) =>
   Effect.suspend(() => {
     const sinceMs = world.timeline.nowMs
     return Effect.map(effect, (result) => ({ result, tookMs: world.timeline.nowMs - sinceMs }))

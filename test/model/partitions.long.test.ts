@@ -1,7 +1,8 @@
 // Nightly only.
-// The rules of the two models of partitions hold for up to five nodes, and each rule has a history that fails without it.
+// The rules of the models of partitions hold for up to five nodes, and each rule has a history that fails without it.
 import { describe, expect, it } from "vitest"
 import { exploreStates, type StateRules, stateRules, type StateWorld } from "./cutOffStates.ts"
+import { type ElectionRules, electionRules, type ElectionWorld, exploreElections } from "./elections.ts"
 import { crashOneByOne, exploreVoters, type VoterRules, voterRules, type VoterWorld } from "./voters.ts"
 
 const TIMEOUT_MS = 300_000
@@ -68,10 +69,48 @@ describe("the model of changing voters", { timeout: TIMEOUT_MS }, () => {
       4,
       "a proposes acd; c proposes acd; c puts acd into effect; a restarts; Ab and cd both run"
     ],
+    [
+      { awaitsOtherVoters: false },
+      4,
+      4,
+      "a proposes acd; a reaches c; a puts acd into effect; a proposes ad; a reaches c; a puts ad into effect; " +
+      "c restarts; a and bCd both run"
+    ],
     [{ awaitsMostPeers: false, awaitsAllPeers: false }, 3, 3, "a restarts; A forms a cluster; A and bc both run"],
     [{ awaitsAllPeers: false }, 5, 3, "a restarts; A forms a cluster; A and bc both run"]
   ])("has two majorities with %j", (change, nodes, voters, history) => {
     const world = { nodes, voters, changes: 2, restarts: 1 }
     expect(exploreVoters({ ...voterRules, ...change }, world).history.join("; ")).toBe(history)
+  })
+
+  it("has two majorities if a restarted voter reaches only a side that has never heard of the new voters", () => {
+    const world = { nodes: 4, voters: 2, changes: 3, restarts: 1 }
+    expect(exploreVoters({ ...voterRules, awaitsNewNodes: false }, world).history.join("; ")).toBe(
+      "a proposes a; a puts a into effect; a proposes ac; a puts ac into effect; a proposes acd; " +
+        "a puts acd into effect; a reaches c; a restarts; Ab and cd both run"
+    )
+  })
+})
+
+describe("the model of competing elections", { timeout: TIMEOUT_MS }, () => {
+  it.each<ElectionWorld>([
+    { nodes: 3, voters: 3, attempts: 2 },
+    { nodes: 3, voters: 2, attempts: 3 }
+  ])("chooses one list for each version, and never has two majorities: %j", (world) => {
+    const { history, states } = exploreElections(electionRules, world)
+    expect(history).toEqual([])
+    expect(states).toBeGreaterThan(5000)
+  })
+
+  it.each<[keyof ElectionRules, string]>([
+    ["asksForPromises", "a begins; a proposes ac; a asks b; a chooses ac; c begins; c proposes bc; a and bc both run"],
+    [
+      "adoptsProposals",
+      "a begins; a asks b; a proposes ac; a asks b; a chooses ac; b begins; b asks c; b proposes bc; " +
+      "a and bc both run"
+    ]
+  ])("fails without %s", (rule, history) => {
+    const world = { nodes: 3, voters: 3, attempts: 2 }
+    expect(exploreElections({ ...electionRules, [rule]: false }, world).history.join("; ")).toBe(history)
   })
 })

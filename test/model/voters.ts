@@ -1,10 +1,9 @@
 /**
- * A model of a majority whose voters change: silent members lose their votes, and nodes join, return and restart. It is
- * a design. The engine's majority doesn't shrink yet, and it counts a new node immediately.
+ * A model of a majority whose voters change: silent members lose their votes, and nodes join, return and restart.
  *
  * Any single message may be lost, which includes one-way cuts, and any member may seem silent. After each step, the
  * model tries every partition, and at most one side may have a majority. The model has no time, since `quorum.ts` covers
- * the wait between two majorities. It also doesn't resolve competing proposals, which may block further changes.
+ * the wait between two majorities. Competing proposals block further changes here, and `elections.ts` resolves them.
  */
 import { type Exploration, shortestHistory, type Step } from "./shortestHistory.ts"
 
@@ -24,6 +23,13 @@ export interface VoterRules {
   readonly admitsJoins: boolean
   /** The same holds for a restarted voter, which has forgotten the changes that it has accepted. */
   readonly admitsSuccessors: boolean
+  /** A side leaves out a voter whose successor it includes, but only if it also includes all other voters. */
+  readonly awaitsOtherVoters: boolean
+  /**
+   * Such a side also includes the nodes that have joined since. The engine can only wait for the members that it knows,
+   * so the history without this rule is a limit of the engine.
+   */
+  readonly awaitsNewNodes: boolean
   /** A node forms a cluster only if most of its peers have connected or refused, and none of them has a cluster. */
   readonly awaitsMostPeers: boolean
   /** It even waits for all of its peers. */
@@ -37,6 +43,8 @@ export const voterRules: VoterRules = {
   admitsReturns: true,
   admitsJoins: true,
   admitsSuccessors: true,
+  awaitsOtherVoters: true,
+  awaitsNewNodes: true,
   awaitsMostPeers: true,
   awaitsAllPeers: true
 }
@@ -92,11 +100,24 @@ const countedVoters = (rules: VoterRules, world: VoterWorld, side: string, voter
   return counted
 }
 
-/** Whether these nodes run processes once they have exchanged what they know. */
-const runs = (rules: VoterRules, world: VoterWorld, nodes: ReadonlyArray<VoterNode>): boolean => {
+/** Whether these nodes, out of all nodes, run processes once they have exchanged what they know. */
+const runs = (
+  rules: VoterRules,
+  world: VoterWorld,
+  nodes: ReadonlyArray<VoterNode>,
+  all: ReadonlyArray<VoterNode> = nodes
+): boolean => {
   const side = bootsOf(nodes)
   const latest = Math.max(...nodes.map(({ version }) => version))
-  const wins = (voters: Voters): boolean => isMajority(side, countedVoters(rules, world, side, voters))
+  const winsWithoutCrashed = (voters: Voters): boolean => {
+    const rest = [...voters].filter((voter) => side.includes(voter) || !side.includes(voter.toUpperCase())).join("")
+    const absent = all.filter((node) => !nodes.includes(node))
+    return rest !== voters && isMajority(side, rest) &&
+      !(rules.awaitsOtherVoters && [...rest].some((voter) => !side.includes(voter))) &&
+      !(rules.awaitsNewNodes && absent.some(({ boot, version }) => version >= 0 && !voters.includes(boot)))
+  }
+  const wins = (voters: Voters): boolean =>
+    isMajority(side, countedVoters(rules, world, side, voters)) || winsWithoutCrashed(voters)
   return latest >= 0 &&
     nodes.every(({ accepted, version, voters }) =>
       version < latest || (wins(voters) && (!rules.joint || accepted === undefined || wins(accepted)))
@@ -108,7 +129,7 @@ const subsetOf = <A>(items: ReadonlyArray<A>, mask: number): Array<A> => items.f
 const twoMajorities = (rules: VoterRules, world: VoterWorld, { nodes }: VoterState): string | undefined => {
   const running: Array<number> = []
   for (let side = 1; side < 1 << nodes.length; side++) {
-    if (!runs(rules, world, subsetOf(nodes, side))) continue
+    if (!runs(rules, world, subsetOf(nodes, side), nodes)) continue
     const other = running.find((earlier) => (earlier & side) === 0)
     if (other !== undefined) return `${bootsOf(subsetOf(nodes, other))} and ${bootsOf(subsetOf(nodes, side))} both run`
     running.push(side)

@@ -243,28 +243,32 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "join-ends-quorum",
     what: "a member counts as unreachable before it has had time to answer",
     rule: "H20",
-    edits: edit(fence, "joinedMs.get(id)! < cutoffMs", "true"),
+    edits: edit(fence, "joinedMs.get(id)! < nowMs - this.#stopWithinMs", "true"),
     test: ["test/engine/node/placement/joins.long.test.ts", "a process keeps its state when nodes join"]
   },
   {
     id: "newcomer-never-counts",
     what: "a member that has never answered is left out of the count forever",
     rule: "H20",
-    edits: edit(fence, "joinedMs.get(id)! < cutoffMs", "joinedMs.get(id) === -Infinity"),
+    edits: edit(fence, "joinedMs.get(id)! < nowMs - this.#stopWithinMs", "joinedMs.get(id) === -Infinity"),
     test: ["test/engine/node/placement/joins.long.test.ts", "is cut off"]
   },
   {
-    id: "joiner-ignores-members",
-    what: "a node that joins takes the older members for newcomers, and leaves them out of the count",
+    id: "minority-chooses-voters",
+    what: "a side chooses the next voters without a quorum of the current ones",
     rule: "H20",
-    edits: edit(fence, "this.#parts.members.self().synced ? joinedMs : undefined", "joinedMs"),
-    test: ["test/engine/node/placement/joins.long.test.ts", "joins the minority"]
+    edits: edit(
+      "src/node/placement/electorate.ts",
+      "return this.#wins(this.#list.voters, side)",
+      "return side.size > 0"
+    ),
+    test: ["test/engine/node/placement/elections.test.ts", "gives no vote to the nodes that join a minority"]
   },
   {
     id: "minority-runs-on",
     what: "the losing side of a split counts members that it has had no contact with for long",
     rule: "H20",
-    edits: edit("src/node/placement/voters.ts", "if (atMs >= sinceMs)", "if (atMs >= 0 * sinceMs)"),
+    edits: edit("src/node/placement/contacts.ts", "if (atMs >= sinceMs)", "if (atMs >= 0 * sinceMs)"),
     seeds: [108],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",
@@ -285,7 +289,11 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "silence-not-proven",
     what: "the winning side of a split starts a dead node's processes before that has certainly stopped",
     rule: "H20",
-    edits: edit(fence, "this.#trackUnstoppedMembers().length === 0", "this.#trackUnstoppedMembers().length >= 0"),
+    edits: edit(
+      fence,
+      "this.#trackUnstoppedMembers(hosted).length === 0",
+      "this.#trackUnstoppedMembers(hosted).length >= 0"
+    ),
     seeds: [15],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",
@@ -296,7 +304,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "left-member-awaited",
     what: "a name goes on waiting for a dead member to stop after that has turned out to have left",
     rule: "H20",
-    edits: edit(fence, "      this.#emitAwaitedRemovals()\n", ""),
+    edits: edit(fence, "      this.#emitAwaitedRemovals()\n      this.#logLosses()", "      this.#logLosses()"),
     test: ["test/simulation/simulation.test.ts", "a bug that a simulation once"]
   },
   {

@@ -24,6 +24,7 @@ import type { ResolvedGossipOptions } from "../Options.ts"
 import { Swim, type SwimMessage, type SwimOutput } from "../swim/swim.ts"
 import { DIAL_TIMEOUT_MS, type DialRound, makeDial } from "./dialling.ts"
 import * as Contesting from "./duplicateId.ts"
+import { makeProofSearch } from "./proofSearch.ts"
 import * as Redialing from "./redialing.ts"
 
 /** Membership as the gossip backend uses it. */
@@ -126,6 +127,7 @@ export const make = Effect.fnUntraced(function* (
     views.change(swim.roster.present())
     hooks.onChange(member, before)
     notifyVisitors(member)
+    proofSearch.onChanged(member, before)
     if (member.forgotten === true && before?.status === "dead" && before.forgotten !== true) {
       const deadMs = swim.roster.goneMs(member.id, now())
       // An eviction is reported only if it happens well before `forgetAfter` has passed. The margin of 10% is needed
@@ -204,6 +206,12 @@ export const make = Effect.fnUntraced(function* (
     dial: (address, limitMs) => Effect.ignore(dialler.dial(address, Math.min(limitMs, DIAL_TIMEOUT_MS)))
   })
 
+  const proofSearch = yield* makeProofSearch({
+    transport,
+    member: (memberId) => swim.members.get(memberId),
+    onProof: (member) => applyOutputs(swim.confirmStop(member, now()))
+  })
+
   /**
    * Skips failure detection while this node has withdrawn from the cluster because another node has its id. The node
    * then sends no probes, so the silence of its peers means nothing.
@@ -279,6 +287,7 @@ export const make = Effect.fnUntraced(function* (
       applyOutputs(swim.evict({ ...member, confirmedStopped: true, incarnation: member.incarnation + 1 }, now()))
       return true
     },
+    ports: proofSearch,
     self: () => swim.self,
     backstopMs: options.backstopMs,
     lastHeardMs: (memberId) => lastHeardMs.get(memberId),

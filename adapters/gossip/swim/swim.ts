@@ -225,9 +225,8 @@ export class Swim {
    */
   #unconfirmedDeath(from: string, update: Update): MemberRecord | undefined {
     const member = this.roster.living(update.id)
-    if (update.status !== "dead" || update.forgotten === true || from === update.id || member === undefined) {
-      return undefined
-    }
+    const isCertain = update.forgotten === true || update.confirmedStopped === true
+    if (update.status !== "dead" || isCertain || from === update.id || member === undefined) return undefined
     if (member.boot !== update.boot || !overrides(update, member)) return undefined
     const isOnlyObserver = [...this.#detector.observers(update.id)].every((observer) => observer === from)
     return isOnlyObserver ? member : undefined
@@ -286,6 +285,12 @@ export class Swim {
    */
   evict(member: MemberRecord, now: number): Array<SwimOutput> {
     this.#disseminate({ ...this.roster.describeMemberAsUpdate(member, now), forgotten: true }, now)
+    return this.#takeOutputs()
+  }
+
+  /** Notifies all members that a dead member has certainly stopped. Its data is retained, unlike after an eviction. */
+  confirmStop(member: MemberRecord, now: number): Array<SwimOutput> {
+    this.#disseminate({ ...this.roster.describeMemberAsUpdate(member, now), confirmedStopped: true }, now)
     return this.#takeOutputs()
   }
 

@@ -4,6 +4,13 @@
  */
 import type { MemberRecord } from "./members.ts"
 
+/** What another node needs to know about a node's port in order to prove that node's death. */
+export interface PortDescription {
+  readonly isOnLoopback: boolean
+  /** The input of `DeathProofs.isAbandoned`, if the node has one. */
+  readonly text: string | undefined
+}
+
 /** What this node has observed of the members itself. Both times are on this node's monotonic clock. */
 export interface MemberObservations {
   /** Returns the time at which this node first saw this boot of the member. */
@@ -37,7 +44,7 @@ const replacedMembers = (
 
 /**
  * Returns the members that may still be running. The others have left, were replaced at their address, or were confirmed
- * as stopped by an operator. An automatic eviction proves nothing, since both sides of a network partition can make one.
+ * as stopped by an operator or a proof. An automatic eviction proves nothing, since both sides of a partition can make one.
  */
 export const withoutEndedMembers = (
   members: ReadonlyArray<MemberRecord>,

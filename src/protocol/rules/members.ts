@@ -35,8 +35,9 @@ export interface MemberRecord {
    */
   readonly forgotten?: boolean | undefined
   /**
-   * Whether an operator has evicted the member, and has thereby confirmed that it has stopped. `false` by default.
-   * Invariant: `confirmedStopped` implies `forgotten`.
+   * Whether the member has certainly stopped, because an operator has evicted it, or because a node has a proof of its
+   * death. `false` by default.
+   * Invariant: `confirmedStopped` implies that the status is `"dead"`.
    */
   readonly confirmedStopped?: boolean | undefined
   /** The hash of the id, for rendezvous hashing. Each node computes the hash locally, so it is never sent. */
@@ -69,6 +70,8 @@ export const isGone = (status: Status): boolean => status === "dead" || status =
 
 const isForgotten = ({ forgotten = false }: Update): boolean => forgotten
 
+const rankOf = ({ confirmedStopped, status }: Update): number => 2 * STATUS_RANK[status] + (confirmedStopped ? 1 : 0)
+
 export const lifeOf = ({ life = 0 }: Update): number => life
 
 /**
@@ -76,7 +79,8 @@ export const lifeOf = ({ life = 0 }: Update): number => life
  * The hashes of all members are summed, so their order doesn't matter.
  */
 export const digestOf = (member: MemberRecord): number => {
-  const { boot, forgotten, hash, incarnation, status } = member
+  const { boot, confirmedStopped, forgotten, hash, incarnation } = member
+  const status = confirmedStopped === true ? "stopped" : member.status
   return hash32(`${boot}/${lifeOf(member)}/${forgotten === true ? "forgotten" : `${incarnation}/${status}`}`, hash)
 }
 
@@ -93,4 +97,4 @@ export const overrides = (b: Update, a: Update): boolean =>
     ? isForgotten(b)
     : b.incarnation !== a.incarnation
     ? b.incarnation > a.incarnation
-    : STATUS_RANK[b.status] > STATUS_RANK[a.status]
+    : rankOf(b) > rankOf(a)

@@ -22,7 +22,9 @@ export const forgetMember = ({ cutOffNodes, parts }: Core, id: string): Effect.E
     }
     // A member that was evicted automatically is evicted again, because it has a vote until an operator confirms that it
     // has stopped.
-    if (member?.status === "left" || member?.confirmedStopped === true) return Effect.void
+    if (member?.status === "left" || (member?.forgotten === true && member.confirmedStopped === true)) {
+      return Effect.void
+    }
     // On a strict backend, the dead node is no member here if this node has joined after its lease ended.
     if (convergence === undefined) {
       if (connectedBootOf(id) !== undefined) return reject("it has no lease, but can be reached. Stop it first")

@@ -67,9 +67,10 @@ const cases: ReadonlyArray<Case> = [
     by: "dead nodes that were not replaced",
     backend: "gossip",
     cause: async (cluster) => {
-      for (const id of "ab") await cluster.get(Layer.buildWithScope(withMajority.Live, Scope.makeUnsafe()), id)
       for (const id of "cde") cluster.start(id)
       await cluster.pass(5000)
+      for (const id of "abcde") await cluster.get(Layer.buildWithScope(withMajority.Live, Scope.makeUnsafe()), id)
+      await cluster.pass(1000)
       for (const id of "cde") cluster.world.crash(id)
       await cluster.pass(15_000)
       assert.match(await cluster.read("/doctor"), /can't reach \\"c\\", \\"d\\", \\"e\\".*confirmed as stopped/)

@@ -78,7 +78,7 @@ describe("a leaving node that has parked its states", { timeout: TIMEOUT_MS }, (
       yield* cluster.client(Counters).ensure(Counter, NAME, {}).Add()
       yield* cluster.kill("a")
       yield* cluster.eventually(Effect.sync(() => cluster.warnings.join().includes("keeps their states")))
-      yield* cluster.add("e")
+      yield* cluster.add("a", { id: "e" })
       yield* cluster.stop("d")
       yield* cluster.add("f")
       expect(yield* cluster.client(Counters).client(Counter, NAME).Add()).toBe(2)

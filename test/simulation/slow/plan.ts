@@ -108,10 +108,8 @@ class Planner {
     return this.#members.splice(this.#dice.below(this.#members.length), 1)[0]!
   }
 
-  /** With `keepMajority`, a killed node always returns, because it would otherwise keep its vote. */
   #kill(): Action {
-    const returns = this.#setup === "majority" || this.#dice.chance(0.4)
-    return returns ? { kind: "kill", backAfterMs: this.#ms(200, 10_000) } : { kind: "kill" }
+    return this.#dice.chance(0.4) ? { kind: "kill", backAfterMs: this.#ms(200, 10_000) } : { kind: "kill" }
   }
 
   #fault(): Action {

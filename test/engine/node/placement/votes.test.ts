@@ -43,29 +43,6 @@ describe("a sworm with keepMajority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect((yield* cluster.on("e", members)).map(({ labels }) => labels)).toEqual([{}, {}, {}, {}, {}])
     }))
 
-  it("counts a member that was evicted automatically, until an operator evicts it too", () =>
-    TestCluster.run(
-      Live,
-      { nodes: ["a", "b", "c"], settings: { maxTombs: 1, tombAge: "1 second" } },
-      function* (cluster) {
-        yield* cluster.kill("a")
-        for (const name of ["1", "2", "3"]) {
-          yield* Effect.andThen(add(cluster, "b", name), cluster.client(Counters).unregister(name))
-        }
-        const isEvicted = () => cluster.warnings.some((line) => line.includes('"a" was evicted before forgetAfter'))
-        yield* cluster.eventually(Effect.sync(() => expect(isEvicted()).toBe(true)))
-        yield* add(cluster, "c", "one@c")
-        yield* cluster.kill("b")
-        yield* cluster.advance("20 seconds")
-        yield* cluster.on("c", forget("b"))
-        yield* cluster.advance("10 seconds")
-        expect(linesOfLoss(cluster).at(-1)).toContain(`can't reach "a"`)
-        expect(yield* Effect.isFailure(add(cluster, "c", "one@c"))).toBe(true)
-        yield* cluster.on("c", forget("a"))
-        expect(yield* add(cluster, "c", "one@c")).toBe(2)
-      }
-    ))
-
   it("gives a member its vote back if the member returns after an operator has evicted it", () =>
     TestCluster.run(Live, {}, function* (cluster) {
       yield* cluster.partition(["a"], ["b", "c"])

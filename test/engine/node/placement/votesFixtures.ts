@@ -6,7 +6,7 @@ import { steer } from "../../support.ts"
 
 export const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority(steer) })
 
-type Cluster = TestCluster.Cluster<InstanceType<typeof Counters>>
+export type Cluster = TestCluster.Cluster<InstanceType<typeof Counters>>
 
 export const add = (cluster: Cluster, node: string, name: string) =>
   cluster.client(Counters, node).ensure(Counter, name, {}).Add()

@@ -1,0 +1,45 @@
+/** The formats of the requests with which the hosts of a sworm keep in contact, and agree on its voters. */
+import type { PortDescription } from "../../../protocol/rules/endedMembers.ts"
+import type { SectionId } from "../../../protocol/rules/ids.ts"
+import type { VoterList, VoterSet } from "../../../protocol/rules/voterLists.ts"
+import { count, fields, flag, list, maybe, section, text, type WireFormat } from "../../../protocol/wire/formats.ts"
+
+/** What a node knows about the voters of a sworm. */
+export interface VoterReport {
+  readonly list: VoterList
+  /** The replaced sets under which a node may still run processes, each with the time that this may last. */
+  readonly former: ReadonlyArray<{ readonly voters: VoterSet; readonly forMs: number }>
+  /** The voters that have been gone for so long that the member lists no longer have them. */
+  readonly expired: VoterSet
+}
+
+export interface RollCall {
+  readonly port: PortDescription | undefined
+  /** The sender's sworms that have voters, each with the `stampOf` its list. */
+  readonly sworms: ReadonlyArray<{ readonly sworm: string; readonly stamp: number }>
+}
+
+export interface RollCallReply {
+  readonly responder: SectionId
+  /** There is one entry for each sworm of the request. It has no report if the report would tell nothing new. */
+  readonly sworms: ReadonlyArray<{ readonly isHost: boolean; readonly report: VoterReport | undefined }>
+}
+
+const ballot = fields({ round: count, proposer: section })
+const voters = list(section)
+
+export const report: WireFormat<VoterReport> = fields({
+  list: fields({ version: count, voters, promised: maybe(ballot), proposal: maybe(fields({ ballot, voters })) }),
+  former: list(fields({ voters, forMs: count })),
+  expired: voters
+}) as WireFormat<VoterReport>
+
+export const rollCall: WireFormat<RollCall> = fields({
+  port: maybe(fields({ isOnLoopback: flag, text: maybe(text) })),
+  sworms: list(fields({ sworm: text, stamp: count }))
+})
+
+export const rollCallReply: WireFormat<RollCallReply> = fields({
+  responder: section,
+  sworms: list(fields({ isHost: flag, report: maybe(report) }))
+})
