@@ -211,7 +211,8 @@ export const nodesOf = (oracle: Oracle, count: number) =>
         shutdownTimeout: "5 seconds",
         handoffTimeout: "3 seconds",
         tombAge: TOMB_AGE_MS,
-        ...(oracle.forgetful === undefined ? {} : { maxTombs: 0, onReturn: oracle.forgetful })
+        // With `expect: 1`, a node that starts behind a partition forms a cluster of its own.
+        ...(oracle.forgetful === undefined ? {} : { maxTombs: 0, onReturn: oracle.forgetful, expect: 1 })
       })),
       // names have little time to rest in these histories
       Layer.provide([Layer.succeed(CoolAfterMs)(1000), Layer.succeed(ColdStorageThreshold)(0)])
