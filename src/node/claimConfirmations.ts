@@ -2,7 +2,7 @@
  * Confirms that every later failover will see a claim of this node, whichever side of a network partition continues. On
  * a strict backend, the store must have the claim. On gossip, a quorum must have it, since any two quorums share a member.
  */
-import { Effect } from "effect"
+import { Effect, Latch } from "effect"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import { SharedRounds } from "../util/concurrency/sharedRounds.ts"
 import type { CoreParts } from "./coreParts.ts"
@@ -15,10 +15,13 @@ export class ClaimConfirmations {
   readonly #parts: CoreParts
   readonly #quorum: Quorum
   readonly #rounds = new WeakMap<Hosted, SharedRounds<boolean>>()
+  /** The checks of the running rounds. If members leave, those that have responded may become a quorum. */
+  readonly #checks = new Set<() => void>()
 
   constructor(parts: CoreParts, quorum: Quorum) {
     this.#parts = parts
     this.#quorum = quorum
+    parts.changed.listen(() => this.#checks.forEach((check) => check()))
   }
 
   /** Returns whether this node's write with this version was confirmed in time. The sworm must be fenced. */
@@ -38,14 +41,19 @@ export class ClaimConfirmations {
       const isQuorum = (): boolean => this.#quorum.isFormedBy(hosted, informedIds)
       if (isQuorum()) return Effect.succeed(true)
       sections.flush()
-      const inform = (id: string): Effect.Effect<void, unknown> =>
-        Effect.flatMap(sections.inform(id, OPERATION), () => {
+      const hasQuorum = Latch.makeUnsafe(false)
+      const check = (): void => void (isQuorum() && hasQuorum.openUnsafe())
+      const inform = (id: string): Effect.Effect<void> =>
+        Effect.ignore(Effect.map(sections.inform(id, OPERATION), () => {
           informedIds.add(id)
-          return isQuorum() ? Effect.fail("enough") : Effect.void
-        }).pipe(Effect.catchIf((error) => error !== "enough", () => Effect.void))
+          check()
+        }))
       const otherIds = members.view().present.map(({ id }) => id).filter((id) => id !== node.id)
-      // The failure "enough" interrupts the requests to the slower members.
-      return Effect.map(Effect.ignore(Effect.forEach(otherIds, inform, { concurrency: "unbounded" })), isQuorum)
+      this.#checks.add(check)
+      return Effect.raceFirst(hasQuorum.await, Effect.forEach(otherIds, inform, { concurrency: "unbounded" })).pipe(
+        Effect.ensuring(Effect.sync(() => this.#checks.delete(check))),
+        Effect.map(isQuorum)
+      )
     })
   }
 }

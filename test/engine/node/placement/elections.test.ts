@@ -5,6 +5,7 @@ import { Placement, type Transport } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { Counter, countersOf } from "../../../support/counters.ts"
 import { forget, internals } from "../../../support/operator.ts"
+import { times } from "../../../support/stubs.ts"
 import { variants } from "../../../support/variants.ts"
 import { timed } from "../../appendOnlyLists.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
@@ -54,6 +55,21 @@ describe("a majority on gossip", { timeout: TIMEOUT_MS }, () => {
       }
       expect(linesOfLoss(cluster)).toEqual([])
     }))
+
+  it.each([1, 2, 3, 4])("delays no call when four of five nodes leave together, with the seed %i", (seed) => {
+    const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority() })
+    return TestCluster.run(Live, { nodes: [..."abcde"], database: false, seed }, function* (cluster) {
+      const add = (name: string) => cluster.client(Counters, "e").ensure(Counter, name, {}).Add()
+      const addToAll = Effect.forEach(times(20, (at) => `counter-${at}`), add, { concurrency: "unbounded" })
+      yield* Effect.andThen(addToAll, cluster.advance("7 seconds"))
+      const leave = Effect.forEach("abcd", (node) => cluster.stop(node), { concurrency: "unbounded" })
+      const { tookMs } = yield* timed(
+        cluster,
+        Effect.andThen(Effect.all([leave, addToAll], { concurrency: 2 }), addToAll)
+      )
+      expect(tookMs).toBeLessThan(1000)
+    })
+  })
 
   it("lets no outvoted member make a majority with the loser of a later partition", () =>
     TestCluster.run(Live, {}, function* (cluster) {
@@ -154,7 +170,7 @@ describe.each(variants(TestCluster.backends))("a majority on %s", { timeout: TIM
   })
 })
 
-describe("a proved death on gossip", { timeout: TIMEOUT_MS }, () => {
+describe("a proved death", { timeout: TIMEOUT_MS }, () => {
   /** The port of a node is its id here, and is abandoned while the node is not running. */
   const withAbandonedPorts = (cluster: Cluster, self: string): Partial<Transport.Transport> => ({
     deathProofs: {
@@ -189,6 +205,18 @@ describe("a proved death on gossip", { timeout: TIMEOUT_MS }, () => {
         yield* startWith(cluster, "ab", (node) => ({ isOnLoopback: node === onLoopback }))
         yield* Effect.andThen(cluster.kill("a"), cluster.advance("30 seconds"))
         expect(yield* cluster.on("b", deadVoters)).toEqual(["a"])
+      })
+  )
+
+  it.each(variants(["etcd", "postgres"] as const))(
+    "causes no wait on %s",
+    (backend) =>
+      TestCluster.run(Live, { backend, nodes: [] }, function* (cluster) {
+        yield* startWith(cluster, "ab", (node) => withAbandonedPorts(cluster, node))
+        yield* Effect.andThen(add(cluster, "b", "one@a"), cluster.kill("a"))
+        const { result, tookMs } = yield* timed(cluster, add(cluster, "b", "one@a"))
+        expect(result).toBe(2)
+        expect(tookMs).toBeLessThan(2000)
       })
   )
 
