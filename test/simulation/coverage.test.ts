@@ -129,7 +129,7 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
   ["world", /Simulation\.World(<.*>)?\(/g, { weather: "The simulations change the network by faults." }],
   ["memory", /Memory\.layerNode\(|Engine\.layer\w*\(|Node\.layer\(/g, {
     "cluster host labels localMessages": "They name things or add checks, and change no protocol.",
-    "expect cordoned": "They decide how a node starts, which has tests of its own.",
+    "cordoned": "It decides how a node starts, which has tests of its own.",
     "maxStateBytes snapshotBytes maxMemoryBytes maxKeptBytes": "Sizes in memory are not simulated.",
     "concurrentMoves movesPerSecond minResidence redistributeAfter": DEFAULTS,
     "forgetAfter syncInterval settleTimeout stopWithin joinGrace": DEFAULTS
