@@ -65,7 +65,7 @@ export class Electorate {
 
   report(): VoterReport {
     const { members, nowMs } = this.#parts
-    const isExpired = (voter: SectionId): boolean => !members.member(nodeOf(voter)) && this.fateOf(voter) === "left"
+    const isExpired = (voter: SectionId): boolean => !members.member(nodeOf(voter)) && this.fateOf(voter) !== "mayRun"
     return {
       list: this.#list,
       former: this.#currentFormer().map(({ untilMs, voters }) => ({
@@ -127,9 +127,9 @@ export class Electorate {
   readonly fateOf = (voter: SectionId): VoterFate => {
     const { members, notEnded } = this.#parts
     const member = members.member(nodeOf(voter))
-    if (member === undefined) return members.isGone(voter) || this.#expired.has(voter) ? "left" : "mayRun"
+    if (member === undefined) return members.isGone(voter) || this.#expired.has(voter) ? "crashed" : "mayRun"
     if (member.boot !== bootOf(voter)) return member.boot > bootOf(voter) ? "crashed" : "mayRun"
-    if (member.status === "left" || (member.forgotten === true && member.confirmedStopped === true)) return "left"
+    if (member.status === "left") return "left"
     return notEnded().some(({ id }) => id === member.id) ? "mayRun" : "crashed"
   }
 

@@ -81,8 +81,8 @@ export const setsInForce = ({ proposal, voters }: VoterList): ReadonlyArray<Vote
   proposal === undefined ? [voters] : [voters, proposal.voters]
 
 /**
- * What has become of a voter. It has `"left"` if it has said so, or if it has been evicted for good. It has `"crashed"`
- * if it has certainly ended in any other way. A voter that is merely dead `"mayRun"`.
+ * What has become of a voter. It has `"left"` if it has said so. It has `"crashed"` if it has certainly ended in any other
+ * way, or has been evicted for good. A voter that is merely dead `"mayRun"`.
  */
 export type VoterFate = "mayRun" | "left" | "crashed"
 
