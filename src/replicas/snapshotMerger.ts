@@ -105,6 +105,9 @@ export class SnapshotMerger {
   /**
    * Freezes the process while `find` and `change` run, and replicates its state afterwards. If `change` needs a state
    * that can't be decoded, this instance closes, so that a node that can decode the state takes over.
+   *
+   * An instance whose node has lost the quorum merges nothing, since that would raise its epoch above that of the instance
+   * which the other side has started.
    */
   #whileFrozen<A>(
     process: LocalProcess,
@@ -117,7 +120,8 @@ export class SnapshotMerger {
       Effect.andThen(find),
       Effect.map((found) => {
         const claim = names.entry(sworm, name)?.claim
-        return process.lifecycle.isStopped && claim?.mode === "live" ? change(found, claim) : undefined
+        const mayChange = process.lifecycle.isStopped && !process.code.isRunForbidden && claim?.mode === "live"
+        return mayChange ? change(found, claim) : undefined
       }),
       Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.undefined }),
       Effect.flatMap((decodingFailure) => {

@@ -260,6 +260,11 @@ export class ProcessCode {
     this.stopRun()
   }
 
+  /** Whether the instance is about to close, because its node has lost the quorum. */
+  get isRunForbidden(): boolean {
+    return this.#isRunForbidden
+  }
+
   startRun(): void {
     const process = this.#process
     const { probation, type: { implementation } } = process

@@ -116,6 +116,43 @@ describe("a majority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect(yield* add(cluster, "b", "one@a")).toBe(1)
     }))
 
+  it("makes no second majority when an operator evicts a voter that the other side has outvoted", () =>
+    TestCluster.run(Live, { nodes: [] }, function* (cluster) {
+      yield* startWith(cluster, "abc", () => ({}))
+      yield* Effect.andThen(cluster.partition(["a"], ["b", "c"]), outvote(cluster, "b"))
+      yield* Effect.andThen(cluster.kill("c"), outvote(cluster, "b"))
+      yield* Effect.andThen(cluster.on("a", forget("c")), cluster.advance("20 seconds"))
+      expect(yield* Effect.isFailure(add(cluster, "a", "one@a"))).toBe(true)
+      expect(yield* add(cluster, "b", "one@a")).toBe(1)
+    }))
+
+  it("keeps the changes of the majority if an outvoted node was about to merge an earlier instance's state", () => {
+    const { Counters, Live } = countersOf({ durable: false, placement: Placement.keepMajority() })
+    return TestCluster.run(Live, { nodes: [..."abcde"], database: false, seed: 5 }, function* (cluster) {
+      const { network } = cluster.world
+      const addToAll = (node: string) =>
+        Effect.forEach(
+          times(20, (at) => cluster.client(Counters, node).ensure(Counter, `t${at}`, {}).Add()),
+          (call) => Effect.orElseSucceed(call, () => 0),
+          { concurrency: "unbounded" }
+        )
+      // The calls on the losing side leave turns that no replica has acknowledged.
+      const split = Effect.fnUntraced(function* (winners: string, losers: string, caller: string, forMs: number) {
+        network.heal()
+        network.partition([...winners], [...losers])
+        yield* Effect.andThen(Effect.forkScoped(addToAll(caller)), cluster.advance(forMs))
+        yield* addToAll("a")
+      })
+      yield* addToAll("a")
+      yield* split("ade", "bc", "b", 16_000)
+      yield* split("ad", "bce", "e", 23_000)
+      const before = yield* addToAll("a")
+      network.heal()
+      yield* cluster.advance("1 minute")
+      expect((yield* addToAll("a")).filter((count, at) => count <= before[at]!)).toEqual([])
+    })
+  })
+
   it("forms no second cluster while the last voter is cut off from the restarted nodes", () =>
     TestCluster.run(Live, {}, function* (cluster) {
       yield* add(cluster, "a", "one@a")
