@@ -24,7 +24,10 @@ const reconcile = async (names: ReadonlyArray<string>, duplicates: number) => {
       requests: { answer: () => {} },
       members: { isGone: (section: string) => section !== "1/a" },
       directory: { hasAliases: () => false },
-      processes: { get: () => ({ status: "running", isServing: true, existing: {} }), hosted: () => undefined }
+      processes: {
+        get: () => ({ status: "running", isServing: true, existing: {}, code: {} }),
+        hosted: () => undefined
+      }
     }
   })
   const merger = {
