@@ -24,6 +24,7 @@ import { type Claim, type Held, registrationsOf, union } from "../../protocol/ru
 import { LOST_REPLICAS } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { highestLifeNumber, isTransactional } from "../../protocol/rules/lives.ts"
+import { keepersOfMissingState } from "../../protocol/rules/missingStates.ts"
 import { currentMoment } from "../../protocol/rules/responseCache.ts"
 import {
   type ClaimDetails,
@@ -144,6 +145,10 @@ export class RowRestorer implements Restorer {
       return fromRow()
     }
     return Effect.flatMap(this.#parts.inMemory.find(request) ?? Exit.succeed(NOTHING_FOUND), (found) => {
+      // A release that stored the snapshots of a sworm in memory has left the state in the row, so no dead node is needed.
+      const waitsInVain = found._tag === "Wait" && found.cutOffNodes !== undefined && this.#isUsable(request, row) &&
+        keepersOfMissingState(slot.view, [row]).length === 0
+      if (waitsInVain) return fromRow()
       if (found._tag !== "Found") return Exit.succeed(found)
       if (found.state === undefined && prepared === undefined && this.#isUsable(request, row)) return fromRow()
       const install: FoundState["install"] = (process, claim, from) => {
