@@ -80,7 +80,9 @@ export class StateRestorer implements Restorer {
     const prepared = request.prepared && snapshotOfPrepared(this.#core, request.prepared)
     const { members, processes } = this.#core.parts
     const hosted = processes.hosted(slot.sworm)
-    const isFenced = hosted !== undefined && this.#core.quorum.needsCheck(hosted)
+    // A process with `replicas: 0` has accepted the loss of its state with its node.
+    const isFenced = hosted !== undefined && this.#core.quorum.needsCheck(hosted) &&
+      this.#snapshotPlanOf(slot.sworm, spec)?.replicas !== 0
     const asked = isFenced ? keepersOfMissingState(slot.view, []).filter((keeper) => !members.isGone(keeper)) : []
     return Effect.flatMapEager(
       this.#collector.fetchParked(slot, epoch),
