@@ -70,7 +70,6 @@ export const UNSHARED_STATE: NamesByReason = {
   "Only the server, client, store or backend that writes it also reads it.": [
     "adapters/gossip/replication/replication.ts NO_VERSIONS",
     "adapters/internal/httpServer/appRunner.ts closeListeners",
-    "adapters/internal/httpServer/upgrades.ts HAS_UPGRADE",
     "adapters/remote/sender.ts lastRequestId",
     "adapters/room/clients.ts usedStores",
     "adapters/room/feeds.ts #feedsOfMemo",
@@ -82,6 +81,7 @@ export const UNSHARED_STATE: NamesByReason = {
   "All copies call the functions of the first copy, which use it.": [
     "adapters/internal/signals/signals.ts nodes",
     "adapters/internal/signals/signals.ts listeners",
+    "adapters/internal/signals/signals.ts justRemoved",
     "adapters/internal/signals/signals.ts firstSignalAtMs",
     "adapters/internal/signals/signals.ts shutdownPromise"
   ],

@@ -69,7 +69,10 @@ describe("[P70] DNS as a source of addresses", () => {
       server.isBroken = true
       // Deno reports a broken server like a missing name
       assert.match(yield* detailOf(dns("there.example", { servers })), /the server failed|it has no addresses/)
-      assert.match(yield* detailOf(dnsSrv("there.example", { servers })), /the server failed|there is no such name/)
+      assert.match(
+        yield* detailOf(dnsSrv("there.example", { servers })),
+        /the server failed|there are no such records|there is no such name/
+      )
     }))
 
   it.live("finds localhost with `host`, which uses the system's resolver", () =>
