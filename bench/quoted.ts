@@ -32,7 +32,7 @@ const coreRows: ReadonlyArray<Row> = [
   ...rows("core.handoff", "handoff: a node leaves", TUNED),
   ...rows("core.handoff.5000", "handoff of 5,000 processes", TUNED),
   ...rows("core.failover", "failover: a node is killed", TUNED),
-  ...rows("core.failover.majority", "failover with `keepMajority`"),
+  ...rows("core.failover.majority", "failover with `keepMajority`: a killed node is proved dead"),
   ...rows("core.failover.postgres", "failover on PostgreSQL: a node freezes")
 ]
 
@@ -159,8 +159,8 @@ export const readmeRows: ReadonlyArray<ReadmeRows> = [{
   ]
 }, {
   run: "reference",
-  about: "The stored figures are of one node that commits to PostgreSQL before it responds. The entity of " +
-    "effect/cluster runs one upsert",
+  about: "The stored figures are of a separate run, in which one node commits to PostgreSQL before it responds. The " +
+    "entity of effect/cluster runs one upsert",
   rows: [
     { id: "stored.postgres.call.100.entity", what: "Stored calls, 100 callers" },
     { id: "stored.postgres.call.entity", what: "Stored calls, one caller" },
