@@ -1,6 +1,6 @@
 #!/usr/bin/env -S deno run -A
 // Runs a task of the project: `node scripts/task.mjs demo`, the same with `bun`, or `./scripts/task.mjs demo` (Deno).
-// It installs what is missing and then starts the task's script.
+// This file installs what is missing, and then starts the task's script.
 // Plain JavaScript, because `bun run` starts this file with whichever Node is on PATH.
 //
 // The tasks in deno.json call this file by its path: a task that says `deno …` would run

@@ -4,7 +4,7 @@
  */
 import type { MemberRecord } from "./members.ts"
 
-/** What another node needs to know about a node's port in order to prove that node's death. */
+/** The facts about a node's port with which another node can prove that node's death. */
 export interface PortDescription {
   readonly isOnLoopback: boolean
   /** The input of `DeathProofs.isAbandoned`, if the node has one. */

@@ -81,7 +81,7 @@ export const setsInForce = ({ proposal, voters }: VoterList): ReadonlyArray<Vote
   proposal === undefined ? [voters] : [voters, proposal.voters]
 
 /**
- * What has become of a voter. It has `"left"` if it has said so. It has `"crashed"` if it has certainly ended in any other
+ * The fate of a voter. A voter has `"left"` if it has said so. It has `"crashed"` if it has certainly ended in any other
  * way, or has been evicted for good. A voter that is merely dead `"mayRun"`.
  */
 export type VoterFate = "mayRun" | "left" | "crashed"

@@ -4,7 +4,7 @@ import type { SectionId } from "../../../protocol/rules/ids.ts"
 import type { VoterList, VoterSet } from "../../../protocol/rules/voterLists.ts"
 import { count, fields, flag, list, maybe, section, text, type WireFormat } from "../../../protocol/wire/formats.ts"
 
-/** What a node knows about the voters of a sworm. */
+/** A node's knowledge of the voters of a sworm. */
 export interface VoterReport {
   readonly list: VoterList
   /** The replaced sets under which a node may still run processes, each with the time that this may last. */
