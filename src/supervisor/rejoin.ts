@@ -2,8 +2,8 @@
  * Rejoining after an eviction (rule R11 in protocol.md). This node was unreachable for longer than the other nodes
  * remember deletions for it, so its registry may contain processes that have been deleted since. The node drops its
  * registry and syncs again. Each of its own processes is registered again if the name is free, and stopped if another
- * node holds the name. In a sworm in memory with a majority, only the other side has run meanwhile, so a free name
- * means that the process was deleted, and it stays deleted.
+ * node holds the name. If this node had lost the quorum of a sworm in memory, only the other side has run meanwhile,
+ * so a free name means that the process was deleted, and it stays deleted.
  *
  * If three sides of a partition meet at the same time, each may yield to another. The last node to rejoin then has no
  * cluster to return to, so it preserves all names that it knew, regardless of `onReturn`.
@@ -66,6 +66,7 @@ export const rejoinCluster = (
     const { processes } = core.parts
     const knownNames = knownNamesOf(core, convergence)
     const own = ownNamesOf(core)
+    const stoppedSworms = stoppedSwormsOf(core)
     core.names.clear()
     // Instances that were still moving here are closed, because their source nodes will never commit these moves.
     for (const process of [...processes.all()]) {
@@ -75,24 +76,23 @@ export const rejoinCluster = (
       publishDeletions(core, knownNames)
       // The last node to rejoin resumes its processes under their old registrations, so that the deletions which other
       // nodes have published still apply.
-      const restoration = restoreOwnNames(core, exits, own, isLast && mode === "stop" ? "merge" : mode, isLast)
+      const restoration = isLast
+        ? restoreOwnNames(core, exits, own, mode === "stop" ? "merge" : mode, new Set())
+        : restoreOwnNames(core, exits, own, mode, stoppedSworms)
       if (isLast) preserveNamesOfOthers(core, knownNames, () => true)
       else if (mode === "register") {
-        const unfencedNames = knownNames.filter(({ sworm }) => !followsOtherSide(core, sworm))
+        const unfencedNames = knownNames.filter(({ sworm }) => !stoppedSworms.has(sworm))
         preserveNamesOfOthers(core, unfencedNames, convergence.isForgotten)
       }
       return restoration
     })
   })
 
-/**
- * Whether only the cluster that has evicted this node knows which processes of a sworm exist. A fixed quorum doesn't
- * ensure that, since it may be small enough for both sides.
- */
-const followsOtherSide = ({ parts: { isDurable, processes } }: Core, sworm: string): boolean => {
-  const hosted = processes.hosted(sworm)
-  return hosted?.placement.survives !== undefined && !isDurable(sworm)
-}
+/** Returns the sworms of which only the cluster that has evicted this node knows which processes exist. */
+const stoppedSwormsOf = ({ parts: { isDurable, processes }, quorum }: Core): ReadonlySet<string> =>
+  new Set(
+    [...processes.sworms()].filter((hosted) => !quorum.holds(hosted) && !isDurable(hosted.id)).map(({ id }) => id)
+  )
 
 /** Returns this node's running processes, and the names that this node has released and that still wait for a host. */
 const ownNamesOf = (core: Core): OwnNames => {
@@ -178,7 +178,7 @@ const restoreOwnNames = (
   exits: Exits,
   own: OwnNames,
   mode: ReturnMode,
-  isLast: boolean
+  stoppedSworms: ReadonlySet<string>
 ): Effect.Effect<void> => {
   const { directory, node, processes } = core.parts
   let [kept, stopped] = [0, 0]
@@ -190,7 +190,7 @@ const restoreOwnNames = (
     if (claim.mode === "adopted" && core.adopted.get(keyOf(sworm, name)) !== ownName.adopted) continue
     const others = directory.view(sworm, name).claims
     const currentClaim = core.names.entry(sworm, name)?.claim
-    const wasDeleted = !isLast && others.length === 0 && claim.mode !== "adopted" && followsOtherSide(core, sworm)
+    const wasDeleted = others.length === 0 && claim.mode !== "adopted" && stoppedSworms.has(sworm)
     // Nothing is left to do if the process has resumed already, because the other nodes had reserved its name for this
     // node.
     if (currentClaim !== undefined && isServing(currentClaim)) kept++

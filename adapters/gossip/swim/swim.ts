@@ -88,7 +88,7 @@ export class Swim {
 
   // ---- inputs, each of which returns the messages to send and the membership changes
 
-  tick(now: number, mayEvict?: () => boolean): Array<SwimOutput> {
+  tick(now: number, mayEvict?: (member: MemberRecord) => boolean): Array<SwimOutput> {
     this.#now = now
     this.#firstTickAtMs = Math.min(this.#firstTickAtMs, now)
     this.#detector.tick(now)

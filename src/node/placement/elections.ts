@@ -15,6 +15,7 @@ import { bootOf, compareText, nodeOf, type SectionId } from "../../protocol/rule
 import {
   compareVersions,
   nextVersion,
+  setsInForce,
   stampOf,
   supports,
   type VoterList,
@@ -84,6 +85,13 @@ export class Elections {
   #isFounder(sworm: string, member: SectionId): boolean {
     return member === this.#self || this.#parts.directory.offer(sworm, member) !== undefined ||
       [...this.#electorates.values()].some(({ list }) => list.voters.includes(member))
+  }
+
+  /** Whether a member that has not certainly ended votes in any sworm, even in one that this node doesn't host. */
+  awaits(member: SectionId): boolean {
+    return this.#electorates.values().some((electorate) =>
+      setsInForce(electorate.list).flat().includes(member) && electorate.fateOf(member) === "mayRun"
+    )
   }
 
   #merge(sworm: string, report: VoterReport): void {
