@@ -207,6 +207,7 @@ const makePoolLayer = <E, R>(
       id: sworm,
       types: new Map([[type.name, type]]),
       placement,
+      isExclusive: true,
       redistribution: "active",
       maxChildren: Infinity,
       maxResident: Infinity,

@@ -1,6 +1,6 @@
 /** Declares projections, and connects them to tables. */
 import { Cause, Context, type Duration, Effect, Fiber, Layer, type Schema, Stream } from "effect"
-import { type Node, type Process, type States, Sworm, SwormError } from "../../mod.ts"
+import { type Node, Placement, type Process, type States, Sworm, SwormError } from "../../mod.ts"
 import {
   checkedOptions,
   declaredSworms,
@@ -206,7 +206,8 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
         `Projection.layer needs the layer of "${id.sworm}", not its layerClient. Call Projection.of before that layer is built`
       )
     }
-    return Sworm.singleton(`projection/${id.sworm}/${id.type}/${id.name}`, writer)
+    // Two writers lose no change, so a table needn't fall behind on a side without a majority.
+    return Sworm.singleton(`projection/${id.sworm}/${id.type}/${id.name}`, writer, { placement: Placement.keepAll() })
   }))
 
 /**
