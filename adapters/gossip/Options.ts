@@ -2,21 +2,22 @@
 import type { Duration } from "effect"
 import { type EngineOptions, engineRules, millis, type ResolvedOptions } from "../../src/membership/options.ts"
 import { atLeast, interval, type Rules, time } from "../../src/util/options/numericOptions.ts"
+import { TIMINGS } from "../../src/util/time/defaultTimings.ts"
 import type { SwimConfig } from "./swim/swim.ts"
 
 /** The options of `Gossip.layer`. */
 export interface GossipOptions extends EngineOptions {
   /**
-   * The timing of failure detection. `"lan"` (default) detects a silent node within 3 s, and a crashed one within
-   * milliseconds. `"wan"` is three times slower, for links that stall; `"local"` is four times faster, for one machine
-   * and for tests.
+   * The timing of failure detection. `"wan"` (default) lets a node stall for 4 s, and detects a silent node within 9 s and
+   * a crashed one within milliseconds. `"lan"` is three times faster. `"local"` is four times faster than that, for one
+   * machine and for tests.
    */
   readonly preset?: Preset | undefined
   /**
    * How often this node tries to reconnect to seeds and dead nodes, so that the sides of a healed network partition
    * find each other.
    *
-   * Nodes that died recently are retried more often: at first every 150 ms (with `"lan"`), and later at intervals of
+   * Nodes that died recently are retried more often: at first every 450 ms (with `"wan"`), and later at intervals of
    * one twentieth of the time since their death. Default 10 seconds.
    */
   readonly redialInterval?: Duration.Input | undefined
@@ -33,7 +34,7 @@ export interface GossipOptions extends EngineOptions {
    * If a node finds no cluster, how long it waits for other nodes before it forms a new cluster. Default 200 ms.
    *
    * Without this option or an `expect` above 1, the node first waits for peers that time out, or for a discovery that fails:
-   * for 4 seconds with the `"lan"` preset, and 12 with `"wan"`.
+   * for 12 seconds with the `"wan"` preset, and 4 with `"lan"`.
    */
   readonly formDelay?: Duration.Input | undefined
   /**
@@ -95,19 +96,21 @@ const presets: Readonly<Record<Preset, Omit<SwimConfig, "forgetAfterMs">>> = {
   local: scaledTimings(0.25)
 }
 
+export const presetOf = ({ preset }: GossipOptions): Preset => preset ?? TIMINGS.preset
+
 /** Returns the engine's options, with the defaults that depend on the preset. */
 export const engineOptions = (options: GossipOptions): EngineOptions => ({
   ...options,
-  stopWithin: options.stopWithin ?? 4 * presets[options.preset ?? "lan"].probeIntervalMs
+  stopWithin: options.stopWithin ?? 4 * presets[presetOf(options)].probeIntervalMs
 })
 
 export const resolveGossip = (options: GossipOptions, engine: ResolvedOptions): ResolvedGossipOptions => ({
   ...engine,
-  swim: { ...presets[options.preset ?? "lan"], forgetAfterMs: millis(options.forgetAfter, "24 hours") },
+  swim: { ...presets[presetOf(options)], forgetAfterMs: millis(options.forgetAfter, "24 hours") },
   redialIntervalMs: millis(options.redialInterval, "10 seconds"),
   expect: options.expect === "existing" ? Infinity : options.expect ?? 1,
   formDelayMs: millis(options.formDelay, "200 millis"),
-  backstopMs: 2 * presets[options.preset ?? "lan"].suspicionMaxMs,
+  backstopMs: 2 * presets[presetOf(options)].suspicionMaxMs,
   awaitsSilentPeers: options.formDelay === undefined && (options.expect ?? 1) === 1,
   awaitsListedPeers: options.formDelay === undefined && options.expect === undefined
 })

@@ -33,7 +33,7 @@ export type { Services } from "../../src/services/services.ts"
  * import * as Gossip from "@sworm/sworm/gossip"
  * import * as WebSocketTransport from "@sworm/sworm/websocket"
  *
- * export const backend = Gossip.layer({ preset: "lan" }).pipe(Layer.provide(
+ * export const backend = Gossip.layer().pipe(Layer.provide(
  *   WebSocketTransport.layer({
  *     listen: "127.0.0.1:4100",
  *     discovery: Discovery.seeds(["127.0.0.1:4101"])

@@ -1,14 +1,16 @@
 /** Implements the `Cluster` of a test on a `World`. */
 import { Cause, Context, Duration, Effect, Layer, Logger, Option, Scheduler, Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
+import { ttlSeconds } from "../../src/membership/strict/options.ts"
 import type { ProcessRef } from "../../src/SwormError.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { NodeStores } from "../../src/testing/simulation/Stores.ts"
 import { World } from "../../src/testing/simulation/World.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
+import { timeoutsForLease } from "../../src/util/time/defaultTimings.ts"
 import * as EtcdMemory from "../etcd/memory.ts"
-import { layerOfNode, type NodeStart, timeoutsOf } from "./backends.ts"
+import { layerOfNode, type NodeStart } from "./backends.ts"
 import { bind } from "./boundClient.ts"
 import { NodeUnderTest } from "./nodeUnderTest.ts"
 import { ClusterRelease } from "./release.ts"
@@ -57,7 +59,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
     this.#plan = plan
     this.world = new World({
       seed: plan.seed,
-      silenceTimeoutMs: timeoutsOf(plan.settings).silenceTimeout,
+      silenceTimeoutMs: timeoutsForLease(1000 * ttlSeconds(plan.settings ?? {})).silenceTimeout,
       node: (name, _seeds, machine, stores) => this.#layerOf(name, machine, stores)
     })
     this.#test = new TestRun(this.world, plan.seed, plan.timeLimitMs)

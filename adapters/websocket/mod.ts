@@ -18,6 +18,7 @@ import { validOptions } from "../../src/util/options/checks.ts"
 import { atLeast, type Rules, timer } from "../../src/util/options/numericOptions.ts"
 import { pickKnownOptions } from "../../src/util/options/optionMistakes.ts"
 import { ProgramMemory } from "../../src/util/pacing/memory.ts"
+import { TIMINGS } from "../../src/util/time/defaultTimings.ts"
 import { withShutdownClock } from "../../src/util/time/shutdownClock.ts"
 import { ProgramEnd } from "../../src/util/programEnd.ts"
 import { listenToCommand } from "../internal/run/ipcChannel.ts"
@@ -103,7 +104,7 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
   readonly handshakeTimeout?: Duration.Input | undefined
   /**
    * How long an active connection can be silent before the node reconnects. This detects connections that a firewall
-   * has silently dropped. Increase it if your nodes or links stall for longer. Default 4 seconds.
+   * has silently dropped. Increase it if your nodes or links stall for longer. Default 12 seconds.
    */
   readonly silenceTimeout?: Duration.Input | undefined
 }
@@ -160,7 +161,7 @@ const make = Effect.fnUntraced(function* (
     maxBufferedBytes: options.maxBufferedBytes ?? 64 * 1024 * 1024,
     maxConnections: options.maxConnections ?? 1024,
     handshakeTimeoutMs: Duration.toMillis(Duration.fromInputUnsafe(options.handshakeTimeout ?? "2 seconds")),
-    silenceTimeoutMs: Duration.toMillis(Duration.fromInputUnsafe(options.silenceTimeout ?? "4 seconds"))
+    silenceTimeoutMs: Duration.toMillis(Duration.fromInputUnsafe(options.silenceTimeout ?? TIMINGS.silenceTimeout))
   }
   yield* listenToCommand
   const server = listenAddress === undefined ? undefined : yield* listen(listenAddress, limits)

@@ -1,6 +1,6 @@
 /** Answers a second against offered load. The clients are in this program, so a busy node doesn't slow their arrival. */
 import { Effect } from "effect"
-import { TIMINGS } from "../../adapters/setup/defaultTimings.ts"
+import { TIMINGS } from "../../src/util/time/defaultTimings.ts"
 import { freePort } from "../../test/cluster/proxy.ts"
 import { type Child, pause, until } from "../cluster/nodes.ts"
 import { concurrently, median, rounded } from "../measure.ts"

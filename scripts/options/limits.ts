@@ -95,7 +95,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   [
     "casts per node that wait for a process that has just gone to sleep",
     `${count("src/messaging/calls/castsAwaitingWake.ts", "MAX_WAITING")}, for ${
-      time("src/Dispatch.ts", "DEFAULT_TIMEOUT_MS")
+      time("src/messaging/calls/castsAwaitingWake.ts", "MAX_WAIT_MS")
     }`
   ],
   ["chunks of a stream buffered for a slow reader", count("src/messaging/calls/streams.ts", "WINDOW")],

@@ -5,8 +5,8 @@ import { atLeast, interval, type Rules, time, timer } from "../util/options/nume
 /** Options that every backend has. */
 export interface EngineOptions {
   /**
-   * The timeout of this node's calls, unless a call sets its own `timeout`.
-   * `Setup` raises the default to 20 seconds. Default 5 seconds.
+   * The timeout of this node's calls, unless a call sets its own `timeout`. It grows with a longer `leaseTtl`. Default 20
+   * seconds, which outlasts a failover.
    */
   readonly callTimeout?: Duration.Input | undefined
   /**
@@ -75,7 +75,8 @@ export interface EngineOptions {
   readonly maxTombs?: number | undefined
   /**
    * What happens to the processes of a node that returns after its eviction. `"register"` (default) registers them
-   * again, including those that were unregistered in the meantime. `"stop"` stops them.
+   * again, including those that were unregistered in the meantime. `"stop"` stops them. The option doesn't apply to a
+   * sworm in memory that has lost its quorum, which always follows the other side.
    *
    * In both cases, a returning process whose name has been taken is stopped, and its state is lost.
    */
@@ -89,11 +90,12 @@ export interface EngineOptions {
   /**
    * How long the losing side of a network partition keeps running after its last contact with enough nodes.
    *
-   * Applies to the placements `quorum`, `keepMajority`, `keepOldest` and `downAll`. A higher value tolerates longer
-   * stalls, and a lower value makes failover faster. Must be the same on all nodes. Default 2 seconds.
+   * Applies to the default majority, and to the placements `quorum`, `keepMajority`, `keepOldest` and `downAll`. A higher
+   * value tolerates longer stalls, and a lower value makes failover faster. Must be the same on all nodes. Default 6
+   * seconds.
    *
-   * The processes of a dead node fail over after 1.25 times this duration. With gossip, the default is 4 probe
-   * intervals, which is 2 seconds with the `"lan"` preset.
+   * Without a proof of its death, the processes of a dead node fail over after 1.25 times this duration. The default is 4
+   * probe intervals of the `preset`. On PostgreSQL and etcd, it is 2 seconds.
    */
   readonly stopWithin?: Duration.Input | undefined
   /**

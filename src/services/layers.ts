@@ -23,6 +23,7 @@ import { warn } from "../util/log.ts"
 import { checkedOptions, validOptions } from "../util/options/checks.ts"
 import * as Known from "../util/options/knownOptions.ts"
 import { onScheduler } from "../util/pacing/scheduler.ts"
+import { timeoutsForLease } from "../util/time/defaultTimings.ts"
 import { makeEngine } from "./engine.ts"
 import { leaveBeforeProgramEnds } from "./leaveBeforeProgramEnds.ts"
 import { withLifecycleLog } from "./lifecycleLog.ts"
@@ -149,13 +150,14 @@ export const layerOnStore = (
           "down. Raise maxKeptBytes, too"
       )
     }
+    const { callTimeout = timeoutsForLease(1000 * resolved.ttlSeconds).callTimeout } = options
     const backendName = hints.nameInMark ?? store.name
     const makeBackend = flow(
       makeStoreBackend(store, resolved, hints),
       Effect.tap(({ members }) => watchForGossipNodes(transport, store.name, (id) => members.member(id) !== undefined))
     )
     return Layer.provide(
-      layer(makeBackend, options),
+      layer(makeBackend, { ...options, callTimeout }),
       Layer.succeedContext(Context.add(Context.make(Transport, ownChannels(transport)), OwnBackend, backendName))
     )
   }))

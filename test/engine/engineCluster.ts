@@ -55,6 +55,9 @@ export interface EngineClusterOptions {
 
 type Store = SnapshotStore.SnapshotStore
 
+/** The timings of a local network, in which a failure takes a third of the simulated time. */
+const FAST_TIMINGS = { preset: "lan", callTimeout: "5 seconds" } as const
+const FAST_STRICT_TIMINGS = { leaseTtl: "5 seconds", callTimeout: "5 seconds" } as const
 const STEP_MS = 10
 /** Above all that a test waits for; simulated time costs little. */
 const LIMIT_MS = 60_000
@@ -81,7 +84,7 @@ export class EngineCluster<Self, Client = ThingsClient> {
     const settingsOf = (id: string): NodeSettings => {
       const { settings } = options
       const own = typeof settings === "function" ? settings(id) : settings
-      return { redialInterval: "2 seconds", shutdownTimeout: "5 seconds", ...own }
+      return { ...FAST_TIMINGS, redialInterval: "2 seconds", shutdownTimeout: "5 seconds", ...own }
     }
     const node: Simulation.WorldOptions<Memory.Services | Self, unknown>["node"] = (id, _seeds, _machine, stores) => {
       const settings = settingsOf(id)
@@ -89,7 +92,11 @@ export class EngineCluster<Self, Client = ThingsClient> {
       const backend = strict === undefined
         // A node forms a cluster even if its peers are silent, since many tests begin with two clusters.
         ? Gossip.layer({ expect: 1, ...pickKnownOptions(Known.backend, settings) })
-        : Engine.layerOnStore(stores.strict, { shutdownTimeout: settings.shutdownTimeout, ...strict })
+        : Engine.layerOnStore(stores.strict, {
+          ...FAST_STRICT_TIMINGS,
+          shutdownTimeout: settings.shutdownTimeout,
+          ...strict
+        })
       const ownStore = storeOf(id, stores.snapshots)
       const store = ownStore === undefined ? Layer.empty : Layer.succeed(SnapshotStore.SnapshotStore)(ownStore)
       return this.#appOf(id).layer.pipe(

@@ -3,7 +3,6 @@
  * whether a process was deleted.
  */
 import { Effect, Exit } from "effect"
-import { DEFAULT_TIMEOUT_MS } from "../../Dispatch.ts"
 import type { LedgerMessage } from "../../messaging/calls/storedSendMessages.ts"
 import type { Registration } from "../../messaging/requests/messages/registration.ts"
 import type { Core } from "../../node/core.ts"
@@ -19,6 +18,8 @@ import { describe } from "../../util/describe.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import type { Waker } from "../names/waker.ts"
 
+/** The timeout of a delivery. Only a late delivery waits longer, for the node's `callTimeout`. */
+const MIN_TIMEOUT_MS = 5000
 const FIRST_PAUSE_MS = 100
 export const MAX_PAUSE_MS = 6400
 /** The tolerated clock difference between a sender and the node that deletes its receiver. */
@@ -90,7 +91,7 @@ export class SendRouter {
     // Declaring the sworm as durable ensures that its names don't count as absent merely because no node hosts the
     // sworm.
     waker.declare(sworm)
-    const timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, isLate ? core.parts.dispatch.timeoutMs ?? 0 : 0)
+    const timeoutMs = Math.max(MIN_TIMEOUT_MS, isLate ? core.parts.dispatch.timeoutMs ?? 0 : 0)
     const call = core.parts.dispatch.call({ sworm, name, timeoutMs }, message, payload)
     return Effect.flatMap(Effect.exit(call), (exit): Effect.Effect<LedgerCallOutcome<Reply>> => {
       if (exit._tag === "Success") return Exit.succeed({ _tag: "Replied", reply: exit.value as Reply })

@@ -1,6 +1,7 @@
 /** The options of a strict backend. */
 import { Duration } from "effect"
 import { atLeast, type Rules } from "../../util/options/numericOptions.ts"
+import { TIMINGS } from "../../util/time/defaultTimings.ts"
 import { type EngineOptions, engineRules } from "../options.ts"
 
 /** The options of a strict backend (PostgreSQL or etcd). They omit the engine options that apply only to gossip. */
@@ -15,7 +16,7 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
    *
    * A node that can't reach the store stops its processes after four fifths of this time, and other nodes take them
    * over when the lease expires. A longer lease tolerates longer store outages, and a shorter lease makes failover
-   * faster. May differ between nodes. Default 5 seconds.
+   * faster. May differ between nodes. Default 10 seconds.
    *
    * `register` fails with `Unavailable` on a node that has had no lease for this long.
    */
@@ -59,7 +60,7 @@ export const storeRules: Rules<StoreOptions> = {
 }
 
 export const ttlSeconds = ({ leaseTtl }: StoreOptions): number =>
-  Math.ceil(Duration.toSeconds(Duration.fromInputUnsafe(leaseTtl ?? "5 seconds")))
+  Math.ceil(Duration.toSeconds(Duration.fromInputUnsafe(leaseTtl ?? TIMINGS.leaseTtl)))
 
 export const resolveStoreOptions = (options: StoreOptions, cluster: string): ResolvedStoreOptions => ({
   prefix: options.prefix ?? `sworm/${cluster}/`,

@@ -3,12 +3,12 @@
  * casts wait while the process is woken.
  */
 import { Effect } from "effect"
-import { DEFAULT_TIMEOUT_MS } from "../../Dispatch.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import type { Locator } from "./locator.ts"
 
 /** The maximum number of casts that wait on this node. */
 const MAX_WAITING = 10_000
+const MAX_WAIT_MS = 5000
 const POLL_MS = 100
 
 interface CastsToWakeParts {
@@ -38,7 +38,7 @@ export class CastsAwaitingWake {
     if (waitingRoutes !== undefined) return waitingRoutes.push(route) > 0
     const routes = [route]
     this.#waiting.set(key, routes)
-    this.#parts.fork(Effect.map(Effect.timeoutOption(this.#awaitWake(sworm, name), DEFAULT_TIMEOUT_MS), () => {
+    this.#parts.fork(Effect.map(Effect.timeoutOption(this.#awaitWake(sworm, name), MAX_WAIT_MS), () => {
       this.#waiting.delete(key)
       this.#size -= routes.length
       for (const routeCast of routes) routeCast()

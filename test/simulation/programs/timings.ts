@@ -3,7 +3,7 @@
  * reason to change one.
  */
 import { engineOptions, resolveGossip } from "../../../adapters/gossip/Options.ts"
-import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
+import { TIMINGS } from "../../../src/util/time/defaultTimings.ts"
 import { OVERTIME_MS } from "../../../src/handoff/leaveBudget.ts"
 import { resolveOptions as resolveEngineOptions } from "../../../src/membership/options.ts"
 import { LEAVE_MS } from "../../../src/membership/strict/session.ts"

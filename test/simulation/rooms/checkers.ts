@@ -9,7 +9,7 @@
  * network, a clock, the store or a check of logins was recent when that period began. A change of the login counts as a
  * fault of the page. Moves, crashes, kills and deploys excuse nothing by themselves.
  */
-import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
+import { TIMINGS } from "../../../src/util/time/defaultTimings.ts"
 import { type Change, type History, type PageRecord, type Period, visitOf } from "./history.ts"
 import type { Setup } from "./plan.ts"
 import { RECHECK_MS } from "./program.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { requestMsOf } from "../../../adapters/postgres/Options.ts"
-import { TIMINGS } from "../../../adapters/setup/defaultTimings.ts"
+import { TIMINGS } from "../../../src/util/time/defaultTimings.ts"
 import type { SharedStore, StoreError } from "../../../src/membership/strict/sharedStore.ts"
 
 const REQUEST_MS = requestMsOf({ leaseTtl: TIMINGS.leaseTtl })

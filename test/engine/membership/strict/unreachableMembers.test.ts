@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { TestCluster } from "@sworm/sworm/testing"
-import { TIMINGS } from "../../../../adapters/setup/defaultTimings.ts"
+import { TIMINGS } from "../../../../src/util/time/defaultTimings.ts"
 import { LivenessCheck } from "../../../../adapters/websocket/livenessCheck.ts"
 import type { Members } from "../../../../src/membership/backend.ts"
 import { makeDial, REDIAL_MS } from "../../../../src/membership/strict/dialling.ts"
