@@ -11,8 +11,10 @@
 import { Effect } from "effect"
 import type { Exits } from "../kinds/exits.ts"
 import type { Convergence } from "../membership/backend.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
+import { Quorum } from "../node/placement/quorum.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import {
   asTombstoneEntries,
@@ -66,7 +68,7 @@ export const rejoinCluster = (
     const { processes } = core.parts
     const knownNames = knownNamesOf(core, convergence)
     const own = ownNamesOf(core)
-    const stoppedSworms = stoppedSwormsOf(core)
+    const withoutQuorum = [...processes.sworms()].filter((hosted) => !core.quorum.holds(hosted))
     core.names.clear()
     // Instances that were still moving here are closed, because their source nodes will never commit these moves.
     for (const process of [...processes.all()]) {
@@ -74,6 +76,7 @@ export const rejoinCluster = (
     }
     return Effect.flatMap(convergence.rejoin(), ({ isLast }) => {
       publishDeletions(core, knownNames)
+      const stoppedSworms = new Set(withoutQuorum.filter((one) => followsOtherSide(core, one)).map(({ id }) => id))
       // The last node to rejoin resumes its processes under their old registrations, so that the deletions which other
       // nodes have published still apply.
       const restoration = isLast
@@ -88,11 +91,12 @@ export const rejoinCluster = (
     })
   })
 
-/** Returns the sworms of which only the cluster that has evicted this node knows which processes exist. */
-const stoppedSwormsOf = ({ parts: { isDurable, processes }, quorum }: Core): ReadonlySet<string> =>
-  new Set(
-    [...processes.sworms()].filter((hosted) => !quorum.holds(hosted) && !isDurable(hosted.id)).map(({ id }) => id)
-  )
+/**
+ * Whether only the cluster that has evicted this node knows which processes exist, in a sworm whose quorum this node had
+ * lost. A fixed quorum may be so small that this side has run the sworm for a while, too.
+ */
+const followsOtherSide = ({ hosts, parts: { isDurable } }: Core, hosted: Hosted): boolean =>
+  Quorum.excludesOtherSides(hosted, hosts.of(hosted.id).length) && !isDurable(hosted.id)
 
 /** Returns this node's running processes, and the names that this node has released and that still wait for a host. */
 const ownNamesOf = (core: Core): OwnNames => {

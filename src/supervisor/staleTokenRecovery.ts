@@ -13,6 +13,7 @@ import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
+import { Quorum } from "../node/placement/quorum.ts"
 import type { FencingToken } from "../Process.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { MAX_PLAUSIBLE_EPOCH } from "../protocol/rules/claims.ts"
@@ -93,7 +94,7 @@ const isOnlyPartitionSide = ({ parts: { authority, members }, quorum }: Core, ho
   if (!quorum.mayStart(hosted)) return false
   const all = members.everyone().filter(({ status }) => status !== "left")
   if (authority !== undefined || all.every(({ status }) => status !== "dead")) return true
-  return hosted.placement.survives !== undefined || 2 * (hosted.placement.quorum ?? 0) > all.length
+  return Quorum.excludesOtherSides(hosted, all.length)
 }
 
 /** Asks the member `id` whether, according to its registry, the process runs on this node. */
