@@ -1,8 +1,8 @@
 /** Holds the snapshots that other nodes have replicated to this node, and drops those that are no longer needed. */
 import { Effect, Exit } from "effect"
 import { awaitsFailover, hasHolderStopped } from "../kinds/formerHolders.ts"
-import type { PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
-import { type BodyOf, Method } from "../messaging/requests/table.ts"
+import type { NamedSnapshot, PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
+import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import { snapshotPlanOf } from "../process/definition/options.ts"
@@ -64,7 +64,8 @@ export class HeldReplicas {
     this.#alarms = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
     this.look = makeRescan(() => this.table.names(), (name) => this.#checkName(...name), core.parts.fork)
     const { requests } = core.parts
-    requests.answer(Method.keep, (body, from) => this.#onKeep(body, from))
+    requests.answer(Method.keep, (body, from) => this.#onKeep([body], from).pipe(Effect.mapEager(([reply]) => reply!)))
+    requests.answer(Method.keepAll, (bodies, from) => this.#onKeep(bodies, from))
     requests.answer(Method.spare, (body) => Exit.succeed(this.#onSpare(body)))
     requests.answer(Method.patch, (body) => Exit.succeed(this.#onPatch(body)))
     requests.answer(Method.patchParts, (body) => Exit.succeed(this.#onPatch(body)))
@@ -78,14 +79,24 @@ export class HeldReplicas {
    * A new node becomes a replica only once all members know it, since the next holder asks only the
    * nodes that it knows. The request fails until then, so that the sender selects another replica.
    */
-  #onKeep({ name, snapshot, sworm }: BodyOf<typeof Method.keep>, from: Peer): Effect.Effect<ReplicaReply> {
-    const isFromReplica = sectionId(from.id, from.boot) !== snapshot.holder
-    const hold = () => Exit.succeed(this.#onSnapshot(sworm, name, snapshot, isFromReplica))
-    if (isFromReplica) return hold()
+  #onKeep(all: ReadonlyArray<NamedSnapshot>, from: Peer): Effect.Effect<ReadonlyArray<ReplicaReply>> {
+    const sender = sectionId(from.id, from.boot)
+    const sworms = new Set<string>()
+    for (const { snapshot, sworm } of all) if (snapshot.holder === sender) sworms.add(sworm)
+    const mayTakeAll = sworms.values().reduce<Effect.Effect<boolean>>(
+      (others, sworm) =>
+        Effect.flatMapEager(
+          others,
+          (mayTake) => mayTake ? this.#core.readiness.mayTakeState(sworm, from.id) : Exit.succeed(false)
+        ),
+      Exit.succeed(true)
+    )
+    const hold = ({ name, snapshot, sworm }: NamedSnapshot): ReplicaReply =>
+      this.#onSnapshot(sworm, name, snapshot, snapshot.holder !== sender)
     // The refusal is a failed request, so that the sender retries it.
     return Effect.flatMapEager(
-      this.#core.readiness.mayTakeState(sworm, from.id),
-      (mayTake) => mayTake ? hold() : Effect.die("not all members know this node yet")
+      mayTakeAll,
+      (mayTake) => mayTake ? Exit.succeed(all.map(hold)) : Effect.die("not all members know this node yet")
     )
   }
 
@@ -123,7 +134,7 @@ export class HeldReplicas {
   }
 
   /** Holds a spare copy, unless the process has an instance in this node's view. The sender then tries again later. */
-  #onSpare({ name, snapshot, sworm }: BodyOf<typeof Method.spare>): ReplicaReply {
+  #onSpare({ name, snapshot, sworm }: NamedSnapshot): ReplicaReply {
     const { directory } = this.#core.parts
     const view = directory.view(sworm, name)
     const isNeeded = awaitsFailover(directory, view) && snapshot.epoch > view.deletedEpoch

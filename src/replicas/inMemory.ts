@@ -36,7 +36,7 @@ export interface InMemoryParts {
 export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQueue): InMemoryParts => {
   const { nameLocks, parts: { directory, requests } } = core
   const table = new SnapshotTable(snapshotBytesOf(core))
-  const sender = new SnapshotSender(requests)
+  const sender = new SnapshotSender(requests, core.parts.options.deltaBytes)
   const room = new ReplicaRoom(core, table)
   const heirs = new Heirs(core)
   const finalStates = new FinalStates(core, table, sender, heirs)

@@ -3,7 +3,6 @@
  * replaces a lost replica of such a process, so each node that holds one of its snapshots sends spare copies to other hosts.
  */
 import { Effect } from "effect"
-import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import { hash32, rendezvous } from "../protocol/rules/hash.ts"
@@ -123,7 +122,7 @@ export class OrphanedSnapshots {
     )
     const section = rendezvous(hash32(name), receivers)?.section
     if (section === undefined) return Effect.succeed(false)
-    const sent = this.#sender.sendHeld(nodeOf(section), Method.spare, { sworm, name, snapshot })
+    const sent = this.#sender.sendSpare(nodeOf(section), { sworm, name, snapshot })
     return Effect.flatMap(Effect.option(sent), (reply) => {
       const outcome = reply._tag === "Some" ? reply.value.outcome : undefined
       if (outcome === "kept") copies.set(snapshot, [...holders, section])

@@ -4,9 +4,9 @@
  */
 import { type Cause, type Effect, Exit } from "effect"
 import { hasFailedAs } from "../messaging/requests/exchange.ts"
-import type { Bequest, PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
+import type { Bequest, NamedSnapshot, PatchedSnapshot, ReplicaReply } from "../messaging/requests/messages/images.ts"
 import type { NoResponse, Requests } from "../messaging/requests/requests.ts"
-import { type BodyOf, Method } from "../messaging/requests/table.ts"
+import { Method } from "../messaging/requests/table.ts"
 import { bytesOf, diffOf } from "../process/image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { TakenSnapshot } from "../process/state/storage.ts"
@@ -14,6 +14,7 @@ import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { estimateBytes } from "../protocol/wire/estimateBytes.ts"
 import * as Fiberless from "../util/effect/fiberless.ts"
+import { SnapshotBatches } from "./snapshotBatches.ts"
 import { type Transfer, TransferWindow } from "./transferWindow.ts"
 
 const MIB = 1024 * 1024
@@ -40,11 +41,13 @@ const MIN_PATCHED_BYTES_WITH_RESPONSES = 1024
 const MAX_PATCH_RATIO = 0.5
 
 export interface SnapshotSending {
-  readonly whole: () => BodyOf<typeof Method.keep>
+  readonly whole: () => NamedSnapshot
   /** The patch against the previous snapshot, or `undefined` if the whole state has to be sent. */
   readonly changes: PatchedSnapshot | undefined
   /** The size of the whole state. */
   readonly bytes: number
+  /** The size of the responses to remote calls, which are sent beside the state. */
+  readonly responseBytes?: number
 }
 
 /** Prepares a snapshot for sending. `header` is the snapshot without its state. */
@@ -56,20 +59,27 @@ export const prepareSending = (
   const whole = () => ({ sworm, name, snapshot: { ...header, state: bytesOf(state) } })
   const bytes = state.byteLength
   const minPatchedBytes = state instanceof Uint8Array ? MIN_PATCHED_BYTES : MIN_PATCHED_BYTES_WITH_RESPONSES
-  if (before === undefined || bytes < minPatchedBytes) return { whole, changes: undefined, bytes }
-  const patch = diffOf(before.state, state, MAX_PATCH_RATIO * bytes)
-  if (patch === undefined) return { whole, changes: undefined, bytes }
-  return { whole, changes: { sworm, name, snapshot: header, epoch: before.epoch, seq: before.seq, patch }, bytes }
+  const patch = before && bytes >= minPatchedBytes ? diffOf(before.state, state, MAX_PATCH_RATIO * bytes) : undefined
+  const changes = before && patch && { sworm, name, snapshot: header, epoch: before.epoch, seq: before.seq, patch }
+  return { whole, changes, bytes, responseBytes: estimateBytes(header.handled) }
 }
 
 /** Sends the snapshots of a node, as patches where possible, and limits the bytes in flight to each other node. */
 export class SnapshotSender {
   readonly #requests: Requests
+  readonly #batches: SnapshotBatches
   readonly #small = new TransferWindow(MAX_SMALL_BYTES_IN_FLIGHT)
   readonly #large = new TransferWindow(MAX_LARGE_BYTES_IN_FLIGHT)
 
-  constructor(requests: Requests) {
+  /** `frameBytes` is the size above which a request is sent in chunks. */
+  constructor(requests: Requests, frameBytes: number) {
     this.#requests = requests
+    // A size is only an estimate, which can be a third of the real size.
+    this.#batches = new SnapshotBatches(
+      frameBytes / 4,
+      (node, bytes, snapshots) =>
+        this.#transfer({ node, bytes, ask: () => requests.ask(node, Method.keepAll, snapshots(), timeoutFor(bytes)) })
+    )
   }
 
   /** Number of nodes that snapshots are being sent to. A node counts twice if it gets large and small states. */
@@ -77,25 +87,20 @@ export class SnapshotSender {
     return this.#small.size + this.#large.size
   }
 
-  #transfer(transfer: Transfer): Effect.Effect<ReplicaReply, NoResponse> {
+  #transfer<Reply>(transfer: Transfer<Reply>): Effect.Effect<Reply, NoResponse> {
     return (transfer.bytes < MIB ? this.#small : this.#large).send(transfer)
   }
 
   #sendWhole(
     node: string,
-    { bytes, whole }: Omit<SnapshotSending, "changes">,
-    method = Method.keep
+    { bytes, responseBytes = 0, whole }: SnapshotSending
   ): Effect.Effect<ReplicaReply, NoResponse> {
-    return this.#transfer({ node, bytes, ask: () => this.#requests.ask(node, method, whole(), timeoutFor(bytes)) })
+    return this.#batches.send(node, { whole, bytes: bytes + responseBytes })
   }
 
-  /** Sends a snapshot that no instance on this node has taken. `method` is `keep`, or `spare` for a spare copy. */
-  sendHeld(
-    node: string,
-    method: typeof Method.keep,
-    body: BodyOf<typeof Method.keep>
-  ): Effect.Effect<ReplicaReply, NoResponse> {
-    return this.#sendWhole(node, { bytes: body.snapshot.state.byteLength, whole: () => body }, method)
+  sendSpare(node: string, spare: NamedSnapshot): Effect.Effect<ReplicaReply, NoResponse> {
+    const bytes = spare.snapshot.state.byteLength
+    return this.#transfer({ node, bytes, ask: () => this.#requests.ask(node, Method.spare, spare, timeoutFor(bytes)) })
   }
 
   bequeath(node: string, bequest: Bequest): Effect.Effect<ReplicaReply, NoResponse> {

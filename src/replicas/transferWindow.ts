@@ -1,20 +1,19 @@
 /** Limits the bytes of the snapshots that are in flight to each node. */
 import { Effect, Exit } from "effect"
 import { hasFailedAs } from "../messaging/requests/exchange.ts"
-import type { ReplicaReply } from "../messaging/requests/messages/images.ts"
 import type { NoResponse } from "../messaging/requests/requests.ts"
 import * as Fiberless from "../util/effect/fiberless.ts"
 
-/** A request that carries a snapshot. `ask` encodes the request, so a waiting transfer holds no further copy. */
-export interface Transfer {
+/** A request that carries snapshots. `ask` encodes the request, so a waiting transfer holds no further copy. */
+export interface Transfer<Reply = unknown> {
   readonly node: string
   readonly bytes: number
-  readonly ask: () => Effect.Effect<ReplicaReply, NoResponse>
+  readonly ask: () => Effect.Effect<Reply, NoResponse>
 }
 
 interface QueuedTransfer {
   readonly transfer: Transfer
-  readonly requester: Fiberless.Requester<ReplicaReply, NoResponse>
+  readonly requester: Fiberless.Requester<unknown, NoResponse>
   readonly lane: TransferLane
   work: Fiberless.Interruptible | undefined
 }
@@ -43,8 +42,8 @@ export class TransferWindow {
     return this.#lanes.size
   }
 
-  send(transfer: Transfer): Effect.Effect<ReplicaReply, NoResponse> {
-    return Fiberless.request(this, this.#add, transfer)
+  send<Reply>(transfer: Transfer<Reply>): Effect.Effect<Reply, NoResponse> {
+    return Fiberless.request(this, this.#add, transfer) as Effect.Effect<Reply, NoResponse>
   }
 
   #add(requester: QueuedTransfer["requester"], transfer: Transfer): Fiberless.Interruptible {
@@ -69,7 +68,7 @@ export class TransferWindow {
     entry.work = Fiberless.start(requester.context, transfer.ask(), this, this.#onEnded, entry)
   }
 
-  #onEnded(exit: Exit.Exit<ReplicaReply, NoResponse>, { lane, requester, transfer }: QueuedTransfer): void {
+  #onEnded(exit: Exit.Exit<unknown, NoResponse>, { lane, requester, transfer }: QueuedTransfer): void {
     lane.bytes -= transfer.bytes
     lane.count--
     // The waiting transfers fail with this one, since each window of them would otherwise wait for its own timeout.

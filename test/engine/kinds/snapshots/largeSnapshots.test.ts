@@ -49,7 +49,7 @@ it.effect("the sender of large states keeps nothing in memory about a node once 
   Effect.gen(function* () {
     const arrived = Latch.makeUnsafe()
     const requests = { ask: () => arrived.await } as unknown as Requests
-    const sender = new SnapshotSender(requests)
+    const sender = new SnapshotSender(requests, 256 * 1024)
     const sending = { whole: () => ({}) as never, changes: undefined, bytes: 10 * 1024 * 1024 }
     const all = ["a", "b", "b"].map((id) => sender.send(sectionId(id, 1), sending))
     const fibers = yield* Effect.forEach(all, (one) => Effect.forkChild(one))

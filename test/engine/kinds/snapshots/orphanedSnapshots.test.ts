@@ -39,7 +39,7 @@ const replicaBeside = Effect.fnUntraced(function* (hostIds: ReadonlyArray<string
   const orphaned = new OrphanedSnapshots(
     core,
     stub({ of: (key: string) => table.get(key) }),
-    new SnapshotSender(stub({ ask }))
+    new SnapshotSender(stub({ ask }), 256 * 1024)
   )
   for (const at of sizes.keys()) orphaned.add("s", `${at}`)
   return { asked, goneIds, orphaned }

@@ -10,7 +10,7 @@ const KIB = 1024
 const sendMany = Effect.gen(function* () {
   const responses: Array<Deferred.Deferred<unknown, NoResponse>> = []
   const ask = () => Deferred.await(responses[responses.push(Deferred.makeUnsafe()) - 1]!)
-  const sender = new SnapshotSender({ ask } as unknown as Requests)
+  const sender = new SnapshotSender({ ask } as unknown as Requests, 256 * 1024)
   const send = sender.send(sectionId("b", 1), { whole: () => ({}) as never, changes: undefined, bytes: 64 * KIB })
   const fibers = yield* Effect.replicateEffect(Effect.forkChild(send, { startImmediately: true }), 1024)
   return { fibers, responses, sender }
