@@ -120,7 +120,7 @@ export class CallDelivery {
     const { caller, deadlineMs, seq } = forwarded
     if (seq !== undefined) {
       if (isMoved) this.calls.noteMoved(caller, seq)
-      const record = this.calls.receive(caller, seq, `${process.sworm}\n${process.name}`, deadlineMs)
+      const record = this.calls.receive(caller, seq, process.key, deadlineMs)
       if (record?._tag === "Answered") {
         if (this.#heldResponses.defers(caller, seq)) return
         return void this.reply(caller, seq, ...record.reply as Frame.EncodedResponse)

@@ -16,10 +16,12 @@ const RESEND_MS = 500
 const SUSPENSION_MS = 500
 /**
  * Receivers may forget all calls below this node's watermark, which is its lowest pending sequence number, so one slow
- * call makes them remember many. Once this many calls above the watermark have finished, each call also lists the open
- * calls to its process, so that the receiver can forget the others.
+ * call makes them remember many. Once enough calls above the watermark have finished, each call also lists the open
+ * calls to its process, so that the receiver can forget the others. Concurrent calls overtake each other even if none is
+ * slow, so the threshold grows from the first number to the second with the pending calls.
  */
-const MAX_LAG = 8
+const MIN_LAG = 8
+const MAX_LAG = 128
 
 /** An attempt of a call. */
 export interface CallAttempt {
@@ -136,7 +138,7 @@ export class PendingCalls {
    * calls to that name. Returns `undefined` if so few calls above `watermark` have finished that the list isn't needed.
    */
   openCallsTo(name: string, watermark: number): OpenCalls | undefined {
-    if (this.#lastSeq - watermark - this.#calls.size < MAX_LAG) {
+    if (this.#lastSeq - watermark - this.#calls.size < Math.min(MIN_LAG + 2 * (this.#calls.size - 1), MAX_LAG)) {
       // The index is dropped only after it has been unused for a while, because rebuilding it takes a step for each
       // pending call.
       if (this.#lastSeq - this.#indexUsedAtSeq > this.#calls.size) this.#seqsByName = undefined

@@ -17,6 +17,7 @@
  */
 import { overloadResponse, SUCCESS } from "../wire/callFrames.ts"
 import { asArray, asCount } from "../wire/decoders.ts"
+import { CallsByProcess, type IndexedCall } from "./callsByProcess.ts"
 import type { SectionId } from "./ids.ts"
 import { isCallNoLongerOpen, mergedOpenCalls, type OpenCalls } from "./openCalls.ts"
 import { RejectedCalls } from "./rejectedCalls.ts"
@@ -31,9 +32,10 @@ export type CallRecord =
 /**
  * The mutable form of a `CallRecord`. The object is changed in place, so that recording a response allocates nothing.
  */
-interface StoredCall {
+interface StoredCall extends IndexedCall<StoredCall> {
   _tag: "Running" | "Answered"
-  readonly process: string
+  readonly caller: SectionId
+  readonly seq: number
   readonly deadlineMs: number
   reply: unknown
 }
@@ -89,6 +91,14 @@ const isCallBelowWatermark = ({ watermark, processWatermarks }: CallerRecord, pr
   seq < watermark ||
   (processWatermarks.size > 0 && isCallNoLongerOpen(processWatermarks.get(process)?.calls ?? [], seq))
 
+const storedCall = (
+  _tag: StoredCall["_tag"],
+  process: string,
+  { caller, deadlineMs, reply, seq }: MovedCall
+): StoredCall => (
+  { _tag, process, caller, seq, deadlineMs, reply, list: undefined, position: 0 }
+)
+
 const sortCalls = (record: CallerRecord): void => {
   const sorted = [...record.calls].sort(([a], [b]) => a - b)
   record.calls.clear()
@@ -109,11 +119,10 @@ export class CallTable {
   readonly #callers = new Map<SectionId, CallerRecord>()
   readonly #rejectedCalls = new RejectedCalls()
   /**
-   * An index of the calls by process and caller, which finds the calls of a moving process without a scan. The index is
-   * built when a process moves and dropped when it is idle, because maintaining it for every call would cost more than
-   * the rest of the table.
+   * An index that finds the calls of one process without a scan. The index is built when a process moves or takes a
+   * snapshot, and dropped when it is idle, so that other calls don't pay for it.
    */
-  #callsByProcess: Map<string, Map<SectionId, Set<number>>> | undefined
+  #callsByProcess: CallsByProcess<StoredCall> | undefined
   /** Whether the index was used since the last `expire`. */
   #isIndexUsed = false
 
@@ -133,37 +142,23 @@ export class CallTable {
     return caller
   }
 
-  /** Adds a call to the index, if the index exists. Calls without a process (`""`) never move, so they are left out. */
-  #addToIndex(process: string, caller: SectionId, seq: number): void {
-    const processes = this.#callsByProcess
-    if (processes === undefined || process === "") return
-    let callers = processes.get(process)
-    if (callers === undefined) processes.set(process, callers = new Map())
-    const seqs = callers.get(caller)
-    if (seqs === undefined) callers.set(caller, new Set([seq]))
-    else seqs.add(seq)
+  #add(record: CallerRecord, call: StoredCall): void {
+    record.calls.set(call.seq, call)
+    this.#callsByProcess?.add(call)
   }
 
-  #getOrBuildIndex(): Map<string, Map<SectionId, Set<number>>> {
+  #getOrBuildIndex(): CallsByProcess<StoredCall> {
     this.#isIndexUsed = true
     if (this.#callsByProcess !== undefined) return this.#callsByProcess
-    const processes = this.#callsByProcess = new Map()
-    for (const [caller, { calls }] of this.#callers) {
-      for (const [seq, { process }] of calls) this.#addToIndex(process, caller, seq)
-    }
-    return processes
+    const index = this.#callsByProcess = new CallsByProcess<StoredCall>()
+    for (const { calls } of this.#callers.values()) for (const call of calls.values()) index.add(call)
+    return index
   }
 
-  #drop(record: CallerRecord, caller: SectionId, seq: number): void {
-    const process = this.#callsByProcess && record.calls.get(seq)?.process
-    record.calls.delete(seq)
-    if (process === undefined) return
-    const processes = this.#callsByProcess!
-    const callers = processes.get(process)
-    const seqs = callers?.get(caller)
-    if (callers === undefined || seqs?.delete(seq) !== true || seqs.size > 0) return
-    callers.delete(caller)
-    if (callers.size === 0) processes.delete(process)
+  #drop(record: CallerRecord, call: StoredCall | undefined): void {
+    if (call === undefined) return
+    record.calls.delete(call.seq)
+    this.#callsByProcess?.delete(call)
   }
 
   /** Returns what is known about a call, and records nothing. */
@@ -207,8 +202,7 @@ export class CallTable {
     if (isCallBelowWatermark(record, process, seq)) return { _tag: "Settled" }
     if (this.#isRejected(caller, seq)) return REJECTED_CALL_RECORD
     record.emptySinceMs = undefined
-    calls.set(seq, { _tag: "Running", process, deadlineMs, reply: undefined })
-    this.#addToIndex(process, caller, seq)
+    this.#add(record, storedCall("Running", process, { caller, seq, deadlineMs, reply: undefined }))
     return undefined
   }
 
@@ -220,7 +214,7 @@ export class CallTable {
     const record = this.#callers.get(caller)
     const call = record?.calls.get(seq)
     if (record === undefined || call === undefined) return
-    if (seq < record.watermark) return this.#drop(record, caller, seq)
+    if (seq < record.watermark) return this.#drop(record, call)
     call._tag = "Answered"
     call.reply = reply
   }
@@ -228,7 +222,7 @@ export class CallTable {
   /** Drops the record of a call that was not executed here and never will be. */
   forget(caller: SectionId, seq: number): void {
     const record = this.#callers.get(caller)
-    if (record !== undefined) this.#drop(record, caller, seq)
+    if (record !== undefined) this.#drop(record, record.calls.get(seq))
   }
 
   /**
@@ -242,9 +236,9 @@ export class CallTable {
       record.emptySinceMs = undefined
     }
     if (watermark > record.lowestUnsorted) sortCalls(record)
-    for (const [seq, call] of record.calls) {
-      if (seq >= watermark) break
-      if (call._tag === "Answered") this.#drop(record, caller, seq)
+    for (const call of record.calls.values()) {
+      if (call.seq >= watermark) break
+      if (call._tag === "Answered") this.#drop(record, call)
     }
   }
 
@@ -276,12 +270,14 @@ export class CallTable {
   expire(nowMs: number): void {
     this.#rejectedCalls.expire(nowMs)
     if (!this.#isIndexUsed) this.#callsByProcess = undefined
+    this.#callsByProcess?.dropEmptyLists()
     this.#isIndexUsed = false
     for (const [id, caller] of this.#callers) {
-      for (const [seq, { _tag, deadlineMs, process }] of caller.calls) {
+      for (const call of caller.calls.values()) {
+        const { _tag, deadlineMs, process, seq } = call
         const isExpired = deadlineMs + MAX_DUPLICATE_DELAY_MS < nowMs ||
           (_tag === "Answered" && isCallBelowWatermark(caller, process, seq))
-        if (isExpired) this.#drop(caller, id, seq)
+        if (isExpired) this.#drop(caller, call)
       }
       for (const [process, { calls, deadlineMs }] of caller.processWatermarks) {
         if (deadlineMs + MAX_DUPLICATE_DELAY_MS < nowMs || (calls.at(-1) ?? 0) <= caller.watermark) {
@@ -301,16 +297,16 @@ export class CallTable {
   movingWith(process: string): Array<MovedCall> {
     if (this.#callers.size === 0) return []
     const movedCalls: Array<MovedCall> = []
-    for (const [caller, seqs] of this.#getOrBuildIndex().get(process) ?? []) {
+    for (const call of this.#getOrBuildIndex().of(process)) {
+      if (call._tag !== "Answered") continue
+      const { caller, deadlineMs, reply, seq } = call
       const record = this.#callerRecord(caller)
-      for (const seq of [...seqs].sort((a, b) => a - b)) {
-        const call = record.calls.get(seq)
-        if (call?._tag !== "Answered") continue
-        if (isCallBelowWatermark(record, process, seq)) this.#drop(record, caller, seq)
-        else movedCalls.push({ caller, seq, deadlineMs: call.deadlineMs, reply: call.reply })
-      }
+      if (isCallBelowWatermark(record, process, seq)) this.#drop(record, call)
+      else movedCalls.push({ caller, seq, deadlineMs, reply })
     }
+    if (movedCalls.length > 1) movedCalls.sort((a, b) => a.seq - b.seq)
     for (const [caller, record] of this.#callers) {
+      if (record.processWatermarks.size === 0) continue
       const processWatermark = record.processWatermarks.get(process)
       if (processWatermark !== undefined) {
         movedCalls.push({
@@ -326,15 +322,15 @@ export class CallTable {
 
   /** Adds the responses and watermarks that have arrived with a process that has moved to this node. */
   mergeMoved(process: string, movedCalls: ReadonlyArray<MovedCall>): void {
-    for (const { caller: id, deadlineMs, reply, seq } of movedCalls) {
+    for (const movedCall of movedCalls) {
+      const { caller: id, deadlineMs, reply, seq } = movedCall
       const caller = this.#callerRecord(id)
       if (seq === WATERMARK_SEQ) {
         this.setProcessWatermark(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
       }
       if (seq === WATERMARK_SEQ || seq < caller.watermark) continue
-      this.#drop(caller, id, seq)
-      caller.calls.set(seq, { _tag: "Answered", process, deadlineMs, reply })
-      this.#addToIndex(process, id, seq)
+      this.#drop(caller, caller.calls.get(seq))
+      this.#add(caller, storedCall("Answered", process, movedCall))
       caller.lowestUnsorted = Math.min(caller.lowestUnsorted, seq)
     }
   }

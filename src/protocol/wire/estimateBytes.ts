@@ -7,18 +7,16 @@ import { msgpack } from "./codec.ts"
  */
 export const estimateBytes = (value: unknown): number => {
   if (typeof value === "string") return value.length + 2
-  if (value instanceof Uint8Array) return value.byteLength + 5
+  if (typeof value !== "object" || value === null) return 9
   if (Array.isArray(value)) {
     let sum = 3
-    for (const item of value) sum += estimateBytes(item)
+    for (let at = 0; at < value.length; at++) sum += estimateBytes(value[at])
     return sum
   }
-  if (typeof value === "object" && value !== null) {
-    let sum = 3
-    for (const key in value) sum += key.length + 2 + estimateBytes((value as Record<string, unknown>)[key])
-    return sum
-  }
-  return 9
+  if (value instanceof Uint8Array) return value.byteLength + 5
+  let sum = 3
+  for (const key in value) sum += key.length + 2 + estimateBytes((value as Record<string, unknown>)[key])
+  return sum
 }
 
 /** Returns the size in bytes that a value takes on the wire if that size is above `max`, and otherwise `undefined`. */
