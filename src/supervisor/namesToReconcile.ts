@@ -3,6 +3,7 @@
  * and need no action, and a full scan of millions of names on every change would be too slow.
  */
 import type { NameSlot } from "../node/directory/nameSlot.ts"
+import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
@@ -29,7 +30,8 @@ export class NamesToReconcile {
     if (only === undefined) return slot.isEmpty
     const { claim, tombstone } = only
     if (claim === undefined) return true
-    if (claim.mode !== "live" || claim.extras !== undefined || tombstone !== undefined) return false
+    // Of the optional fields, only an alias can conflict with another name.
+    if (claim.mode !== "live" || extrasOf(claim).aliases.length > 0 || tombstone !== undefined) return false
     return slot.entryOf(node.section) === undefined || processes.get(sworm, name)?.status === "running"
   }
 
