@@ -10,7 +10,7 @@ export interface WaitTarget {
   /** The name of the operation, for error messages. */
   readonly operation: string
   /** Identifies the awaited data. Waiters with the same key share one queue and its retries. */
-  readonly key: string
+  readonly key: string | object
   /**
    * Returns a number that increases with each part of the awaited data that arrives. The number is bounded, so a wait
    * can't be extended forever.
@@ -55,7 +55,7 @@ const TIMEOUT_MS = 5000
 export class ReplicationWaits {
   readonly #nowMs: () => number
   readonly #alarms: Alarms
-  readonly #queues = new Map<string, Queue>()
+  readonly #queues = new Map<WaitTarget["key"], Queue>()
 
   constructor(nowMs: () => number, after: After) {
     this.#nowMs = nowMs

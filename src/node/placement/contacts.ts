@@ -17,6 +17,7 @@ interface CachedMembers {
   readonly view: View
   readonly atMs: number
   readonly members: ReadonlyArray<MemberRecord>
+  readonly dead: ReadonlyArray<SectionId>
 }
 
 export class Contacts {
@@ -53,9 +54,18 @@ export class Contacts {
     return this.#current().members
   }
 
+  /** Returns the dead members that have not certainly ended. */
+  dead(): ReadonlyArray<SectionId> {
+    return this.#current().dead
+  }
+
   #current(): CachedMembers {
     const [view, nowMs] = [this.#parts.members.view(), this.#parts.nowMs()]
-    if (this.#cache?.view === view && nowMs - this.#cache.atMs < MAX_CACHE_AGE_MS) return this.#cache
+    const isCached = this.#cache?.view === view && nowMs - this.#cache.atMs < MAX_CACHE_AGE_MS
+    return isCached ? this.#cache! : this.#cache = this.#list(view, nowMs)
+  }
+
+  #list(view: View, nowMs: number): CachedMembers {
     const everyone = this.#parts.members.everyone()
     this.#firstSeenMs = new Map(everyone.map((member) => [sectionOf(member), this.firstSeenMs(member)]))
     const knownIds = new Set(everyone.map(({ id }) => id))
@@ -64,6 +74,6 @@ export class Contacts {
       firstSeenMs: (member) => this.firstSeenMs(member),
       lastAliveMs: ({ id }) => this.#provenContactMs.get(id) ?? -Infinity
     }).filter((member) => this.#parts.members.isProvedDead?.(sectionOf(member)) !== true)
-    return this.#cache = { view, atMs: nowMs, members }
+    return { view, atMs: nowMs, members, dead: members.filter(({ status }) => status === "dead").map(sectionOf) }
   }
 }
