@@ -125,7 +125,7 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
   ["plan", /\.plan\(/g],
   ["drain", /\.drain\(/g],
   ["daemons", /Sworm\.daemons\(/g, { "placement backoff shutdownTimeout": NO_MODEL }],
-  ["singleton", /Sworm\.singleton\(/g, { "placement backoff shutdownTimeout": NO_MODEL }],
+  ["singleton", /Sworm\.singleton\(/g, { "backoff shutdownTimeout": NO_MODEL }],
   ["world", /Simulation\.World(<.*>)?\(/g, { weather: "The simulations change the network by faults." }],
   ["memory", /Memory\.layerNode\(|Engine\.layer\w*\(|Node\.layer\(/g, {
     "cluster host labels localMessages": "They name things or add checks, and change no protocol.",

@@ -1,6 +1,6 @@
 /** The implementations of the process types and the singleton: each handler and hook runs its script of the program. */
 import { Effect, Layer, Queue, Ref, Stream } from "effect"
-import { Handoff, type Node, type Process, Sworm, SwormError } from "@sworm/sworm"
+import { Handoff, type Node, Placement, type Process, Sworm, SwormError } from "@sworm/sworm"
 import { type ActorSelf, type Declined, Guard, LayerService } from "./declarations.ts"
 import type { ActorState, Run, Shown, Step } from "./history.ts"
 import type { Frame, Interpreter } from "./interpreter.ts"
@@ -166,7 +166,8 @@ const layerSingleton = (interpreter: Interpreter) =>
         () => interpreter.enterOutside("singleton", SINGLETON),
         nextScript(interpreter, "singleton", SINGLETON) ?? [{ kind: "wait" }]
       )
-    )
+    ),
+    { placement: interpreter.environment.history.program.options.keepAll && Placement.keepAll() }
   )
 
 const layerSworms = (interpreter: Interpreter) => {

@@ -3,7 +3,7 @@ import { Context, Cron, Effect, Layer, Schedule, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Collection, Index, Placement, Process, Sends, Sworm, SwormError, Versions, View } from "@sworm/sworm"
-import { type FaultKind, hasOperation, leaseOf, type Program, QUORUM } from "./program.ts"
+import { type FaultKind, hasOperation, hasQuorum, leaseOf, type Program, QUORUM } from "./program.ts"
 
 /** The deploys whose changes the code of a node has. */
 export type Release = ReadonlyArray<FaultKind>
@@ -71,6 +71,7 @@ export const declare = (program: Program, release: Release) => {
     reentrant: options.reentrant,
     snapshot: snapshotOption(program)
   }
+  const placement = options.placement && PLACEMENTS[options.placement]
   const version = release.includes("deployVersion") ? 2 : 1
 
   const Actor = Process.make("Actor", {
@@ -94,7 +95,7 @@ export const declare = (program: Program, release: Release) => {
     durable,
     key: Schema.String,
     metadata: Schema.UndefinedOr(Schema.Int),
-    placement: options.placement && PLACEMENTS[options.placement],
+    placement: options.keepAll && !hasQuorum(program) ? Placement.keepAll(placement) : placement,
     redistribution: options.redistribution,
     maxChildren: options.maxChildren,
     maxResident: options.maxResident,

@@ -114,7 +114,7 @@ const SETUPS = [
   ...Array(3).fill({ backend: "gossip", durable: false })
 ] as ReadonlyArray<Pick<P.Program, "backend" | "durable">>
 
-const OPTIONS: Required<OptionShares> = {
+const OPTIONS: Required<Omit<OptionShares, "keepAll">> = {
   restart: [0.15, "permanent", "temporary"],
   restartLimit: [0.2, { max: 0, within: 5000 }, { max: 1, within: 60_000 }],
   startTimeout: [0.05, 1000],
@@ -158,6 +158,8 @@ const LINKED_MS = 8000
 const THEME_SHARE = 0.6
 const RARE_THEME_SHARE = 0.06
 const SCENARIO_SHARE = 0.08
+/** The share of the programs with a default majority that do without it. */
+const KEEP_ALL_SHARE = 0.4
 
 type Setup = Omit<P.Program, "hooks" | "clients">
 
@@ -397,7 +399,7 @@ const themeOf = (seed: number, dice: Dice): Theme => {
   return dice.chance(THEME_SHARE) ? dice.pick(Object.values(THEMES)) : { operations: [], faults: [] }
 }
 
-export const generate = (seed: number): P.Program => {
+const programOf = (seed: number): P.Program => {
   // The choice of a scenario has its own dice, so that a new scenario doesn't change the programs of the other seeds.
   const scenarioDice = new Dice(`scenario ${seed}`)
   if (scenarioDice.chance(SCENARIO_SHARE)) return scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed)
@@ -427,4 +429,9 @@ export const generate = (seed: number): P.Program => {
     body: writer.write("client", dice.pick([8, 15, 30]))
   }))
   return withFaults({ ...setup, hooks, clients: [...preparing, ...clients] }, theme, writer, dice)
+}
+
+export const generate = (seed: number): P.Program => {
+  const program = programOf(seed)
+  return new Dice(`sides ${seed}`).chance(KEEP_ALL_SHARE) ? P.withKeepAll(program) : program
 }

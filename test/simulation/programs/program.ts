@@ -164,6 +164,8 @@ export interface Options {
   readonly rememberKeys?: number
   readonly snapshot?: { readonly every: "call" | number; readonly replicas?: number; readonly groupCommit?: true }
   readonly placement?: "quorum" | "keepMajority" | "keepOldest" | "downAll" | "leastLoaded" | "firstNode"
+  /** Whether `Placement.keepAll` wraps the placements of the singleton and, unless that has a quorum, of the sworm. */
+  readonly keepAll?: true
   readonly redistribution?: "passive"
   readonly maxChildren?: number
   readonly maxResident?: number
@@ -216,8 +218,22 @@ export const withOptionsOfKind = <A extends Pick<Program, "durable" | "options">
 /** The number of nodes that the placement `"quorum"` needs. */
 export const QUORUM = 2
 
+/** Whether the placement of the program stops one side of a network partition. */
 export const hasQuorum = ({ options }: Program): boolean =>
   isOneOf(options.placement, ["quorum", "keepMajority", "keepOldest", "downAll"])
+
+/** Whether a process, or the singleton, runs only on the side of the majority although no placement says so. */
+export const hasDefaultMajority = (program: Program, name?: string): boolean => {
+  const { backend, durable, options: { keepAll, snapshot } } = program
+  if (backend !== "gossip" || keepAll || name === HELPER) return false
+  return name === SINGLETON || (!hasQuorum(program) && !durable && snapshot?.every === "call")
+}
+
+/** Lets all sides of a partition run a program. Returns the same object if the program has no default majority. */
+export const withKeepAll = (program: Program): Program =>
+  hasDefaultMajority(program, hasHook(program, "singleton") ? SINGLETON : undefined)
+    ? { ...program, options: { ...program.options, keepAll: true } }
+    : program
 
 export const leaseOf = ({ names, options }: Program, name: string): number | undefined =>
   name === names.at(-1) ? options.lease : undefined

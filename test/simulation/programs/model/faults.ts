@@ -59,16 +59,19 @@ export class Faults {
     return this.during(period, kinds).filter((fault) => strikes(fault, node) || this.endsQuorum(fault, node))
   }
 
-  /** Whether a fault can leave a node on a side that has to stop. */
-  endsQuorum(fault: Fault, node: string): boolean {
+  /** Whether a fault can leave a node on a side that has to stop the processes of the sworm, or the singleton. */
+  endsQuorum(fault: Fault, node: string, name?: string): boolean {
     const { nodes, options: { placement } } = this.#program
-    if (!P.hasQuorum(this.#program) || !ABSENCES.includes(fault.kind)) return false
+    const isByDefault = P.hasDefaultMajority(this.#program, name)
+    if (!(isByDefault || P.hasQuorum(this.#program)) || !ABSENCES.includes(fault.kind)) return false
     // A node that returns counts again once it has a connection and a lease.
     const absenceOf = (one: Fault): Period => extended(one, Math.max(T.SILENCE_MS, T.LEASE_MS))
     const meetsOtherAbsence = this.#history.faults.some((other) =>
       other !== fault && ABSENCES.includes(other.kind) && intersect(absenceOf(other), absenceOf(fault))
     )
-    return strikes(fault, node) || nodes < 3 || placement === "keepOldest" || placement === "downAll" ||
+    // A node that stops gracefully gives up its vote, so the other one of two nodes keeps the majority.
+    const isOneOfTwo = nodes < 3 && !(isByDefault && STOPPING.includes(fault.kind))
+    return strikes(fault, node) || isOneOfTwo || placement === "keepOldest" || placement === "downAll" ||
       meetsOtherAbsence
   }
 
@@ -239,6 +242,7 @@ export class Faults {
 
   /** Whether a process may have two instances during a period, as the manual allows on gossip. */
   isSplit(name: string, period: Period): boolean {
+    if (P.hasDefaultMajority(this.#program, name)) return this.#startsTwice(name, period)
     return this.#program.backend === "gossip" &&
       (this.onProcess(name, period, ISOLATING).length > 0 || this.#startsTwice(name, period) ||
         this.#pausesTwice(name, period))

@@ -113,7 +113,7 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
         tag === "LeaseLost" && node === earlier.node && earlier.startMs <= atMs && atMs <= run.startMs
       )
     return run.node !== earlier.node &&
-      (hasLostLease || faults.during(run, ISOLATING).some((fault) => faults.endsQuorum(fault, earlier.node)))
+      (hasLostLease || faults.during(run, ISOLATING).some((fault) => faults.endsQuorum(fault, earlier.node, run.name)))
   }
 }]
 
