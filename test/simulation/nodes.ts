@@ -207,6 +207,9 @@ export const nodesOf = (oracle: Oracle, count: number) =>
       Layer.provideMerge(Memory.layerNode({
         id,
         seeds,
+        // The faults of a seed last 12 s in all, so they need fast timings to cause deaths and failovers.
+        preset: "lan",
+        callTimeout: "5 seconds",
         redialInterval: "2 seconds",
         shutdownTimeout: "5 seconds",
         handoffTimeout: "3 seconds",

@@ -57,7 +57,8 @@ type Self = Pick<Process.Self<Books>, "epoch" | "name" | "state" | "stop">
 const Sender = Sends.from(Account, [Account, Till])
 type SendingSelf = Self & Sends.SenderOf<typeof Sender, string>
 
-const limits = { shutdownTimeout: "5 seconds", handoffTimeout: "3 seconds" } as const
+// The faults of a seed are short, so the nodes need fast timings to detect them.
+const limits = { callTimeout: "5 seconds", shutdownTimeout: "5 seconds", handoffTimeout: "3 seconds" } as const
 
 /** Returns the program of each node. `trace` is a function, since the world is created with the result. */
 export const nodesOf = (
@@ -222,11 +223,12 @@ export const nodesOf = (
       ? Memory.layerNode({
         id,
         seeds,
+        preset: "lan",
         redialInterval: "2 seconds",
         ...setup.safes?.forgets ? FORGETFUL : {},
         ...limits
       })
-      : Engine.layerOnStore(stores.strict, limits).pipe(
+      : Engine.layerOnStore(stores.strict, { leaseTtl: "5 seconds", ...limits }).pipe(
         Layer.provide(VirtualNetwork.layerTransport),
         Layer.provideMerge(Node.layer({ id }))
       )
