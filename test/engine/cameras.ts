@@ -1,7 +1,7 @@
 /** Cameras that accept one connection at a time, and processes that hold these connections. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
+import { type Placement, Process, Sworm } from "@sworm/sworm"
 import { type App, Stage, startCluster, steer, type TestNode } from "./support.ts"
 
 /** Each takes one connection at a time, as cameras do. */
@@ -56,18 +56,18 @@ export const Camera = cameraNamed("Camera")
 /** A camera whose state is kept elsewhere with each call. */
 export const KeptCamera = cameraNamed("KeptCamera", { snapshot: "eachCall" })
 
-class Cameras extends Sworm.Service<Cameras>()("Cameras", {
-  processes: [Camera, KeptCamera],
-  placement: steer,
-  redistribution: "passive"
-}) {}
+interface Cameras {
+  readonly "~cameras": never
+}
 
 export type Client = Sworm.SwormClient<typeof Camera>
 
 /** The cameras as one node implements them: it opens its connections under its own name. */
-const appOn = (rack: CameraRack, node: string): App<Cameras, Client> => {
+const appOn = (rack: CameraRack, node: string, placement: Placement.Placement): App<Cameras, Client> => {
+  const options = { processes: [Camera, KeptCamera], placement, redistribution: "passive" } as const
+  class Service extends Sworm.Service<Cameras>()("Cameras", options) {}
   const implement = (type: typeof Camera) =>
-    Cameras.toLayer(type, ({ args }) => rack.connect(args.address, node), {
+    Service.toLayer(type, ({ args }) => rack.connect(args.address, node), {
       init: Effect.fnUntraced(function* ({ args, handoff, held }) {
         rack.inits.push(`${args.address}: ${yield* held.snap}`)
         return handoff ?? 0
@@ -84,14 +84,14 @@ const appOn = (rack: CameraRack, node: string): App<Cameras, Client> => {
       stop: (reason, { args, held }) =>
         Effect.flatMap(held.snap, (picture) => rack.stage.note(`${args.address} ${reason}: ${picture}`))
     })
-  return { service: Cameras, layer: Layer.provide(Cameras.layer, [implement(Camera), implement(KeptCamera)]) }
+  return { service: Service, layer: Layer.provide(Service.layer, [implement(Camera), implement(KeptCamera)]) }
 }
 
-export const cluster = (rack: CameraRack, ids: ReadonlyArray<string>) =>
+export const cluster = (rack: CameraRack, ids: ReadonlyArray<string>, placement = steer) =>
   Effect.gen(function* () {
     const [first, ...others] = ids
-    const made = yield* startCluster(appOn(rack, first!), [first!])
-    for (const id of others) yield* made.add(id, appOn(rack, id))
+    const made = yield* startCluster(appOn(rack, first!, placement), [first!])
+    for (const id of others) yield* made.add(id, appOn(rack, id, placement))
     yield* made.together
     const [a, b, c] = made.nodes as [TestNode<Client>, TestNode<Client>, TestNode<Client>]
     return { a, b, c, network: made.network }

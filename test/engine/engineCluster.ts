@@ -39,6 +39,8 @@ export interface EngineClusterOptions {
   readonly idOn?: (host: string) => string
   /** The machine that a node's transport reports. Default: none. */
   readonly machineOf?: (id: string) => string
+  /** Whether nodes listen on loopback, where a refused connection proves that a node has crashed. Default `false`. */
+  readonly isOnLoopback?: boolean
   /** Memory that a node has left. Default: unknown. */
   readonly memory?: (id: string) => ReadMemory
   /** Number of names from which on nodes keep them in cold storage. Default: as in a program. */
@@ -114,7 +116,8 @@ export class EngineCluster<Self, Client = ThingsClient> {
     const { attach } = this.world.network
     const noting: typeof attach = (node, host) =>
       Effect.map(attach(node, host), (transport) => {
-        this.transports.set(node.id, Object.assign(transport, { machine: options.machineOf?.(node.id) }))
+        const location = { machine: options.machineOf?.(node.id), isOnLoopback: options.isOnLoopback }
+        this.transports.set(node.id, Object.assign(transport, location))
         return transport
       })
     Object.assign(this.world.network, { attach: noting })

@@ -66,6 +66,9 @@ export const steer: Placement.Placement = Placement.make(
     candidates.find(({ id }) => id === name.split("@")[1]) ?? [...candidates].sort((x, y) => x.id < y.id ? -1 : 1)[0]
 )
 
+/** `steer` without the default majority, for a test in which both sides of a partition run. */
+export const steerOnAllSides: Placement.Placement = Placement.keepAll(steer)
+
 export const Thing = Process.make("Thing", {
   args: { start: Schema.Int },
   state: Schema.Int,

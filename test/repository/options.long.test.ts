@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { assert, describe, it } from "vitest"
-import { resolveGossip } from "../../adapters/gossip/Options.ts"
+import { engineOptions, resolveGossip } from "../../adapters/gossip/Options.ts"
 import { optionsPage } from "../../scripts/options.ts"
 import { optionsOf } from "../../scripts/options/docstrings.ts"
 import { valueIn } from "../../scripts/options/limits.ts"
@@ -70,7 +70,7 @@ describe("docs/options.md", () => {
 
 describe("a docstring", () => {
   it("states the default that the code applies, for each option of the gossip backend", () => {
-    const applied: Readonly<Record<string, unknown>> = { ...resolveGossip({}, resolveOptions({}, 1)) }
+    const applied: Readonly<Record<string, unknown>> = { ...resolveGossip({}, resolveOptions(engineOptions({}), 1)) }
     const options = [
       ...optionsOf("src/membership/options.ts", "EngineOptions"),
       ...optionsOf("adapters/gossip/Options.ts", "GossipOptions")

@@ -1,5 +1,6 @@
 /** Cases about nodes that die, and whose processes continue on other nodes. */
 import { Effect, Fiber } from "effect"
+import * as Placement from "../../Placement.ts"
 import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./assertions.ts"
 import {
   awaitResolvedOnAllNodes,
@@ -13,9 +14,22 @@ import {
   whereis
 } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
+import {
+  awaitFoundOnNode,
+  group as groupWithProbes,
+  makeProbeSworm,
+  preferredNodesPlacement,
+  Probe
+} from "./probeFixture.ts"
 import { Counter, Temporary, Volatile } from "./sworms.ts"
 
 const define = group("failures")
+const defineWithProbes = groupWithProbes("failures")
+
+const AllSidesSworm = makeProbeSworm("AllSides", {
+  placement: Placement.keepAll(preferredNodesPlacement),
+  snapshot: false
+})
 
 const needs = ["kill"] as const
 
@@ -92,17 +106,27 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     { needs }
   ),
 
-  define(
+  defineWithProbes(
     3,
-    "[D2] all processes run on the last of three nodes when the other two are killed at once",
-    function* ([a, b, c]) {
-      const before = yield* registerCounters(c, 30, "bc", Volatile)
-      for (const { name, epoch } of before) {
-        yield* awaitResolvedOnAllNodes([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
-      }
+    "[D2] with keepAll, all processes run on the last of three nodes when the other two are killed at once",
+    function* ([a, b, c], fixture) {
+      const [onA, , onC] = yield* fixture.hostAll([a, b, c], AllSidesSworm)
+      const before = yield* Effect.forEach(
+        numbered(30, (i) => `p${i}@${"abc"[i % 3]}`),
+        (name, i) => Effect.tap(onC.register(name, Probe, { start: i }), onC.client(Probe, name).Add({ by: 500 })),
+        { concurrency: 16 }
+      )
+      for (const { name, node } of before) yield* awaitFoundOnNode([onA], name, node)
       yield* b.kill
       yield* c.kill
-      yield* awaitRecovery([a], before, Volatile)
+      for (const [i, { epoch, name, node }] of before.entries()) {
+        yield* awaitFoundOnNode([onA], name, "a")
+        const [probe, isDead] = [onA.client(Probe, name), node !== "a"]
+        yield* equal(yield* probe.Get(), isDead ? i : i + 500, `the state of "${name}"`)
+        const current = yield* probe.Epoch()
+        yield* check(isDead ? current > epoch : current === epoch, `"${name}" had epoch ${epoch}, has ${current}`)
+        yield* equal(fixture.eventLog.count("acquired", name), isDead ? 2 : 1, `the starts of "${name}"`)
+      }
     },
     { needs }
   ),

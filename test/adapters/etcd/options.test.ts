@@ -11,7 +11,8 @@ const endpoints = ["http://127.0.0.1:1"]
 describe("the `requestTimeout` of the etcd backend", () => {
   it("is a quarter of the lease, at most two seconds, unless it is set", () => {
     const of = (options: Etcd.BackendOptions) => clientOptions({ endpoints, ...options }).requestTimeout
-    assert.strictEqual(of({}), 1250)
+    assert.strictEqual(of({}), 2000)
+    assert.strictEqual(of({ leaseTtl: "5 seconds" }), 1250)
     assert.strictEqual(of({ leaseTtl: "2 seconds" }), 500)
     // leases are of whole seconds
     assert.strictEqual(of({ leaseTtl: "2500 millis" }), 750)

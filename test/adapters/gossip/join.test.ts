@@ -83,10 +83,10 @@ it.effect.each<[string, Situation, number]>([
   }))
 
 it.effect.each<[string, Situation, number]>([
-  ["a silent address", { silent: ["b:1"] }, 4200],
-  ["a silent address and the preset wan", { silent: ["b:1"], preset: "wan" }, 12_200],
-  ["a silent listed peer and expect: 1", { silent: ["b:1"], isListedPeerSilent: true, expect: 1 }, 4200],
-  ["a peer that has sent no member list", { unlisted: ["b"] }, 4200],
+  ["a silent address", { silent: ["b:1"] }, 12_200],
+  ["a silent address and the preset lan", { silent: ["b:1"], preset: "lan" }, 4200],
+  ["a silent listed peer and expect: 1", { silent: ["b:1"], isListedPeerSilent: true, expect: 1 }, 12_200],
+  ["a peer that has sent no member list", { unlisted: ["b"] }, 12_200],
   ["a silent address and a formDelay", { silent: ["b:1"], formDelay: 200 }, 200],
   ["a silent address and as many nodes as expected", { silent: ["b:1"], expect: 2, others: ["x"] }, 200]
 ])(
@@ -126,7 +126,7 @@ it.effect("a node forms no cluster beside a node of another release, until that 
 it.effect("a node that waits for a lower id holds its operations for two backstops at most", () =>
   Effect.gen(function* () {
     const { search } = yield* start({ silent: ["b:1"], others: ["a"] })
-    yield* TestClock.adjust(7999)
+    yield* TestClock.adjust(23_999)
     expect(search.holdsOperations).toBe(true)
     yield* TestClock.adjust(1)
     expect(search.holdsOperations).toBe(false)

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Handoff, Placement } from "@sworm/sworm"
 import { Effect, Ref, Stream } from "effect"
 import type { EngineClusterOptions } from "../engineCluster.ts"
-import { steer } from "../support.ts"
+import { steer, steerOnAllSides } from "../support.ts"
 import { clientOf, clusterOf, register as registerUser } from "../versions.ts"
 import { Job, type JobsOptions, namesAt, startJobs } from "./jobs.ts"
 
@@ -75,7 +75,8 @@ describe("a process stays with its state", () => {
   })
 
   it.each([
-    ["above the offered epoch", steer, 2],
+    ["above the offered epoch", steerOnAllSides, 2],
+    ["at its epoch in a sworm with the default majority", steer, 0],
     ["at its epoch in a sworm with a quorum", Placement.quorum(1, steer), 0]
   ])("and resumes %s if the target rejects it", async (_, placement, increase) => {
     const init: JobsOptions["init"] = ({ node }) => node === "b" ? Effect.fail("not here") : Effect.void
@@ -178,7 +179,7 @@ describe("a move", () => {
   })
 
   it("keeps the age of a state, which therefore wins against an instance that has started during a partition", async () => {
-    const { cluster, move, starts, states } = await startOne({}, {}, "abc")
+    const { cluster, move, starts, states } = await startOne({ placement: steerOnAllSides }, {}, "abc")
     await cluster.part(["a", "b"], ["c"])
     await cluster.until("the other side has started the process", () => starts.includes("x@a on c"))
     await cluster.pass(100)

@@ -23,7 +23,8 @@ describe("a node that leaves", () => {
     { timeout: TIMEOUT_MS },
     async () => {
       const cluster = new EngineCluster(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
-      await cluster.form("a", "b")
+      // The older node keeps running while the other one is suspended.
+      for (const id of ["b", "a"]) await cluster.form(id)
       // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them
       const many = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}@b`, args: { start: 0 } }))
       cluster.world.hold("a", true)

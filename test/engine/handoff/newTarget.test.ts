@@ -1,12 +1,17 @@
 // A process can move to a node that has just started, and is not synced yet.
 import { expect } from "@effect/vitest"
-import { Handoff, Membership, Memory, Process, Sworm } from "@sworm/sworm"
+import { Handoff, Membership, Memory, Placement, Process, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { Context, Effect, Layer, Schema } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 const Room = Process.make("Room", { state: Schema.Int, protocol: [] })
-class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], redistribution: "passive" }) {}
+// With a majority, the registration would wait until the target has a vote, and is therefore synced.
+class Rooms extends Sworm.Service<Rooms>()("Rooms", {
+  processes: [Room],
+  placement: Placement.keepAll(),
+  redistribution: "passive"
+}) {}
 
 for (const [how, first] of [["at once", Effect.void], ["later", Effect.yieldNow]] as const) {
   const RoomLayer = Rooms.toLayer(Room, { init: () => Effect.as(first, 0), handlers: {} })

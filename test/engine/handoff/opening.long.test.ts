@@ -84,7 +84,7 @@ itVirtual(
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
-      const { a, b, c } = yield* cluster(rack, ["a", "b", "c"])
+      const { a, b, c } = yield* cluster(rack, ["a", "b", "c", "d"])
       yield* a.things.register("cam@a", KeptCamera, { address: "garden" })
       yield* a.things.client(KeptCamera, "cam@a").Snap()
       rack.slowMs.set("b", 5000)

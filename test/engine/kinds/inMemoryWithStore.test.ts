@@ -2,9 +2,10 @@
 import { assert, it } from "@effect/vitest"
 import { HEARTBEAT_KEY } from "../../../src/model/rows/storeHeartbeat.ts"
 import { JournalCluster, NAME } from "../supervisor/journals.ts"
+import { steerOnAllSides } from "../support.ts"
 
 it.each(["gossip", "strict"])("a process in memory never touches the store of its node (%s)", async (backend) => {
-  const cluster = new JournalCluster({ durable: false, snapshot: "eachCall" }, {
+  const cluster = new JournalCluster({ durable: false, snapshot: "eachCall", placement: steerOnAllSides }, {
     database: true,
     strict: () => backend === "strict" ? {} : undefined
   })

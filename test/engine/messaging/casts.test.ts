@@ -3,12 +3,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Metric, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
+import { type Placement, Process, Sworm } from "@sworm/sworm"
 import { REORDER_WAIT_MS } from "../../../src/protocol/rules/casts.ts"
 import { dropped, lost } from "../../../src/messaging/calls/droppedCasts.ts"
 import { variants } from "../../support/variants.ts"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
-import { Stage, steer, TIMEOUT_MS } from "../support.ts"
+import { Stage, steer, steerOnAllSides, TIMEOUT_MS } from "../support.ts"
 
 /** Records the messages that it gets, in order. */
 const Diary = Process.make("Diary", {
@@ -35,11 +35,11 @@ class DiaryCluster extends EngineCluster<Diaries, Client> {
   readonly #lostBefore = countOf(lost)
   readonly #droppedBefore = countOf(dropped)
 
-  constructor(options: EngineClusterOptions = {}, mailboxCapacity = 1024) {
+  constructor(options: EngineClusterOptions = {}, mailboxCapacity = 1024, placement = steer) {
     const stage = new Stage()
     class Service extends Sworm.Service<Diaries>()("Diaries", {
       processes: [Diary],
-      placement: steer,
+      placement,
       redistribution: "passive",
       mailboxCapacity
     }) {}
@@ -63,9 +63,10 @@ class DiaryCluster extends EngineCluster<Diaries, Client> {
   static async of(
     ids: ReadonlyArray<string>,
     options?: EngineClusterOptions,
-    mailboxCapacity?: number
+    mailboxCapacity?: number,
+    placement?: Placement.Placement
   ): Promise<DiaryCluster> {
-    const cluster = new DiaryCluster(options, mailboxCapacity)
+    const cluster = new DiaryCluster(options, mailboxCapacity, placement)
     await cluster.form(...ids)
     await cluster.get("a", (diaries) => diaries.register(NAME, Diary, {}))
     await cluster.until("all know it", () => ids.every((id) => cluster.whereis(id, NAME) === "a"))
@@ -382,7 +383,7 @@ describe("[H22] casts over an unreliable network", () => {
   }, TIMEOUT_MS)
 
   it("[H22] after a partition, the surviving instance knows which casts the other has handled", async () => {
-    const cluster = await DiaryCluster.of(["a", "b", "c", "d"])
+    const cluster = await DiaryCluster.of(["a", "b", "c", "d"], {}, undefined, steerOnAllSides)
     await cluster.cast("b", "b 1")
     await cluster.part(["a", "b"], ["c", "d"])
     await cluster.until("both sides run it", () => cluster.running("c", "d").length === 1)

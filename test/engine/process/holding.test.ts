@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { Camera, CameraRack, type Client, cluster } from "../cameras.ts"
-import { type TestNode, until } from "../support.ts"
+import { steerOnAllSides, type TestNode, until } from "../support.ts"
 
 const holder = (node: TestNode<Client>) =>
   Effect.map(node.things.whereis("cam@a"), (ref) => ref._tag === "Some" ? ref.value.node : "")
@@ -130,7 +130,7 @@ itVirtual(
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
-      const { a, b, network } = yield* cluster(rack, ["a", "b"])
+      const { a, b, network } = yield* cluster(rack, ["a", "b"], steerOnAllSides)
       yield* a.things.register("cam@a", Camera, { address: "garden" })
       const camera = a.things.client(Camera, "cam@a")
       yield* camera.Snap()

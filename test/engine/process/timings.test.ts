@@ -256,7 +256,7 @@ it("call timings include the messages of timers", async () => {
 
 const Room = Process.make("Room", {
   state: Schema.Int,
-  protocol: [Rpc.make("Post", { payload: { takesMs: Schema.Int } })],
+  protocol: [Rpc.make("Post", { payload: { takesMs: Schema.Int } }), Rpc.make("Clear")],
   snapshot: "eachCall"
 })
 
@@ -274,7 +274,8 @@ it.each([false, true])(
       Rooms.toLayer(Room, {
         init: () => Effect.succeed(0),
         handlers: {
-          Post: ({ takesMs }, { state }) => Effect.delay(Ref.update(state, (n) => n + 1), takesMs)
+          Post: ({ takesMs }, { state }) => Effect.delay(Ref.update(state, (n) => n + 1), takesMs),
+          Clear: (_, { state }) => Ref.set(state, -1)
         }
       })
     )
@@ -284,6 +285,8 @@ it.each([false, true])(
     })
     await cluster.form("a", "b")
     await cluster.get("a", (rooms) => rooms.register("one@b", Room, {}))
+    // The first change also waits for the majority to confirm the replicas.
+    await cluster.get("a", (rooms) => rooms.client(Room, "one@b").Clear())
     const post = () => cluster.begin("a", (rooms) => rooms.client(Room, "one@b").Post({ takesMs: 100 }))
     const calls = [post(), post()]
     await cluster.until("both are answered", () => calls.every(({ exit }) => exit?._tag === "Success"))
@@ -296,7 +299,7 @@ it.each([false, true])(
         processes: []
       }
     )
-    const [found] = times.messages
+    const found = times.messages.find(({ message }) => message === "Post")
     assert.deepStrictEqual([found?.sworm, found?.message, found?.calls], ["Rooms", "Post", 2])
     // The second call waits for the whole of the first: 100 ms, and 70 ms for the store or 30 ms for the replica.
     const { handler, replicas, store: stored, waiting } = found!.parts

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
-import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, type ThingsClient, thingsOf, type ThingsOptions } from "../support.ts"
 import { loseFrames } from "./lostFrames.ts"
 
 const NAME = "one@a"
@@ -80,7 +80,7 @@ it("a `stop` hook can't change its registration while its process moves", async 
 })
 
 it("after a network partition, an alias stays with one process, and yields to a process of that name", async () => {
-  const cluster = await open("ab")
+  const cluster = await open("ab", { placement: steerOnAllSides })
   const lost: Array<string> = []
   for (const id of "ab") {
     cluster.begin(id, (things) =>

@@ -38,7 +38,7 @@ describe("the registry entries of a dead node", () => {
     let isBlocked = false
     const init = ({ name }: { readonly name: string }) =>
       Effect.whileLoop({ while: () => isBlocked && name === last, body: () => Effect.sleep(100), step: () => {} })
-    const cluster = await open("ab", {}, { init })
+    const cluster = await open("ab", { isOnLoopback: true }, { init })
     const processes = Array.from({ length: SLICE_SIZE + 2 }, (_, n) => ({ name: `${n}@a`, args: { start: n } }))
     await cluster.get("a", (things) => things.registerAll(Thing, processes.slice(0, -1)))
     await cluster.get(

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
 import { Account, ADA, type Bank, BO, Tellers } from "../durable/sends/tellers.ts"
-import { Stage, Thing, type Things, thingsOf, type ThingsOptions } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, type Things, thingsOf, type ThingsOptions } from "../support.ts"
 
 const NAME = "one@a"
 const LEASE_MS = 2000
@@ -93,7 +93,7 @@ describe("a lease", () => {
 
 describe("a lease that is renewed on one side of a network partition", () => {
   it("[R3] outlives the instance that has expired on the other side", async () => {
-    const cluster = await open("ab")
+    const cluster = await open("ab", {}, { placement: steerOnAllSides })
     const renewals = keepRenewing(cluster, "a")
     await cluster.part(["a"], ["b"])
     await cluster.until("the other side runs it", () => cluster.running("b").length === 1)
@@ -104,7 +104,7 @@ describe("a lease that is renewed on one side of a network partition", () => {
   })
 
   it("[R7] starts over when the instances merge, since the surviving one may have missed the renewal", async () => {
-    const cluster = await open("ab", {}, {}, 12_000)
+    const cluster = await open("ab", {}, { placement: steerOnAllSides }, 12_000)
     await cluster.part(["a"], ["b"])
     await cluster.until("both run it", () => cluster.running().length === 2)
     await cluster.pass(2000)

@@ -7,10 +7,11 @@ import { NO_EXTRAS } from "../../../src/protocol/rules/claimExtras.ts"
 import { Leases } from "../../../src/registry/leases.ts"
 import { claim } from "../../protocol/support.ts"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steer, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Where a name was taken over it stays. */
-const clusterOf = (): EngineCluster<Things> => new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }))
+const clusterOf = (placement = steer): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { placement, redistribution: "passive" }))
 
 /** Registers it on a, with a lease, and gives it a state that its start has not. */
 const leased = async (cluster: EngineCluster<Things>, leaseMs: number): Promise<void> => {
@@ -54,7 +55,7 @@ describe("the expiry of a name's lease", () => {
 
 describe("a name's lease that is renewed in time", () => {
   it("[R3] continues on one side of a partition if it has expired on the other", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf(steerOnAllSides)
     await leased(cluster, 2000)
     const renewals = renewing(cluster, "b")
     await cluster.part(["a", "b"], ["c"])
@@ -83,7 +84,7 @@ describe("a name's lease that is renewed in time", () => {
   }, TIMEOUT_MS)
 
   it("[R7] starts again when two instances have merged, since either may have been renewed", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf(steerOnAllSides)
     const leaseMs = 30_000
     await leased(cluster, leaseMs)
     await cluster.part(["a", "b"], ["c"])
@@ -115,7 +116,7 @@ it("a lease that nobody renews ends, also on a node that is suspended again and 
 it(
   "[R3] [H12] a process that was unregistered across a partition is deleted, even if its lease was renewed",
   async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf(steerOnAllSides)
     await leased(cluster, 2000)
     const renewals = renewing(cluster, "b")
     await cluster.part(["a", "b"], ["c"])

@@ -3,7 +3,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
 import { churn, clusterOf, listen, small, tombs } from "../forgetful.ts"
-import { Thing, TIMEOUT_MS } from "../support.ts"
+import { steerOnAllSides, Thing, TIMEOUT_MS } from "../support.ts"
 
 describe("[R11] [D14] more deletion records than maxTombs allows", () => {
   it.each([1, 2, 3])("make the nodes evict a dead node early, and drop the records (seed %i)", async (seed) => {
@@ -29,7 +29,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
   it.each([1, 2, 3, 4, 5])(
     "has to rejoin, and so does a new node that joined its side of the partition, even if it returns alone (seed %i)",
     async (seed) => {
-      const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
+      const cluster = clusterOf(seed, { ...small, onReturn: "stop" }, { placement: steerOnAllSides })
       await cluster.form("a", "b", "c", "x")
       await cluster.get("a", (things) => things.register("ended@x", Thing, { start: 1 }))
       const told = listen(cluster, "a")
@@ -51,7 +51,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
   it.each([1, 2, 3])(
     "[H5] finds no process with a lower epoch than those that it has used itself (seed %i)",
     async (seed) => {
-      const cluster = clusterOf(seed)
+      const cluster = clusterOf(seed, small, { placement: steerOnAllSides })
       await cluster.form("a", "b", "c", "x")
       await cluster.get("a", (things) => things.register("one@x", Thing, { start: 1 }))
       await cluster.part(["a", "b", "c"], ["x"])

@@ -6,12 +6,12 @@ import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { decodeSync, encodeSync } from "../../../adapters/gossip/frames.ts"
 import type { Peer, Transport } from "../../../src/Transport.ts"
-import { Thing, TIMEOUT_MS } from "../support.ts"
+import { steerOnAllSides, Thing, TIMEOUT_MS } from "../support.ts"
 import { clusterOf, tombsAt } from "./tombstoneRemovalFixtures.ts"
 
 describe("the deletion record (tombstone) of a name", () => {
   it("[R10] [H4] is kept, however old, until all nodes have it, also those that are declared dead", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf(steerOnAllSides)
     await cluster.form("a", "b", "c")
     await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
     await cluster.until("all know it", () => ["b", "c"].every((id) => cluster.whereis(id, "one@a") === "a"))

@@ -2,10 +2,12 @@
 import { Effect } from "effect"
 import { Registry } from "@sworm/sworm"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, type Things, thingsOf } from "../support.ts"
+import { Stage, steer, type Things, thingsOf } from "../support.ts"
 
-export const clusterOf = (): EngineCluster<Things> =>
-  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { settings: { tombAge: "1 second" } })
+export const clusterOf = (placement = steer): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { placement, redistribution: "passive" }), {
+    settings: { tombAge: "1 second" }
+  })
 
 export const tombsAt = (cluster: EngineCluster<Things>, id: string) =>
   cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)?.tombs

@@ -2,14 +2,18 @@
 import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Membership, Memory, Process, type Registry, Sworm } from "@sworm/sworm"
+import { Membership, Memory, Placement, Process, type Registry, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { until } from "../support.ts"
 
 const Tally = Process.make("Tally", { state: Schema.Int, protocol: [Rpc.make("Get", { success: Schema.Int })] })
 // passive, so that the surviving copy stays and nothing else changes its claim
-class Tallies extends Sworm.Service<Tallies>()("Contested", { processes: [Tally], redistribution: "passive" }) {}
+class Tallies extends Sworm.Service<Tallies>()("Contested", {
+  processes: [Tally],
+  placement: Placement.keepAll(),
+  redistribution: "passive"
+}) {}
 const TallyLayer = Tallies.toLayer(Tally, {
   init: () => Effect.succeed(0),
   handlers: { Get: (_, { state }) => Ref.get(state) }

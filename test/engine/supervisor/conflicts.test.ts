@@ -4,7 +4,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { Journal, JournalCluster, type JournalOptions, NAME, unreadableOn } from "./journals.ts"
 import type { EngineClusterOptions } from "../engineCluster.ts"
-import { countOf } from "../support.ts"
+import { countOf, steerOnAllSides } from "../support.ts"
 
 const splitPair = async (options?: JournalOptions, setup?: EngineClusterOptions): Promise<JournalCluster> => {
   const cluster = await new JournalCluster(options, setup).open("a", "b")
@@ -69,7 +69,7 @@ describe("the surviving instance", () => {
   })
 
   it("doesn't take an older state that has acknowledged nothing", async () => {
-    const cluster = await splitPair({ snapshot: "eachCall" })
+    const cluster = await splitPair({ snapshot: "eachCall", placement: steerOnAllSides })
     await cluster.write("b", "acknowledged")
     await cluster.reunite()
     expect(await cluster.read("a")).toEqual(["acknowledged"])

@@ -6,7 +6,8 @@ import { JournalCluster, type JournalOptions, NAME } from "./journals.ts"
 const EACH_CALL: JournalOptions = { snapshot: "eachCall" }
 
 const open = async (options: JournalOptions, ...nodes: ReadonlyArray<string>): Promise<JournalCluster> => {
-  const cluster = await new JournalCluster(options).open(...nodes)
+  // The proof of a crash lets the second of two nodes continue.
+  const cluster = await new JournalCluster(options, { isOnLoopback: true }).open(...nodes)
   await cluster.write("a", "before")
   return cluster
 }

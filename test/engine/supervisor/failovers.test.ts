@@ -124,7 +124,7 @@ it("a process skips a home that is out of memory", async () => {
 
 describe("a state that the home of a failover can't decode", () => {
   const loseHolder = async (...nodes: ReadonlyArray<string>) => {
-    const cluster = await new JournalCluster({ snapshot: "eachCall" }).open(...nodes)
+    const cluster = await new JournalCluster({ snapshot: "eachCall" }, { isOnLoopback: true }).open(...nodes)
     await cluster.write("a", unreadableOn("b"))
     cluster.world.crash("a")
     return cluster

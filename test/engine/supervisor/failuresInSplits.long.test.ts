@@ -1,6 +1,7 @@
 // On gossip, a failure ends only the copy that has failed, while `unregister` and `self.stop` hold everywhere.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { Placement } from "@sworm/sworm"
 import { allAt, Feed, type FeedCluster, NAMES, startFeeds as startWithDefaults } from "../feeds.ts"
 
 const same = assert.deepStrictEqual
@@ -48,7 +49,7 @@ describe("an instance whose counterpart across a partition has failed permanentl
     [
       ["after a restart limit", {}],
       ["after the crash of a temporary process", { restart: "temporary" }],
-      ["with the default snapshots", { restart: "temporary", snapshot: undefined }]
+      ["with the default snapshots", { restart: "temporary", snapshot: undefined, placement: Placement.keepAll() }]
     ] as const
   )("keeps running with its state after the partition heals (%s)", async ([, options]) => {
     const feeds = await afterFailureOnC(options)

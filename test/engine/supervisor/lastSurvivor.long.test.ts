@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const SEEDS = Number(process.env["SWORM_SEEDS"] ?? 40)
 const FROM = Number(process.env["SWORM_FROM"] ?? 1)
@@ -12,7 +12,7 @@ const FROM = Number(process.env["SWORM_FROM"] ?? 1)
 const history = async (seed: number): Promise<ReadonlyArray<string>> => {
   const random = seededRandom(seed)
   const others = seed % 2 === 0 ? ["b"] : ["b", "c"]
-  const cluster = new EngineCluster(thingsOf(new Stage()), {
+  const cluster = new EngineCluster(thingsOf(new Stage(), { placement: steerOnAllSides }), {
     seed,
     weather: { delay: { minMs: 1, maxMs: 1 + 40 * random() } }
   })

@@ -17,7 +17,7 @@ const reportsOn = ({ cluster, record }: FeedCluster, id: string) => {
 
 describe("an event and the log report the lost state of a process", () => {
   it("whose other instance has stopped itself behind a partition", async () => {
-    const feeds = await startFeeds()
+    const feeds = await startFeeds({ placement: Placement.keepAll() })
     const { cluster, conditions } = feeds
     await cluster.part(["a", "b"], ["c"])
     conditions.finishingOn = ["c"]

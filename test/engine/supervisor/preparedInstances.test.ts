@@ -5,7 +5,7 @@ import { Placement } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { variants } from "../../support/variants.ts"
 import { type ListCluster, type ListFixture, makeLists } from "../appendOnlyLists.ts"
-import { steer, TIMEOUT_MS } from "../support.ts"
+import { steer, steerOnAllSides, TIMEOUT_MS } from "../support.ts"
 
 const NAME = "one@a"
 const settings = { handoffTimeout: "300 millis" } as const
@@ -50,6 +50,7 @@ describe("if a source resumes after a failed move and is then lost,", { timeout:
     [
       { backend: "etcd", placement: steer, cutOff: ["a"] },
       { backend: "gossip", placement: steer, cutOff: ["a"] },
+      { backend: "gossip", placement: steerOnAllSides, cutOff: ["a"] },
       // With a quorum, the source keeps its epoch for as long as it doesn't see the prepared claim.
       { backend: "gossip", placement: Placement.keepMajority(steer), cutOff: ["a", "b"] }
     ] as const
@@ -94,7 +95,8 @@ describe("if a source resumes after a failed move and is then lost,", { timeout:
   })
 
   it.each(variants(["gossip", "etcd"] as const))("another node takes over on %s if `init` fails", (backend) => {
-    const lists = makeLists()
+    // With a majority, the takeover would skip the prepared instance.
+    const lists = makeLists({ placement: steerOnAllSides })
     return TestCluster.run(lists.program, { backend, database: false, settings }, function* (cluster) {
       yield* loseResumedSource(cluster, lists, backend)
       lists.hooks.onInit = (node) => node === "c" ? Effect.die("this node can't start lists") : Effect.void

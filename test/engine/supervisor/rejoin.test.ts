@@ -4,13 +4,13 @@ import { Context, Effect, Exit, Stream } from "effect"
 import { Placement, Supervisor } from "@sworm/sworm"
 import { variants } from "../../support/variants.ts"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const settings = { forgetAfter: "5 seconds", tombAge: "2 seconds" } as const
 
 /** c holds three names and is cut off; the others take them over, and unregister one, long before c is back. */
 const away = async (onReturn: "register" | "stop", seed: number) => {
-  const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
+  const cluster = new EngineCluster(thingsOf(new Stage(), { placement: steerOnAllSides, redistribution: "passive" }), {
     seed,
     settings: { ...settings, onReturn }
   })

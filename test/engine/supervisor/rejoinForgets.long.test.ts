@@ -1,18 +1,20 @@
-// A node is evicted while its process waits for a quorum, with several seeds.
+// A node is away for long while its process waits for a quorum, with several seeds.
 import { it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
 import { churn, listen } from "../forgetful.ts"
 import { EngineCluster } from "../engineCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { forget } from "../../support/operator.ts"
 
 it.each(
   [
-    ["after forgetAfter", { forgetAfter: "30 seconds" }],
-    ["early", { maxTombs: 0, tombAge: "5 seconds" }]
+    ["outstays forgetAfter", { forgetAfter: "30 seconds" }, false],
+    ["causes too many tombstones", { maxTombs: 0, tombAge: "5 seconds" }, false],
+    ["is evicted by an operator", {}, true]
   ] as const
 )(
-  "[R11] a process that waits for its quorum survives if its node is evicted (%s) and returns immediately",
-  async (_, settings) => {
+  "[R11] a process that waits for its quorum survives if its node %s and then returns",
+  async (_, settings, isEvicted) => {
     for (let seed = 1; seed <= 6; seed++) {
       const things = thingsOf(new Stage(), { placement: Placement.quorum(2) })
       const cluster = new EngineCluster<Things>(things, { seed, settings: { ...settings, onReturn: "stop" } })
@@ -23,7 +25,9 @@ it.each(
       const evicted = listen(cluster, "a")
       cluster.world.hold("b", true)
       await cluster.until("b is dead", () => cluster.status("a", "b") === "dead")
-      await cluster.until("b is evicted", () => evicted.length > 0 || cluster.status("a", "b") === undefined)
+      const isKept = () => evicted.length === 0 && cluster.status("a", "b") === "dead"
+      if (isEvicted) await cluster.get("a", () => forget("b"))
+      else await cluster.always("a node without the quorum evicts no other", isKept, 70_000)
       cluster.world.hold("b", false)
       await cluster.untilLasting(
         "all run again",

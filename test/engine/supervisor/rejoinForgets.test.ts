@@ -8,10 +8,10 @@ it(
   "[R11] [H24] an evicted node drops its old data about others, so that deleted processes don't restart (`onReturn` is `stop`)",
   async () => {
     // never places a process on a: there the name waits for other hosts
-    const placement = Placement.make(
+    const placement = Placement.keepAll(Placement.make(
       "c or b",
       (_, all) => all.find(({ id }) => id === "c") ?? all.find(({ id }) => id === "b")
-    )
+    ))
     const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", placement }), {
       settings: { onReturn: "stop", forgetAfter: "5 seconds", tombAge: "1 second" }
     })

@@ -4,17 +4,17 @@ import { Rpc } from "effect/rpc"
 import { assert, describe, it } from "vitest"
 import { Handoff, Process, SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
 import { EngineCluster } from "../engineCluster.ts"
-import { countOf, steer } from "../support.ts"
+import { countOf, steer, steerOnAllSides } from "../support.ts"
 
 const protocol = [Rpc.make("Add"), Rpc.make("Crash"), Rpc.make("Close"), Rpc.make("Plan")] as const
 const Kept = Process.make("Kept", { state: Schema.Int, protocol, snapshot: "eachCall" })
 const Plain = Process.make("Plain", { state: Schema.Int, protocol: [Rpc.make("Add")] })
 const Stayer = Process.make("Stayer", { state: Schema.Int, protocol: [] })
 
-const formed = async (durable = false) => {
+const formed = async (durable = false, placement = steer) => {
   class Lots extends Sworm.Service<Lots>()("Lots", {
     processes: [Kept, Plain, Stayer],
-    placement: steer,
+    placement,
     redistribution: "passive",
     durable,
     snapshot: durable ? undefined : false
@@ -34,7 +34,7 @@ const formed = async (durable = false) => {
     Lots.toLayer(Plain, { init, handlers: { Add: (_, { state }) => add(state) } }),
     Lots.toLayer(Stayer, { init, handlers: {}, beginHandoff: () => Effect.succeed(Handoff.ignore) })
   ])
-  const cluster = new EngineCluster({ service: Lots, layer }, { store: SnapshotStore.makeMemory() })
+  const cluster = new EngineCluster({ service: Lots, layer }, { store: SnapshotStore.makeMemory(), isOnLoopback: true })
   await cluster.form("a", "b")
   const events: Array<Supervisor.SupervisorEvent> = []
   const listen = Effect.flatMap(
@@ -83,7 +83,7 @@ describe("an event, a metric and a log line report", () => {
   })
 
   it("a state that a conflict drops", async () => {
-    const { lines, namesIn, cluster } = await formed()
+    const { lines, namesIn, cluster } = await formed(false, steerOnAllSides)
     await cluster.get("a", (lots) => lots.register("one@a", Plain, {}))
     await cluster.part(["a"], ["b"])
     await cluster.get("b", (lots) => lots.client(Plain, "one@a").Add())

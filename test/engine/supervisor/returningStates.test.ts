@@ -3,9 +3,10 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestCluster } from "@sworm/sworm/testing"
 import { type ListCluster, type ListFixture, makeLists, warningsOf } from "../appendOnlyLists.ts"
-import { TIMEOUT_MS } from "../support.ts"
+import { steerOnAllSides, TIMEOUT_MS } from "../support.ts"
 
 const NAME = "five@d"
+const placement = steerOnAllSides
 const options = { database: false, nodes: ["b", "c", "d"] } as const
 
 /** Leaves the list `[1]` on the replica "b". "a" takes the list over while "b" stalls and counts as dead. */
@@ -24,7 +25,7 @@ const letStateReturn = (cluster: ListCluster) =>
 
 describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () => {
   it("is reported, and wins when it returns, because its lineage is older", () => {
-    const lists = makeLists()
+    const lists = makeLists({ placement })
     return TestCluster.run(lists.program, options, function* (cluster) {
       yield* failOverWithoutReplica(cluster, lists)
       expect(yield* lists.append(cluster, "a", NAME, 2)).toEqual([2])
@@ -38,7 +39,7 @@ describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () 
   })
 
   it("is reported with the advice for gossip after a network partition", () => {
-    const lists = makeLists()
+    const lists = makeLists({ placement })
     return TestCluster.run(lists.program, { database: false, nodes: ["a", "b", "d"] }, function* (cluster) {
       yield* lists.append(cluster, "a", NAME, 1)
       yield* cluster.advance("1 second")
@@ -51,7 +52,7 @@ describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () 
   })
 
   it("doesn't bring a deleted process back", () => {
-    const lists = makeLists()
+    const lists = makeLists({ placement })
     return TestCluster.run(lists.program, options, function* (cluster) {
       yield* failOverWithoutReplica(cluster, lists)
       const client = cluster.client(lists.Lists, "a")
@@ -67,7 +68,7 @@ describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () 
     ["a new registration", (cluster, { Lists }) => cluster.client(Lists, "a").unregister(NAME)],
     ["`Handoff.restart`", (cluster, { move }) => move(cluster, "a", NAME, "c")]
   ])("doesn't override %s", (_, discard) => {
-    const lists = makeLists({ restartsInMoves: true })
+    const lists = makeLists({ placement, restartsInMoves: true })
     return TestCluster.run(lists.program, options, function* (cluster) {
       yield* failOverWithoutReplica(cluster, lists)
       yield* lists.append(cluster, "a", NAME, 2)
@@ -80,7 +81,10 @@ describe("a state that a failover could not reach", { timeout: TIMEOUT_MS }, () 
 
   it("doesn't override `reset`", () => {
     let canStart = true
-    const lists = makeLists({ acquire: Effect.suspend(() => canStart ? Effect.void : Effect.die("no connection")) })
+    const lists = makeLists({
+      placement,
+      acquire: Effect.suspend(() => canStart ? Effect.void : Effect.die("no connection"))
+    })
     return TestCluster.run(lists.program, options, function* (cluster) {
       yield* failOverWithoutReplica(cluster, lists)
       yield* lists.append(cluster, "a", NAME, 2)

@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Context, Effect, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Membership, Memory, Process, Supervisor, Sworm } from "@sworm/sworm"
+import { Membership, Memory, Placement, Process, Supervisor, Sworm } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { until } from "../support.ts"
@@ -10,7 +10,11 @@ import { counter, counting } from "../../support/counter.ts"
 
 const Tally = Process.make("Tally", counter)
 // passive, so that the surviving copy stays and nothing else changes its claim
-class Tallies extends Sworm.Service<Tallies>()("Tallies", { processes: [Tally], redistribution: "passive" }) {}
+class Tallies extends Sworm.Service<Tallies>()("Tallies", {
+  processes: [Tally],
+  placement: Placement.keepAll(),
+  redistribution: "passive"
+}) {}
 const TallyLayer = Tallies.toLayer(Tally, counting)
 
 /**

@@ -143,7 +143,7 @@ itVirtual("streams don't overtake waiting calls, and take no slot", () =>
     assert.deepStrictEqual([handled.indexOf("ticks"), yield* secondsSince(startMs)], [70, 0])
   }))
 
-for (const [timeout, timeoutMs] of [[2000, 2000], [undefined, 5000]] as const) {
+for (const [timeout, timeoutMs] of [[2000, 2000], [undefined, 20_000]] as const) {
   itVirtual(
     `with the timeout ${timeout}, calls to a stuck process all fail within ${timeoutMs} ms`,
     () =>

@@ -4,13 +4,15 @@ import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Index, type Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
+import { TIMINGS } from "../../../../src/util/time/defaultTimings.ts"
 import * as VirtualNetwork from "../../../../src/VirtualNetwork.ts"
 import { makeWorld } from "../../../support/world.ts"
 import { steer } from "../../support.ts"
 import { standbyOf } from "./standby.ts"
 
 const [ADA, BOB, EVE, NEW, BELL] = ["ada@a", "bob@b", "eve@a", "new@a", "bell@a"]
-const TIMER_MS = 10_000
+/** The timers are due after the standby has taken over. */
+const TIMER_MS = TIMINGS.leaseTtl + 5000
 
 const payload = { text: Schema.String }
 const Texts = Schema.Array(Schema.String)

@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import type { Simulation } from "@sworm/sworm/testing"
 import type { Machine } from "../../../../src/testing/simulation/Machine.ts"
 import { Stores } from "../../../../src/testing/simulation/Stores.ts"
+import { TIMINGS } from "../../../../src/util/time/defaultTimings.ts"
 
 type Methods = Record<string, (...args: ReadonlyArray<unknown>) => Effect.Effect<unknown, unknown>>
 
@@ -48,7 +49,7 @@ export const standbyOf = ({ stores, timeline }: Pick<Simulation.World<never>, "s
       for (let at = 0; at < state.lostRevisions; at++) {
         Effect.runFork(direct.strict.txn({ then: [{ put: "skipped", value: "" }] }))
       }
-      await timeline.pass(timeline.nowMs + 6000)
+      await timeline.pass(timeline.nowMs + TIMINGS.leaseTtl + 1000)
       state.hasRows = state.hasBackend = true
     },
     /** Takes over the stores of a cluster whose backend is another database. */

@@ -20,7 +20,7 @@ const writing = async (cluster: Shop, at: number, line: string): Promise<number>
 
 describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT_MS }, () => {
   it("causes little traffic for a small change anywhere in it, and is complete after a failover", async () => {
-    const cluster = await filled(20_000)
+    const cluster = await filled(20_000, ["b"], { isOnLoopback: true })
     for (const at of [0, 10_000, 19_999, 20_000]) {
       assert.isBelow(await writing(cluster, at, `changed ${at}`), 10_000, `at ${at}, of some 4 MB`)
     }
@@ -32,7 +32,7 @@ describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT
   })
 
   it("is sent completely to a new replica", async () => {
-    const cluster = await filled(5000)
+    const cluster = await filled(5000, ["b"], { isOnLoopback: true })
     cluster.start("c")
     await cluster.together()
     cluster.world.crash("b")

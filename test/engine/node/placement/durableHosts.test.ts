@@ -74,7 +74,10 @@ describe.each(["gossip", "strict"])("while a cluster on %s gets a database,", (b
     )
     for (const id of NODES) {
       await end(id, ending)
-      await untilAllRun(Object.keys(lines).length)
+      // A durable host doesn't vote, so the older of the last two hosts in memory takes the majority with it until it restarts.
+      const losesMajority = backend === "gossip" && ending === "kill" && id === "b"
+      if (losesMajority) await cluster.until("c has stopped its processes", () => cluster.running("c").length === 0)
+      else await untilAllRun(Object.keys(lines).length)
       await startDurable(id)
       await untilAllRun(Object.keys(lines).length)
       // The other half gets no call during the whole deploy.

@@ -13,6 +13,7 @@ import {
   SECOND_MS,
   type Self
 } from "./workers.ts"
+import { steerOnAllSides } from "../../support.ts"
 
 /** Makes each move to `b` fail after it has interrupted `run`. */
 const onlyOnA = (node: string): Hooks => node === "a" ? {} : { init: Effect.fail("a setting is missing") }
@@ -78,7 +79,8 @@ describe("the scope of the `run` hook", () => {
     let open = 0
     const consumer = Effect.acquireRelease(Effect.sync(() => open++), () => Effect.sync(() => open--))
     const { cluster } = await openWorkers(() => ({ run: () => Effect.andThen(consumer, Effect.never) }), {
-      backend: "gossip"
+      backend: "gossip",
+      placement: steerOnAllSides
     })
     await cluster.part(["a"], ["b"])
     await cluster.until("both sides run the process", () => open === 2)
@@ -179,7 +181,7 @@ describe("the merge of two conflicting instances", () => {
     async (stuck) => {
       const { call, cluster, events, warnings } = await openWorkers(
         (note, node) => ({ run: () => node === stuck ? batch(note, Infinity) : Effect.never }),
-        { backend: "gossip" }
+        { backend: "gossip", placement: steerOnAllSides }
       )
       await call("Add")
       await cluster.part(["a"], ["b"])

@@ -2,6 +2,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { MINUTE_MS, NAME, openWorkers, resource, SECOND_MS } from "./workers.ts"
+import { steerOnAllSides } from "../../support.ts"
 
 it("a node that regains its lease restarts a process only after the old instance has closed", async () => {
   const { call, cluster, log, overdue } = await openWorkers(
@@ -28,7 +29,7 @@ it.each([[3, 0], [60, 1]])(
           loser = node
           return Effect.delay(note("stop"), seconds * SECOND_MS)
         })
-    }), { backend: "gossip" })
+    }), { backend: "gossip", placement: steerOnAllSides })
     await cluster.part(["a"], ["b"])
     await cluster.until("both sides run the process", () => cluster.running().length === 2)
     cluster.world.network.heal()

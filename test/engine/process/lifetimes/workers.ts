@@ -1,7 +1,7 @@
 /** Processes whose hooks are supplied by each test, and a log of what those hooks do on each node. */
 import { Effect, Layer, Ref, Schema, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { type Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
+import { type Handoff, type Placement, Process, Supervisor, Sworm } from "@sworm/sworm"
 import { steer } from "../../support.ts"
 import { EngineCluster } from "../../engineCluster.ts"
 
@@ -34,13 +34,14 @@ export interface WorkerOptions
   readonly backend?: "strict" | "gossip"
   readonly nodes?: ReadonlyArray<string>
   readonly durable?: boolean
+  readonly placement?: Placement.Placement
 }
 
 /** Registers `NAME` on the node `a`. */
 export const openWorkers = async (hooksOn: (note: Note, node: string) => Hooks, options: WorkerOptions = {}) => {
-  const { backend = "strict", durable = false, nodes = ["a", "b"], ...ofType } = options
+  const { backend = "strict", durable = false, nodes = ["a", "b"], placement = steer, ...ofType } = options
   const Worker = Process.make("Worker", { state: Schema.Int, protocol, ...ofType as object })
-  const settings = { processes: [Worker], durable, placement: steer, redistribution: "passive" } as const
+  const settings = { processes: [Worker], durable, placement, redistribution: "passive" } as const
   class Workers extends Sworm.Service<{ readonly "~workers": never }>()("Workers", settings) {}
   const log: Array<string> = []
   /** The tags of the supervisor's events on all nodes. */

@@ -5,7 +5,7 @@ import { type Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
-import { type App, steer, TIMEOUT_MS } from "../../support.ts"
+import { type App, steer, steerOnAllSides, TIMEOUT_MS } from "../../support.ts"
 
 const state = Schema.Array(Schema.String)
 const protocol = [
@@ -24,6 +24,8 @@ const Merged = Process.make("Merged", { state, protocol, snapshot: "eachCall" })
 
 const options = { processes: [Kept, Lost, Gate, Forgetful, Merged], placement: steer, restart: "permanent" } as const
 class Books extends Sworm.Service<Books>()("Books", { ...options, snapshot: false }) {}
+class BooksOnAllSides
+  extends Sworm.Service<Books>()("Books", { ...options, snapshot: false, placement: steerOnAllSides }) {}
 class DurableBooks extends Sworm.Service<Books>()("Books", { ...options, durable: true }) {}
 type Client = Context.Service.Shape<typeof Books>
 type Self = Process.Self<ReadonlyArray<string>>
@@ -68,9 +70,9 @@ const ONE = "one@a"
 type Type = typeof Kept | typeof Lost | typeof Merged | typeof Gate | typeof Forgetful
 
 /** A cluster with one process. */
-const form = async (type: Type, options: EngineClusterOptions = {}) => {
+const form = async (type: Type, options: EngineClusterOptions = {}, inMemory: typeof Books = Books) => {
   till.length = 0
-  const cluster = new EngineCluster<Books, Client>(appOf(options.database ? DurableBooks : Books), options)
+  const cluster = new EngineCluster<Books, Client>(appOf(options.database ? DurableBooks : inMemory), options)
   await cluster.form("a", "b", "c")
   await cluster.get("b", (books) => books.register(ONE, type as typeof Kept, {}))
   const client = (books: Client) => books.client(type as typeof Kept, ONE, { timeout: "20 seconds" })
@@ -147,7 +149,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
   for (const type of [Kept, Merged, Lost] as const) {
     const how = type === Merged ? "of both copies are merged with their states" : "stay with the state that survives"
     it(`still prevent a second execution after a partition heals (responses ${how}, ${type.name})`, async () => {
-      const { all, pay, cluster } = await form(type)
+      const { all, pay, cluster } = await form(type, {}, BooksOnAllSides)
       await pay("b", "before")
       await cluster.part(["a"], ["b", "c"])
       await cluster.until("both sides run it", () => cluster.running().length === 2)

@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { Process, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
+import { type Placement, Process, type SnapshotStore, Supervisor, Sworm } from "@sworm/sworm"
 import { Stores } from "../../durable/names/rooms.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
 import { steer } from "../../support.ts"
@@ -55,6 +55,7 @@ export interface BankOptions {
   readonly durable?: boolean
   /** Whether the account has `resolveConflict`. */
   readonly merges?: boolean
+  readonly placement?: Placement.Placement
   /** Decides how long the stores take. */
   readonly seed?: number
   /** Adds faults to the store of a node. */
@@ -74,12 +75,13 @@ export class AccountCluster {
   #type: Type = Account
 
   constructor(
-    { merges = false, durable = !merges, seed = 1, store = (same) => same, cluster }: BankOptions = {}
+    { merges = false, durable = !merges, seed = 1, store = (same) => same, placement = steer, cluster }: BankOptions =
+      {}
   ) {
     this.stores = new Stores(seed)
     const processes = durable ? [Account, Sleeper, Plain] : [Account, Sleeper, Plain, Periodic]
     const snapshot = durable ? undefined : false
-    class Service extends Sworm.Service<Bank>()("Bank", { processes, placement: steer, durable, snapshot }) {}
+    class Service extends Sworm.Service<Bank>()("Bank", { processes, placement, durable, snapshot }) {}
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) =>
       Effect.andThen(this.#run(steps, self), Ref.get(self.state!))
     const layers = processes.map((type) =>

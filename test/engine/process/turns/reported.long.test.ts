@@ -1,8 +1,10 @@
 // What a conflict drops is reported, and nothing is reported as lost that is stored.
 import { assert, describe, it } from "@effect/vitest"
 import { Account, AccountCluster, type BankOptions, NAME, Periodic, Plain, type Type } from "./accounts.ts"
+import { steerOnAllSides } from "../../support.ts"
 
-const inMemory = (merges = false): AccountCluster => new AccountCluster({ merges, durable: false })
+const inMemory = (merges = false): AccountCluster =>
+  new AccountCluster({ merges, durable: false, placement: steerOnAllSides })
 
 const split = async (books: AccountCluster): Promise<void> => {
   await books.cluster.part(["a"], ["b"])

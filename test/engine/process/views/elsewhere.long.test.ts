@@ -3,7 +3,19 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { SnapshotStore, SwormError } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../../support.ts"
-import { clusterOf, follow, type Follower, Game, isRising, Kept, KeptClock, streamsOn, turn, views } from "./games.ts"
+import {
+  clusterOf,
+  follow,
+  type Follower,
+  Game,
+  GamesOnAllSides,
+  isRising,
+  Kept,
+  KeptClock,
+  streamsOn,
+  turn,
+  views
+} from "./games.ts"
 import { framesOf } from "../../../../src/messaging/calls/client.ts"
 
 describe("a follower of a view", { timeout: TIMEOUT_MS }, () => {
@@ -142,7 +154,7 @@ describe("a follower of a view", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("continues with the surviving instance after a partition", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf({}, GamesOnAllSides)
     await cluster.form("a", "b", "c")
     await cluster.get("a", (games) => games.register("one@a", Game, {}))
     const followers = ["a", "b", "c"].map((id) => follow(cluster, id, "one@a"))

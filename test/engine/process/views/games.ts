@@ -5,7 +5,7 @@ import { Process, Sworm, type SwormError, View } from "@sworm/sworm"
 import type { LocalDispatch } from "../../../../src/messaging/calls/dispatch.ts"
 import { Dispatch } from "../../../../src/Dispatch.ts"
 import { EngineCluster, type EngineClusterOptions } from "../../engineCluster.ts"
-import { steer } from "../../support.ts"
+import { steer, steerOnAllSides } from "../../support.ts"
 
 const state = Schema.Struct({ turn: Schema.Number, secret: Schema.String })
 const protocol = [
@@ -42,6 +42,8 @@ const declaration = {
   redistribution: "passive"
 } as const
 export class Games extends Sworm.Service<Games>()("Games", { ...declaration, snapshot: false }) {}
+export class GamesOnAllSides
+  extends Sworm.Service<Games>()("Games", { ...declaration, snapshot: false, placement: steerOnAllSides }) {}
 class DurableGames extends Sworm.Service<Games>()("Games", { ...declaration, durable: true }) {}
 
 export type GamesClient = Context.Service.Shape<typeof Games>
@@ -84,8 +86,8 @@ const layerOf = (service: typeof Games) =>
 export type GameCluster = EngineCluster<Games, GamesClient>
 
 /** Returns a cluster whose games are durable if it has a store. */
-export const clusterOf = (options: EngineClusterOptions = {}): GameCluster => {
-  const layer = layerOf(options.database === true || options.store !== undefined ? DurableGames : Games)
+export const clusterOf = (options: EngineClusterOptions = {}, inMemory: typeof Games = Games): GameCluster => {
+  const layer = layerOf(options.database === true || options.store !== undefined ? DurableGames : inMemory)
   return new EngineCluster<Games, GamesClient>({ service: Games, layer }, options)
 }
 
