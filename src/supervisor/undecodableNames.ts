@@ -5,8 +5,8 @@
  */
 import type { Core } from "../node/core.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { CUT_OFF_ADVICE } from "../protocol/rules/lostQuorum.ts"
+import { cutOffReason, describeCutOff } from "../protocol/rules/cutOffReasons.ts"
+import type { SectionId } from "../protocol/rules/ids.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { undecodableKey } from "../protocol/wire/wire.ts"
 import { CutOffWaits } from "./cutOffWaits.ts"
@@ -16,9 +16,6 @@ import { CutOffWaits } from "./cutOffWaits.ts"
  * prefix.
  */
 const STORE_UNAVAILABLE_PREFIX = "its state is in the snapshot store, for which it waits: "
-/** Other nodes recognize a wait for dead nodes by this prefix. The ids of those nodes follow, and then the suffix. */
-const CUT_OFF_PREFIX = "it waits for its state, which only these unreachable nodes may have: "
-const CUT_OFF_SUFFIX = `. What to do: ${CUT_OFF_ADVICE}`
 const REPAIR_ADVICE =
   "It waits, and its state is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "A reset of the name deletes the state, and starts the process from its args"
@@ -26,14 +23,6 @@ const REPAIR_ADVICE =
 /** Returns `why` if that string says that a process waits for the store, and otherwise `undefined`. */
 export const storeOutageReason = (why: string | undefined): string | undefined =>
   why?.startsWith(STORE_UNAVAILABLE_PREFIX) ? why : undefined
-
-/** Returns `why` if that string says that a process waits for dead nodes, and otherwise `undefined`. */
-export const cutOffReason = (why: string | undefined): string | undefined =>
-  why?.startsWith(CUT_OFF_PREFIX) ? why : undefined
-
-/** Returns the list of the dead nodes that `why` names, if it says that a process waits for dead nodes. */
-export const cutOffNodesIn = (why: string): string | undefined =>
-  cutOffReason(why)?.slice(CUT_OFF_PREFIX.length, -CUT_OFF_SUFFIX.length)
 
 /** Publishes to all nodes why a process can't start: its state can't be decoded, or can't be reached. */
 export class UndecodableNames {
@@ -53,7 +42,7 @@ export class UndecodableNames {
 
   /** Publishes that a process waits for dead nodes, until one of them returns or has certainly ended. */
   publishCutOff(slot: NameSlot, nodes: ReadonlyArray<SectionId>): void {
-    const reason = CUT_OFF_PREFIX + nodes.map((node) => `"${nodeOf(node)}"`).sort().join(", ") + CUT_OFF_SUFFIX
+    const reason = describeCutOff(nodes)
     this.#cutOffWaits.add(slot, nodes)
     if (this.#publishedReasons.get(keyOf(slot.sworm, slot.name)) !== reason) this.#publish(slot, reason)
   }
