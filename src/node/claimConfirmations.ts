@@ -5,6 +5,7 @@
 import { Effect } from "effect"
 import type { HaveEnough } from "../membership/backend.ts"
 import type { Hosted } from "../model/hosted/hostedSworm.ts"
+import { nameKey } from "../protocol/wire/wire.ts"
 import type { CoreParts } from "./coreParts.ts"
 import type { Quorum } from "./placement/quorum.ts"
 
@@ -21,9 +22,10 @@ export class ClaimConfirmations {
     this.#quorum = quorum
   }
 
-  /** Returns whether this node's write with this version was confirmed in time. The sworm must be fenced. */
-  confirm(hosted: Hosted, version: number): Effect.Effect<boolean> {
+  /** Returns whether this node's claim of a name was confirmed in time. The sworm must be fenced. */
+  confirm(hosted: Hosted, name: string): Effect.Effect<boolean> {
     const { authority, sections } = this.#parts
+    const version = sections.replica.versionOf(sections.replica.own, nameKey(hosted.id, name))
     const haveEnough = this.#rules.getOrInsertComputed(
       hosted,
       (): HaveEnough => (ids) => this.#quorum.isFormedWith(hosted, ids)

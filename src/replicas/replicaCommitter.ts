@@ -4,6 +4,9 @@
  * A failover trusts that list (`protocol/rules/missingStates.ts`). In a fenced sworm, a process therefore acknowledges a
  * change only once its list is confirmed. Otherwise a process on the losing side of a network partition could switch to a
  * replica of that side, while the other side continues from the former replica (`test/model/cutOffStates.ts`).
+ *
+ * The first snapshot of a process also waits until its claim is confirmed. The other side could otherwise register the
+ * name again, and that snapshot would later replace the other side's state, because its lineage is older.
  */
 import * as Fiberless from "../util/effect/fiberless.ts"
 import { Effect, Exit } from "effect"
@@ -35,6 +38,11 @@ const WAITING_TURNS_RATIO = 64
 const storedExit = Exit.succeed(STORED)
 const failedExit = Exit.succeed(FAILED)
 
+interface FirstSnapshot {
+  readonly process: LocalProcess
+  readonly taken: TakenSnapshot
+}
+
 interface SentSnapshot {
   readonly process: LocalProcess
   readonly snapshot: Snapshot
@@ -58,6 +66,22 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
   }
 
   commit(process: LocalProcess, taken: TakenSnapshot): Effect.Effect<CommitOutcome> {
+    const { claimConfirmations, names } = this.#core
+    const { hosted, name, sworm } = process
+    const isFirst = !this.#confirmedLists.has(process) && names.extras(sworm, name)?.replicas === undefined
+    if (!isFirst || !this.#needsConfirmation(process)) return this.#replicate(process, taken)
+    return Fiberless.andThen(claimConfirmations.confirm(hosted, name), this, this.#replicateFirst, { process, taken })
+  }
+
+  #needsConfirmation({ hosted, isAtomic }: LocalProcess): boolean {
+    return isAtomic && this.#core.quorum.needsCheck(hosted)
+  }
+
+  #replicateFirst(isConfirmed: boolean, { process, taken }: FirstSnapshot): Effect.Effect<CommitOutcome> {
+    return isConfirmed ? this.#replicate(process, taken) : failedExit
+  }
+
+  #replicate(process: LocalProcess, taken: TakenSnapshot): Effect.Effect<CommitOutcome> {
     const claim = this.#core.names.claimOf(process)
     if (claim === undefined || taken.isVoid() || !this.mayCommit(process)) return failedExit
     const snapshot = snapshotOfCommit(this.#core, process, claim, taken)
@@ -76,7 +100,7 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
   #listReplicas(outcome: CommitOutcome, sent: SentSnapshot): Effect.Effect<CommitOutcome> {
     if (outcome !== STORED) return Exit.succeed(outcome)
     const { process, replicas, snapshot } = sent
-    const needsConfirmation = process.isAtomic && this.#core.quorum.needsCheck(process.hosted)
+    const needsConfirmation = this.#needsConfirmation(process)
     const isUnconfirmed = needsConfirmation && !this.#confirmedLists.has(process)
     if (!listSnapshot(this.#core, process, snapshot, replicas, isUnconfirmed)) return failedExit
     return needsConfirmation ? this.#confirmList(sent) : this.#finish(sent)
@@ -85,12 +109,12 @@ export class ReplicaCommitter implements Committer<LocalProcess> {
   #confirmList(sent: SentSnapshot): Effect.Effect<CommitOutcome> {
     const { claimConfirmations, names } = this.#core
     const { process, snapshot } = sent
-    const { hosted, name, sworm } = process
+    const { hosted, name } = process
     const list = names.claimOf(process)?.extras?.replicas
     if (list === undefined) return failedExit
     if (list.seq === this.#confirmedLists.get(process)?.seq) return this.#finish(sent)
     this.#confirmedLists.delete(process)
-    return Effect.flatMap(claimConfirmations.confirm(hosted, names.versionWith(sworm, name)), (isConfirmed) => {
+    return Effect.flatMap(claimConfirmations.confirm(hosted, name), (isConfirmed) => {
       if (!isConfirmed || names.claimOf(process)?.epoch !== snapshot.epoch) return failedExit
       this.#confirmedLists.set(process, list)
       return this.#finish(sent)

@@ -36,6 +36,21 @@ import { listedReplicas, type SnapshotCollector } from "./snapshotCollector.ts"
 import { outdatesMove, snapshotOfMove, snapshotOfPrepared } from "./unfinishedMoves.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
 
+/**
+ * Leaves out the parked states of another lineage than the replicas', if their instances have listed no replicas. In a
+ * fenced sworm, such an instance has acknowledged nothing: it started on a side that was cut off before the others
+ * learned of it.
+ */
+const withoutRivals = (
+  parked: ReadonlyArray<Snapshot>,
+  found: ReadonlyArray<Snapshot>,
+  held: ReadonlyArray<Held>
+): ReadonlyArray<Snapshot> =>
+  parked.filter(({ continuity }) =>
+    found.every((snapshot) => snapshot.continuity === continuity) ||
+    held.some(({ claim }) => claim.continuity === continuity && claim.extras?.replicas !== undefined)
+  )
+
 /** Finds the state with which a process in memory continues after a failover. */
 export class StateRestorer implements Restorer {
   readonly #core: Core
@@ -88,7 +103,11 @@ export class StateRestorer implements Restorer {
       this.#collector.fetchParked(slot, epoch),
       (parked) =>
         Effect.flatMap(gather(), ({ found, silent }) => {
-          const snapshots = this.#withMovedState([...found, ...parked], request, held)
+          const snapshots = this.#withMovedState(
+            [...found, ...isFenced ? withoutRivals(parked, found, held) : parked],
+            request,
+            held
+          )
           if (prepared !== undefined) snapshots.unshift(prepared)
           const isPreparedNewest = prepared !== undefined && lineages(snapshots).every((newest) => newest === prepared)
           const describe = (lostNodes: ReadonlyArray<SectionId>): FoundState => {

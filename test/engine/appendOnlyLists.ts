@@ -30,6 +30,8 @@ export interface ListOptions {
   readonly restartsInMoves?: boolean
   /** The `acquire` of each instance. Default: none. */
   readonly acquire?: Effect.Effect<void>
+  /** Whether `init` sets a timer, so that a list has a snapshot before its first change. Default `false`. */
+  readonly setsTimer?: boolean
 }
 
 export interface Lists {
@@ -40,8 +42,15 @@ export type ListCluster = TestCluster.Cluster<Lists>
 
 /** Returns the program of the nodes, the operations of a caller, and what the nodes have observed. */
 export const makeLists = (
-  { acquire, durable = false, placement = steer, redistribution = "passive", restartsInMoves, snapshot = "eachCall" }:
-    ListOptions = {}
+  {
+    acquire,
+    durable = false,
+    placement = steer,
+    redistribution = "passive",
+    restartsInMoves,
+    setsTimer,
+    snapshot = "eachCall"
+  }: ListOptions = {}
 ) => {
   const List = Process.make("List", { state: Values, protocol, snapshot: snapshot === "none" ? false : snapshot })
   const options = { processes: [List], durable, placement, redistribution } as const
@@ -54,7 +63,11 @@ export const makeLists = (
 
   const program = (node: string) => {
     const code = {
-      init: () => Effect.suspend(() => (inits.push(node), Effect.as(hooks.onInit(node), []))),
+      init: ({ timers }: Pick<Process.InitContext<unknown, unknown, typeof protocol[number]>, "timers">) =>
+        Effect.suspend(() => (inits.push(node), hooks.onInit(node))).pipe(
+          Effect.andThen(setsTimer === true ? timers.after("Read", "1 day") : Effect.void),
+          Effect.as([])
+        ),
       beginHandoff: restartsInMoves === true ? () => Effect.succeed(Handoff.restart) : undefined,
       handlers: {
         Append: ({ value }: { readonly value: number }, { state }: Self) =>

@@ -146,6 +146,48 @@ describe.each(
   })
 })
 
+describe("on gossip, with the default options", { timeout: TIMEOUT_MS }, () => {
+  const options = { database: false, nodes, timeLimit: "20 minutes" } as const
+  const cutOffTwo = (cluster: ListCluster) => cluster.partition(["a", "b"], ["c", "d", "e"])
+
+  it("a process waits beyond `forgetAfter`, and continues with its state", () => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, { ...options, settings: { forgetAfter: "30 seconds" } }, function* (cluster) {
+      yield* lists.append(cluster, "e", NAME, 1)
+      yield* cutOffTwo(cluster)
+      yield* cluster.advance("50 seconds")
+      expect(yield* Effect.flip(lists.read(cluster, "e", NAME))).toMatchObject({ code: "StateUnreachable" })
+      yield* cluster.heal
+      expect(yield* cluster.eventually(lists.read(cluster, "e", NAME))).toEqual([1])
+    })
+  })
+
+  it.each([
+    { fate: "keeps running", setsTimer: false, killed: [] },
+    { fate: "is killed as the partition heals", setsTimer: true, killed: ["c"] }
+  ])(
+    "a process that both sides have registered has the majority's state, if its node $fate",
+    ({ killed, setsTimer }) => {
+      const lists = makeLists({ setsTimer })
+      // The losing side can start only the names whose registrar is on that side.
+      const names = Array.from({ length: 8 }, (_, at) => `list ${at}@b`)
+      return TestCluster.run(lists.program, options, function* (cluster) {
+        // A new registrar would ask the previous one.
+        yield* cluster.advance("5 seconds")
+        yield* cutOffTwo(cluster)
+        const append = (name: string) => Effect.isSuccess(lists.append(cluster, "b", name, 1))
+        expect(yield* Effect.forEach(names, append, { concurrency: "unbounded" })).not.toContain(true)
+        expect(lists.inits).toContain("b")
+        yield* lists.appendToAll(cluster, "e", names, 2)
+        for (const node of killed) yield* cluster.kill(node)
+        yield* cluster.heal
+        yield* cluster.advance("30 seconds")
+        for (const name of names) expect(yield* lists.read(cluster, "e", name)).toEqual([2])
+      })
+    }
+  )
+})
+
 describe("on etcd", { timeout: TIMEOUT_MS }, () => {
   const options = { backend: "etcd", database: false } as const
 
