@@ -15,7 +15,7 @@ export interface WholeSnapshot {
 }
 
 /** Sends one request. `snapshots` is called when the request may begin. */
-export type SendBatch = (
+export type SendSnapshots = (
   node: string,
   bytes: number,
   snapshots: () => ReadonlyArray<NamedSnapshot>
@@ -41,7 +41,7 @@ class BatchedSnapshot implements Fiberless.Interruptible {
   }
 }
 
-interface Batch {
+interface SnapshotBatch {
   readonly context: Context.Context<never>
   entries: Array<BatchedSnapshot>
   /** Invariant: the value exceeds the limit only if the batch has a single entry. */
@@ -50,11 +50,11 @@ interface Batch {
 
 export class SnapshotBatches {
   readonly #maxBytes: number
-  readonly #send: SendBatch
+  readonly #send: SendSnapshots
   /** The batch that is being filled for each node. Invariant: a flush is scheduled if there is any. */
-  #open = new Map<string, Batch>()
+  #open = new Map<string, SnapshotBatch>()
 
-  constructor(maxBytes: number, send: SendBatch) {
+  constructor(maxBytes: number, send: SendSnapshots) {
     this.#maxBytes = maxBytes
     this.#send = send
   }
@@ -84,7 +84,7 @@ export class SnapshotBatches {
     for (const [node, batch] of batches) this.#sendBatch(node, batch)
   }
 
-  #sendBatch(node: string, batch: Batch): void {
+  #sendBatch(node: string, batch: SnapshotBatch): void {
     const snapshots = (): ReadonlyArray<NamedSnapshot> => {
       batch.entries = batch.entries.filter(({ requester }) => requester !== undefined)
       return batch.entries.map(({ snapshot }) => snapshot.whole())
@@ -92,7 +92,7 @@ export class SnapshotBatches {
     Fiberless.start(batch.context, this.#send(node, batch.bytes, snapshots), this, this.#onResponse, batch)
   }
 
-  #onResponse(exit: Exit.Exit<ReadonlyArray<ReplicaReply>, NoResponse>, { entries }: Batch): void {
+  #onResponse(exit: Exit.Exit<ReadonlyArray<ReplicaReply>, NoResponse>, { entries }: SnapshotBatch): void {
     entries.forEach(({ requester }, at) =>
       requester?.answer(Exit.isSuccess(exit) ? Exit.succeed(exit.value[at]!) : Exit.failCause(exit.cause))
     )

@@ -128,8 +128,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, R2, H1, H2",
     edits: edit(
       "adapters/gossip/replication/pushes.ts",
-      "this.#replicatedVersion = others.length === 0 ? Infinity : 0",
-      "this.#replicatedVersion = others.length >= 0 ? Infinity : 0"
+      "ids.length > 0 || this.#parts.view.others().length === 0",
+      "ids.length >= 0"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "an acknowledged request"]
   },

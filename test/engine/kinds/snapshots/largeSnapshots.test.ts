@@ -48,15 +48,17 @@ describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT
 it.effect("the sender of large states keeps nothing in memory about a node once the transfers to it have ended", () =>
   Effect.gen(function* () {
     const arrived = Latch.makeUnsafe()
-    const requests = { ask: () => arrived.await } as unknown as Requests
+    const requests = { ask: () => Effect.as(arrived.await, [{ outcome: "kept" }]) } as unknown as Requests
     const sender = new SnapshotSender(requests, 256 * 1024)
     const sending = { whole: () => ({}) as never, changes: undefined, bytes: 10 * 1024 * 1024 }
     const all = ["a", "b", "b"].map((id) => sender.send(sectionId(id, 1), sending))
     const fibers = yield* Effect.forEach(all, (one) => Effect.forkChild(one))
-    yield* Effect.yieldNow
+    // The snapshots are sent in a microtask.
+    yield* Effect.andThen(Effect.yieldNow, Effect.promise(() => Promise.resolve()))
     assert.strictEqual(sender.size, 2)
     yield* Fiber.interrupt(fibers[0]!)
     yield* arrived.open
     yield* Effect.forEach(fibers.slice(1), (fiber) => Fiber.join(fiber))
+    yield* Effect.yieldNow
     assert.strictEqual(sender.size, 0)
   }))
