@@ -3,6 +3,7 @@
  * synced node. If it finds no synced node, it forms a new cluster.
  */
 import { Clock, Effect, Latch } from "effect"
+import { SILENT_PEERS_ADVICE, silentPeersReason } from "../../../src/membership/silentPeers.ts"
 import { compareText } from "../../../src/protocol/rules/ids.ts"
 import { info, warn } from "../../../src/util/log.ts"
 import { monotonicMs } from "../../../src/util/time/clocks.ts"
@@ -25,7 +26,6 @@ const DISCOVERY_DEBOUNCE_MS = 200
 const WARNING_DELAY_MS = 10_000
 /** A peer that has just accepted a connection gets this long to respond, before it is logged as silent. */
 const SILENCE_LOG_DELAY_MS = 1000
-const MAX_LISTED_ADDRESSES = 5
 
 /** Joins or forms a cluster. A visitor has no `search`, since it never forms a cluster. */
 export const join = Effect.fnUntraced(function* (
@@ -69,13 +69,10 @@ export const join = Effect.fnUntraced(function* (
   search?.recordJoin()
 })
 
-const listSilent = ({ silent }: PeerSearch): string =>
-  silent.slice(0, MAX_LISTED_ADDRESSES).join(", ") + (silent.length > MAX_LISTED_ADDRESSES ? " and others" : "")
-
 const logSilentPeers = (members: GossipMembers, search: PeerSearch, { backstopMs }: ResolvedGossipOptions) =>
   Effect.suspend(() =>
     search.isConclusive || search.silent.length === 0 || members.view().present.length > 1 ? Effect.void : info(
-      `This node has no answer from ${listSilent(search)}. It waits ${
+      `This node has no answer from ${search.listSilent()}. It waits ${
         search.lacksListedPeer ? "for all of its peers" : `for up to ${backstopMs} ms`
       } before it forms a cluster`
     )
@@ -90,16 +87,12 @@ const warnOfSilentPeers = Effect.fnUntraced(function* (
   do yield* Effect.sleep(backstopMs)
   while (!replication.synced && !search.lacksListedPeer)
   if (replication.synced) return
-  yield* warn(
-    `This node forms no cluster and runs no process, because it has no answer from ${listSilent(search)}, where a ` +
-      "cluster may be running. Restore the network, or start those nodes. If their machines are off, remove them from " +
-      "the peers, or start this node once with expect: 1 (SWORM_EXPECT=1 if it uses Setup.config)"
-  )
+  yield* warn(`This node waits: ${silentPeersReason(search.listSilent())}. What to do: ${SILENT_PEERS_ADVICE}`)
 })
 
 const warnOfBackstop = (search: PeerSearch): Effect.Effect<void> =>
   warn(
-    `This node forms a new cluster, although it has no answer from ${listSilent(search)}. If a cluster runs there, ` +
+    `This node forms a new cluster, although it has no answer from ${search.listSilent()}. If a cluster runs there, ` +
       'processes may run twice until the two meet. To prevent that, give later nodes expect: "existing"'
   )
 

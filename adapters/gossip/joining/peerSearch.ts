@@ -6,8 +6,12 @@
  * A node of another release shows that a cluster exists, although this node can't join it.
  */
 import { Effect, Latch } from "effect"
+import { silentPeersReason } from "../../../src/membership/silentPeers.ts"
+import { otherReleaseReason } from "../../../src/protocol/rules/versions.ts"
 import type { DialRound } from "../membership/dialling.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
+
+const MAX_LISTED_ADDRESSES = 5
 
 export interface PeerSearchParts {
   readonly options: Pick<ResolvedGossipOptions, "awaitsListedPeers" | "awaitsSilentPeers" | "backstopMs">
@@ -53,6 +57,19 @@ export class PeerSearch {
   get silent(): ReadonlyArray<string> {
     const { options, unlistedPeers } = this.#parts
     return options.awaitsSilentPeers ? [...this.#round?.silent ?? [], ...unlistedPeers()] : []
+  }
+
+  listSilent(): string {
+    const { silent } = this
+    return silent.slice(0, MAX_LISTED_ADDRESSES).join(", ") +
+      (silent.length > MAX_LISTED_ADDRESSES ? " and others" : "")
+  }
+
+  /** Why this node neither joins nor forms a cluster, unless that may merely take a while. */
+  get obstacle(): string | undefined {
+    if (this.otherRelease !== undefined) return otherReleaseReason(this.otherRelease)
+    const isOverdue = this.lacksListedPeer && this.#elapsedMs >= this.#parts.options.backstopMs
+    return isOverdue ? silentPeersReason(this.listSilent()) : undefined
   }
 
   /** Whether a listed peer is silent, so that this node forms no cluster, however long it waits. */
