@@ -73,7 +73,7 @@ export interface GossipMembers extends Members {
 /** Callbacks for changes of members, and for a conflict over this node's id. */
 export interface MembersEvents
   extends
-    Pick<EngineEvents, "mayEvict" | "onChange" | "onForgotten" | "onForgets">,
+    Pick<EngineEvents, "hasVote" | "mayEvict" | "onChange" | "onForgotten" | "onForgets">,
     Pick<Contesting.DuplicateIdGuardParts, "onMayJoin" | "onWithdraw"> {
   /** Runs when this node learns that it was declared dead (rule R14 in protocol.md). */
   readonly onDeclaredDead: () => void
@@ -101,7 +101,8 @@ export const make = Effect.fnUntraced(function* (
     { id, boot, incarnation: 0, status: "alive", address, synced: false, labels, cordoned },
     options.swim,
     seededRandom(seed),
-    nodesWithData
+    nodesWithData,
+    hooks.hasVote
   )
   const views = new MemberViews(swim.roster.present(), options.joinGraceMs, now)
 

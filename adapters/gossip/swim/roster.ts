@@ -96,7 +96,9 @@ export class Roster {
   updates(now: number, to: string): Array<Update> {
     const updates = [...this.#members.values()].map((member) => this.describeMemberAsUpdate(member, now))
     if (this.#droppedMembers.size === 0) return updates
-    for (const id of new Set([to, ...this.#recentlyEvicted(), ...this.#nodesWithData()])) {
+    // A name may still be released to a member that has left, so the latest of those are included, too.
+    const recentlyDropped = [...this.#droppedMembers.keys()].slice(-MAX_RECENT_EVICTIONS)
+    for (const id of new Set([to, ...this.#recentlyEvicted(), ...recentlyDropped, ...this.#nodesWithData()])) {
       const lastRecord = this.#droppedMembers.get(id)
       if (lastRecord !== undefined) updates.push({ ...toMemberUpdate(lastRecord), goneMs: this.#forgetAfterMs })
     }

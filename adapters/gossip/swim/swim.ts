@@ -19,6 +19,7 @@
  *   rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have evicted each
  *   other, `partitionHealing.ts` picks the side that rejoins.
  */
+import { type SectionId, sectionId } from "../../../src/protocol/rules/ids.ts"
 import {
   type Announcement,
   isGone,
@@ -51,14 +52,20 @@ export class Swim {
   #outputs: Array<SwimOutput> = []
   /** The highest incarnation at which this boot of the node was declared dead. */
   #lastDeathIncarnation = -1
+  readonly #hasVote: (member: Update) => boolean
 
-  /** `nodesWithData` returns the ids of the nodes whose data is replicated on this node. */
+  /**
+   * `nodesWithData` returns the ids of the nodes whose data is replicated on this node. `hasVote` is that of
+   * `EngineEvents`.
+   */
   constructor(
     self: Update,
     config: SwimConfig,
     random: () => number,
-    nodesWithData: () => Iterable<string> = () => []
+    nodesWithData: () => Iterable<string> = () => [],
+    hasVote: (section: SectionId) => boolean = () => false
   ) {
+    this.#hasVote = ({ boot, id }) => hasVote(sectionId(id, boot))
     this.roster = new Roster(self, config.forgetAfterMs, nodesWithData)
     this.#config = config
     this.#rumours = new Rumours(config.retransmit)
@@ -88,11 +95,13 @@ export class Swim {
 
   // ---- inputs, each of which returns the messages to send and the membership changes
 
-  tick(now: number, mayEvict?: (member: MemberRecord) => boolean): Array<SwimOutput> {
+  tick(now: number, mayEvict: () => boolean = () => true): Array<SwimOutput> {
     this.#now = now
     this.#firstTickAtMs = Math.min(this.#firstTickAtMs, now)
     this.#detector.tick(now)
-    if (this.roster.dropExpired(now, mayEvict)) this.#outputs.push({ _tag: "Evicted" })
+    if (this.roster.dropExpired(now, (member) => mayEvict() && !this.#hasVote(member))) {
+      this.#outputs.push({ _tag: "Evicted" })
+    }
     return this.#takeOutputs()
   }
 
@@ -307,7 +316,7 @@ export class Swim {
     }
     const disputedMembers = disputedEvictions(this.roster, updates)
     const acceptsEvictions = disputedMembers.length > 0 &&
-      mustRejoinAfterPartition(this.roster, senderUpdate, updates, now)
+      mustRejoinAfterPartition(this.roster, senderUpdate, updates, now, this.#hasVote)
     // This function tells whether this node has joined the evicted side of a network partition. That is the case if the
     // peer's side lost a member before this node started, and this node has seen that member alive ever since.
     const joinedEvictedSide = ({ goneMs = 0, id }: Update): boolean =>

@@ -1,5 +1,5 @@
 /**
- * Keeps the voters of each sworm on gossip equal to its hosts ("Voters" in protocol.md). A host proposes a change when a
+ * Keeps the voters of each sworm on gossip equal to its hosts ("Voters" in partitions.md). A host proposes a change when a
  * node has begun or ceased to host the sworm, has certainly ended, or has been silent towards a quorum. Every member
  * retains the lists, so that they outlast the hosts.
  */
@@ -88,7 +88,7 @@ export class Elections {
   }
 
   /** Whether a member that has not certainly ended votes in any sworm, even in one that this node doesn't host. */
-  awaits(member: SectionId): boolean {
+  hasVote(member: SectionId): boolean {
     return this.#electorates.values().some((electorate) =>
       setsInForce(electorate.list).flat().includes(member) && electorate.fateOf(member) === "mayRun"
     )

@@ -20,11 +20,17 @@ const rosterOf = (alive: string, evicted = "", hasStayedAlive = false) => {
     reportsLaterDeath: () => false
   })
 }
-const rejoins = (roster: Roster, alive: string, evicted = "") =>
-  mustRejoinAfterPartition(roster, membersOf(alive)[0]!, [
-    ...membersOf(alive),
-    ...membersOf(evicted, { status: "dead", forgotten: true })
-  ], 0)
+const rejoins = (roster: Roster, alive: string, evicted = "", voters = "") =>
+  mustRejoinAfterPartition(
+    roster,
+    membersOf(alive)[0]!,
+    [
+      ...membersOf(alive),
+      ...membersOf(evicted, { status: "dead", forgotten: true })
+    ],
+    0,
+    ({ id }) => voters.includes(id)
+  )
 
 it.each([["bc", "a"], ["da", "bc"], ["ab", "ba"]])("both sides agree that %s wins against %s", (winner, loser) => {
   expect([rejoins(rosterOf(winner), loser), rejoins(rosterOf(loser), winner)]).toEqual([false, true])
@@ -34,6 +40,11 @@ it("a larger side rejoins if it saw the peer alive all along, or if only the pee
   expect(rejoins(rosterOf("ab", "", true), "c")).toEqual(true)
   expect(rejoins(rosterOf("ab"), "c", "ab")).toEqual(true)
   expect(rejoins(rosterOf("ab", "c"), "c", "ab")).toEqual(false)
+})
+
+it("a larger side rejoins if the other side has one of its voters", () => {
+  expect(rejoins(rosterOf("abd", "x"), "cx", "a", "abd")).toEqual(false)
+  expect(rejoins(rosterOf("abd", "x"), "cx", "a", "ac")).toEqual(true)
 })
 
 it("a new peer has stale data if it lists the evicted boot of a member as alive", () => {

@@ -169,6 +169,22 @@ describe("after a partition that has outlasted `forgetAfter`,", { timeout: TIMEO
     })
   })
 
+  it("a lone senior doesn't rejoin, although newcomers have made the stopped side the larger one", () => {
+    const lists = makeLists()
+    const options = { database: false, nodes: ["a"], settings: { ...fast, ...settings } }
+    return TestCluster.run(lists.program, options, function* (cluster) {
+      yield* cluster.add("b")
+      yield* lists.append(cluster, "a", NAME, 1)
+      cluster.world.network.partition(["a"], ["b", "c", "client"])
+      yield* cluster.add("client", { program: lists.Lists.layerClient })
+      yield* Effect.andThen(cluster.add("c"), cluster.advance("20 seconds"))
+      yield* lists.append(cluster, "a", NAME, 2)
+      yield* Effect.andThen(cluster.heal, cluster.advance("20 seconds"))
+      expect(yield* lists.append(cluster, "client", NAME, 3)).toEqual([1, 2, 3])
+      expect(lists.eventsOf("Returned")).not.toContainEqual(expect.objectContaining({ node: "a" }))
+    })
+  })
+
   it("a majority that has to rejoin a larger side keeps its processes and their states", () => {
     const lists = makeLists()
     const others = ["w", "x", "y", "z"]
