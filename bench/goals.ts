@@ -74,7 +74,7 @@ const core: Workloads = {
     yardstick: TUNED,
     goal: atMost(0.1)
   },
-  "core.failover.majority": { what: "the failover with `keepMajority`", unit: "s" },
+  "core.failover.unproved": { what: "the failover without a proof of death, if the node freezes", unit: "s" },
   "core.failover.postgres": { what: "the failover on PostgreSQL, if the node freezes", unit: "s" }
 }
 

@@ -31,8 +31,8 @@ const coreRows: ReadonlyArray<Row> = [
   ...rows("core.call", "calls to another node, 100 callers", TUNED, PLAIN),
   ...rows("core.handoff", "handoff: a node leaves", TUNED),
   ...rows("core.handoff.5000", "handoff of 5,000 processes", TUNED),
-  ...rows("core.failover", "failover: a node is killed", TUNED),
-  ...rows("core.failover.majority", "failover with `keepMajority`: a killed node is proved dead"),
+  ...rows("core.failover", "failover: a node is killed, and proved dead", TUNED),
+  ...rows("core.failover.unproved", "failover without a proof: a node freezes"),
   ...rows("core.failover.postgres", "failover on PostgreSQL: a node freezes")
 ]
 

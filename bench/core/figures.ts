@@ -74,8 +74,8 @@ export const coreFigures: Figures = async (wanted, options) => {
 
   // The calls warm up the nodes for the removals. The starts come last, since their processes would move, too.
   await eachWanted(wanted, {
-    "core.failover.majority": () => failOverOnce("core.failover.majority", "kill", ["--majority"]),
-    // On one machine, a killed node is provably dead. Only a frozen node makes the others wait for its lease.
+    // On one machine, a killed node is provably dead. Only a frozen node makes the others wait.
+    "core.failover.unproved": () => failOverOnce("core.failover.unproved", "freeze", []),
     "core.failover.postgres": () => failOverOnce("core.failover.postgres", "freeze", onPostgres),
     "core.handoff.5000": () => compareLargeHandoffs("core.handoff.5000"),
     "core.call": () => compareRates("core.call", "calls"),

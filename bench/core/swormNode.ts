@@ -1,18 +1,17 @@
-/** A node of Sworm for the core figures, with the default timings of `Setup`. */
+/** A node of Sworm for the core figures, with the default options. */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { parseArgs } from "node:util"
-import { Membership, Placement, Process, Sworm } from "@sworm/sworm"
+import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import { start } from "../program.ts"
 import { Add, serve } from "./caller.ts"
 
-const { values: { database, id, majority, peer, plain } } = parseArgs({
+const { values: { database, id, peer, plain } } = parseArgs({
   options: {
     id: { type: "string", default: "a" },
     peer: { type: "string" },
     // The backend is gossip unless this option has a URL of PostgreSQL.
     database: { type: "string" },
-    majority: { type: "boolean", default: false },
     plain: { type: "boolean", default: false }
   }
 })
@@ -22,8 +21,7 @@ const Counter = Process.make("Counter", { state: Schema.Int, protocol: [Add] })
 class Counters extends Sworm.Service<Counters>()("Counters", {
   processes: [Counter],
   durable: false,
-  ...plain && { snapshot: false as const },
-  ...majority && { placement: Placement.keepMajority() }
+  ...plain && { snapshot: false as const }
 }) {}
 
 const CounterLayer = Counters.toLayer(Counter, {
