@@ -44,6 +44,7 @@ const working: Array<Item> = [
       page("Development", "/internals/development"),
       page("The code", "/internals/code"),
       page("Protocol", "/internals/protocol"),
+      page("Protocol of partitions", "/internals/partitions"),
       page("Protocol of storage", "/internals/storage"),
       page("Requests between nodes", "/internals/requests"),
       page("Stored formats", "/internals/formats"),

@@ -9,13 +9,12 @@
 import { Effect, Layer } from "effect"
 import { HttpRouter } from "effect/http"
 import process from "node:process"
-import { Placement } from "@sworm/sworm"
 import * as Discover from "@sworm/sworm/discovery"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
 import { makeCounters } from "./counters.ts"
 
-const { Live, Routes } = makeCounters({ durable: false, placement: Placement.keepMajority() })
+const { Live, Routes } = makeCounters({ durable: false })
 
 const { HTTP_LISTEN, PEERS_DNS } = process.env
 const options = await Effect.runPromise(Setup.configWithoutDatabase)

@@ -13,7 +13,7 @@ import { keyOf } from "../protocol/table/keyOf.ts"
 import { awaitsFailover } from "../kinds/formerHolders.ts"
 
 const TIMEOUT_MS = 2000
-/** The failure detector or the lease decides on a silent node within this time, with the timings of `Setup`. */
+/** The failure detector or the lease decides on a silent node within this time, with the default timings. */
 const SILENT_HOLDER_TIMEOUT_MS = 15_000
 const PROBE_MS = 250
 const POLL_MS = 20

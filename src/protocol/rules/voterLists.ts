@@ -1,5 +1,5 @@
 /**
- * The rules by which the hosts of a sworm on gossip agree on who has a vote in its majority ("Voters" in protocol.md).
+ * The rules by which the hosts of a sworm on gossip agree on who has a vote in its majority ("Voters" in partitions.md).
  *
  * Each version of the list is chosen by a quorum of the previous version, in one instance of Paxos (Lamport, 1998). A
  * node's whole part in that is a `VoterList`, and each message is a list that the receiver merges into its own.
