@@ -5,6 +5,7 @@
  */
 import { Effect, Exit } from "effect"
 import { withProgressTimeout } from "../membership/strict/progressTimeout.ts"
+import type { NoResponse } from "../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -12,6 +13,7 @@ import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import * as Fiberless from "../util/effect/fiberless.ts"
 import type { Alarms } from "../util/time/alarms.ts"
 import { runAbortable } from "../util/time/timeLimit.ts"
+import { TransferWindow } from "./transferWindow.ts"
 
 /** How long a request for snapshots waits for a member that can't be a replica of the process. */
 const MEMBER_TIMEOUT_MS = 1000
@@ -20,6 +22,11 @@ export const RECALL_TIMEOUT_MS = 20_000
 /** A possible replica may be silent for this long, even if the failure detector is quicker. */
 const MIN_SILENCE_MS = 5000
 export const RECALL_RETRY_MS = 100
+/**
+ * The most bytes that one node's responses may have in flight, which is half the default of `maxBufferedBytes`. Each
+ * response counts as a full frame, since its size is unknown, and a larger one is sent in chunks.
+ */
+const MAX_BYTES_IN_FLIGHT = 32 * 1024 * 1024
 
 type Recall = BodyOf<typeof Method.recall>
 
@@ -46,6 +53,7 @@ export class ReplicaRequests {
   readonly #deadlines: Alarms
   /** How many requests for snapshots each member has responded to. */
   readonly #responseCounts = new Map<SectionId, number>()
+  readonly #window = new TransferWindow(MAX_BYTES_IN_FLIGHT)
 
   constructor(core: Core, deadlines: Alarms) {
     this.#core = core
@@ -111,9 +119,24 @@ export class ReplicaRequests {
     return attempt
   }
 
+  /** Sends one request for snapshots, as soon as its response fits into the window. `method` is `recall` or `parked`. */
+  send(
+    section: SectionId,
+    method: typeof Method.recall,
+    body: Recall,
+    timeoutMs: number
+  ): Effect.Effect<ReadonlyArray<Snapshot>, NoResponse> {
+    const { options, requests } = this.#core.parts
+    const node = nodeOf(section)
+    return this.#window.send({
+      node,
+      bytes: options.deltaBytes,
+      ask: () => requests.ask(node, method, body, timeoutMs)
+    })
+  }
+
   #request(section: SectionId, body: Recall, timeoutMs: number): Effect.Effect<ReadonlyArray<Snapshot>, unknown> {
-    const response = this.#core.parts.requests.ask(nodeOf(section), Method.recall, body, timeoutMs)
-    return Fiberless.flatMap(response, (snapshots) => {
+    return Fiberless.flatMap(this.send(section, Method.recall, body, timeoutMs), (snapshots) => {
       this.#countResponse(section)
       return Exit.succeed(snapshots)
     })

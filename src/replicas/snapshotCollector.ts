@@ -238,7 +238,7 @@ export class SnapshotCollector {
     method: typeof Method.parked,
     body: BodyOf<typeof method>
   ): Effect.Effect<Snapshots> {
-    const { authority, members, nowMs, requests } = this.#core.parts
+    const { authority, members, nowMs } = this.#core.parts
     const untilMs = this.#returnsUntilMs(section)
     const wasGone = members.isGone(section)
     // A living member is awaited like a replica.
@@ -253,7 +253,7 @@ export class SnapshotCollector {
       Effect.suspend((): Effect.Effect<Snapshots, unknown> =>
         members.member(nodeOf(section)) === undefined
           ? Effect.fail("no member")
-          : requests.ask(nodeOf(section), method, body, RECALL_TIMEOUT_MS)
+          : this.#replicaRequests.send(section, method, body, RECALL_TIMEOUT_MS)
       ),
       mayBeReturning,
       () => Effect.delay(requestSnapshots, RECALL_RETRY_MS)

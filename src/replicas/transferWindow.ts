@@ -1,10 +1,10 @@
-/** Limits the bytes of the snapshots that are in flight to each node. */
+/** Limits the bytes of the snapshots that are in flight between this node and each other node. */
 import { Effect, Exit } from "effect"
 import { hasFailedAs } from "../messaging/requests/exchange.ts"
 import type { NoResponse } from "../messaging/requests/requests.ts"
 import * as Fiberless from "../util/effect/fiberless.ts"
 
-/** A request that carries snapshots. `ask` encodes the request, so a waiting transfer holds no further copy. */
+/** A request that carries or fetches snapshots. `ask` encodes the request, so a waiting transfer holds no further copy. */
 export interface Transfer<Reply = unknown> {
   readonly node: string
   readonly bytes: number
@@ -23,7 +23,7 @@ interface TransferLane {
   /** Invariant: the value exceeds the window's limit only while a single transfer is in flight. */
   bytes: number
   count: number
-  /** A process sends one snapshot at a time, so the number of processes bounds this queue. */
+  /** A process has one transfer at a time with each node, so the number of processes bounds this queue. */
   readonly waiting: Set<QueuedTransfer>
   isAdvancing: boolean
 }

@@ -2,7 +2,9 @@ import { expect, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Fiber } from "effect"
 import { NoResponse, type Requests } from "../../../../src/messaging/requests/requests.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
+import { ReplicaRequests } from "../../../../src/replicas/replicaRequests.ts"
 import { SnapshotSender, type SnapshotSending } from "../../../../src/replicas/snapshotSender.ts"
+import { stub } from "../../../support/stubs.ts"
 
 const KIB = 1024
 /** With its header, a snapshot of this size takes just under 64 KiB, so that it fills a request. */
@@ -82,4 +84,21 @@ it.effect("a snapshot whose commit is interrupted while it waits is left out of 
     expect(sent[64]!.names).toEqual(["129"])
     yield* Deferred.succeed(sent[64]!.response, [{ outcome: "full" }])
     expect(yield* Fiber.join(fibers[129]!)).toEqual({ outcome: "full" })
+  }))
+
+it.effect("a failover has at most 128 requests for snapshots in flight to a replica, whose responses may each fill a frame", () =>
+  Effect.gen(function* () {
+    const responses: Array<Deferred.Deferred<unknown>> = []
+    const ask = () => Deferred.await(responses[responses.push(Deferred.makeUnsafe()) - 1]!)
+    const requests = new ReplicaRequests(
+      stub({ parts: { options: { deltaBytes: 256 * KIB }, requests: { ask } } }),
+      stub({})
+    )
+    const recall = requests.askAll({ all: [sectionId("b", 1)], listed: [], possible: [] }, stub({}))
+    const fibers = yield* Effect.replicateEffect(Effect.forkChild(recall, { startImmediately: true }), 1000)
+    for (let done = 0; done < fibers.length; done++) {
+      expect(responses.length).toBe(Math.min(done + 128, fibers.length))
+      yield* Deferred.succeed(responses[done]!, [done])
+      expect((yield* Fiber.join(fibers[done]!)).found).toEqual([done])
+    }
   }))
