@@ -117,11 +117,18 @@ export class SnapshotReplication {
 
   /** Selects the replicas: the next nodes in placement order. */
   #select(process: LocalProcess, bytes: number): ReadonlyArray<SectionId> {
-    const { hosted, name, snapshots, type } = process
-    const hosts = this.#core.hosts.of(hosted.id, type.name)
+    const hosts = this.#core.hosts.of(process.hosted.id, process.type.name)
     const cachedSelection = this.#selectedReplicas.get(process)
-    const hasRejections = this.#fullReplicas.hasRejections()
-    if (cachedSelection?.[0] === hosts && this.#avoidedNodes.size === 0 && !hasRejections) return cachedSelection[1]
+    const isCached = cachedSelection?.[0] === hosts && this.#areAllNodesUsable
+    return isCached ? cachedSelection[1] : this.#selectAmong(hosts, process, bytes)
+  }
+
+  get #areAllNodesUsable(): boolean {
+    return this.#avoidedNodes.size === 0 && !this.#fullReplicas.hasRejections()
+  }
+
+  #selectAmong(hosts: ReadonlyArray<Host>, process: LocalProcess, bytes: number): ReadonlyArray<SectionId> {
+    const { hosted, name, snapshots } = process
     const { directory, machine, node, nowMs } = this.#core.parts
     for (const [id, { untilMs }] of this.#avoidedNodes) if (untilMs < nowMs()) this.#avoidedNodes.delete(id)
     const machineOf = (section: SectionId): string => directory.offer(hosted.id, section)?.machine ?? section
@@ -141,7 +148,7 @@ export class SnapshotReplication {
       usedMachines.add(machineOf(next.section))
       others = others.filter((other) => other !== next)
     }
-    if (this.#avoidedNodes.size === 0 && !hasRejections) this.#selectedReplicas.set(process, [hosts, chosenReplicas])
+    if (this.#areAllNodesUsable) this.#selectedReplicas.set(process, [hosts, chosenReplicas])
     return chosenReplicas
   }
 

@@ -164,14 +164,17 @@ export class CallDelivery {
     const decoded = message.payload.decode(payload)
     if (decoded._tag === "Failure") return this.#reject(process, forwarded, "Encoding", describe(decoded))
     if (!this.callersWithSameSchemas.has(caller)) warnOfDroppedFields(process, message, payload)
+    /** The response that was fixed for a commit, which later turns can't have changed. */
+    let recorded: { readonly exit: CallExit; readonly call: MovedCall } | undefined
     const envelope: Envelope = {
       message,
       payload: decoded.value,
       from: undefined,
       chain,
       answer: (exit) => {
-        if (seq !== undefined) this.#onHandled(process, message, caller, seq, exit)
-        else this.casts.onOutcome(process, tag, exit, () => forwarded)
+        if (seq !== undefined) {
+          this.#onHandled(process, message, caller, seq, exit, recorded?.exit === exit ? recorded.call : undefined)
+        } else this.casts.onOutcome(process, tag, exit, () => forwarded)
       },
       forward: () => {
         if (seq !== undefined) {
@@ -182,10 +185,12 @@ export class CallDelivery {
         return forwarded
       },
       record: seq === undefined || process.snapshots === undefined ? undefined : (exit) => {
+        if (recorded?.exit === exit) return recorded.call
         const isStream = message.isStream && Exit.isSuccess(exit)
         const outcome = exitForCaller(exit, envelope.refusal)
         const reply = isStream ? [Frame.STREAM, null] : this.#encodeResponse(process, message, caller, outcome)
-        return { caller, seq, deadlineMs: forwarded.deadlineMs, reply }
+        recorded = { exit: outcome, call: { caller, seq, deadlineMs: forwarded.deadlineMs, reply } }
+        return recorded.call
       },
       cast: Frame.isNumbered(forwarded) ? forwarded : undefined,
       span: forwarded.span as Tracer.AnySpan | undefined,
@@ -276,7 +281,14 @@ export class CallDelivery {
     this.reply(caller, seq, ...response)
   }
 
-  #onHandled(process: LocalProcess, message: Message, caller: SectionId, seq: number, exit: CallExit): void {
+  #onHandled(
+    process: LocalProcess,
+    message: Message,
+    caller: SectionId,
+    seq: number,
+    exit: CallExit,
+    recorded: MovedCall | undefined
+  ): void {
     const duplicateCount = this.#runningCalls.get(caller)?.get(seq)?.duplicates ?? 0
     this.#removeRunning(caller, seq)
     if (message.isStream && exit._tag === "Success") {
@@ -293,7 +305,8 @@ export class CallDelivery {
       for (let copies = 0; copies <= duplicateCount; copies++) this.reply(caller, seq, Frame.NOT_HERE, null)
       return
     }
-    const [kind, value] = this.#encodeResponse(process, message, caller, exit)
+    const [kind, value] = recorded?.reply as Frame.EncodedResponse ??
+      this.#encodeResponse(process, message, caller, exit)
     if (kind === Frame.CALL_ERROR && wasShed(exit)) {
       // A call that was rejected for overload is only marked as rejected, without a remembered response. Remembered
       // responses are part of snapshots, which many rejections would bloat.

@@ -6,6 +6,7 @@ import { Exit, Predicate } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { areSame } from "../../protocol/wire/patches.ts"
+import { orUndefined } from "../../util/orUndefined.ts"
 
 export type HandlerExit = Exit.Exit<unknown, unknown>
 
@@ -23,7 +24,7 @@ const pack = (codec: PlainCodec, value: unknown): Uint8Array | undefined => {
 /**
  * Returns a function that yields the response as it is now, or `undefined` if the response can't change. Unless the
  * response has been mutated, that function yields the original, since messages within a node are passed by reference.
- * `answered`, the entry from which a retry of a remote call gets its response, is given a copy.
+ * `answered`, the entry from which a remote call and its retries get their response, is given a copy.
  */
 export const fixResponse = (
   message: Message,
@@ -33,11 +34,14 @@ export const fixResponse = (
   const isSuccess = exit._tag === "Success"
   const value = isSuccess ? exit.value : exit.cause.reasons.find((reason) => reason._tag === "Fail")?.error
   if (message.isStream || !Predicate.isObjectKeyword(value)) return undefined
+  if (answered !== undefined) {
+    // Even an encoded response shares the values of `Schema.Json` and `Schema.Unknown` with the state.
+    answered.reply = orUndefined(() => msgpack.decode(msgpack.encode(answered.reply))) ?? answered.reply
+    if (isSuccess) return undefined
+  }
   const codec = isSuccess ? message.success : message.error
   const bytes = pack(codec, value)
   if (bytes === undefined) return undefined
-  // Even an encoded response shares the values of `Schema.Json` and `Schema.Unknown` with the state.
-  if (answered !== undefined) answered.reply = msgpack.decode(msgpack.encode(answered.reply))
   return () => {
     const bytesNow = pack(codec, value)
     if (bytesNow !== undefined && areSame(bytes, bytesNow)) return exit
