@@ -32,8 +32,8 @@ const isEvictedLocally = (roster: Roster, update: Update): boolean => {
 /**
  * Whether this node's side of a healed network partition must rejoin the cluster, while the peer's side keeps its data.
  * If this node has seen the peer alive all along, the peer wins, because this node must have been stalled or cut off.
- * The peer also wins if its side has a member that still votes here, because this side has then run no sworm of that
- * member. Otherwise the larger side wins, and a tie goes to the side with the lowest id. Members that the peer has evicted
+ * The peer also wins if its side has outvoted this one, which has then not run the sworm.
+ * Otherwise the larger side wins, and a tie goes to the side with the lowest id. Members that the peer has evicted
  * count for this node's side only if each side has evicted members of the other.
  */
 export const mustRejoinAfterPartition = (
@@ -41,10 +41,10 @@ export const mustRejoinAfterPartition = (
   { id }: Update,
   updates: ReadonlyArray<Update>,
   now: number,
-  hasVote: (member: Update) => boolean
+  isOutvotedBy: (otherSide: ReadonlySet<string>) => boolean = () => false
 ): boolean => {
   const theirSide = updates.filter(({ status }) => !isGone(status))
-  if (roster.hasStayedAlive(id, now) || theirSide.some(hasVote)) return true
+  if (roster.hasStayedAlive(id, now) || isOutvotedBy(new Set(theirSide.map(({ id }) => id)))) return true
   const isMutual = theirSide.some((update) => isEvictedLocally(roster, update))
   const excludedIds = new Set(isMutual ? [] : disputedEvictions(roster, updates).map(({ id }) => id))
   const ourSide = roster.present().filter(({ id }) => !excludedIds.has(id))

@@ -19,7 +19,8 @@
  *   rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have evicted each
  *   other, `partitionHealing.ts` picks the side that rejoins.
  */
-import { type SectionId, sectionId } from "../../../src/protocol/rules/ids.ts"
+import type { EngineEvents } from "../../../src/membership/backend.ts"
+import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import {
   type Announcement,
   isGone,
@@ -40,6 +41,8 @@ export type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
 /** The minimum time between two exchanges of full member lists that a node starts, in probe intervals. */
 const MIN_PROBE_INTERVALS_PER_EXCHANGE = 2
 
+type Votes = Pick<EngineEvents, "hasVote" | "isOutvotedBy">
+
 export class Swim {
   readonly roster: Roster
   readonly #config: SwimConfig
@@ -52,20 +55,19 @@ export class Swim {
   #outputs: Array<SwimOutput> = []
   /** The highest incarnation at which this boot of the node was declared dead. */
   #lastDeathIncarnation = -1
-  readonly #hasVote: (member: Update) => boolean
+  readonly #votes: Votes
 
   /**
-   * `nodesWithData` returns the ids of the nodes whose data is replicated on this node. `hasVote` is that of
-   * `EngineEvents`.
+   * `nodesWithData` returns the ids of the nodes whose data is replicated on this node.
    */
   constructor(
     self: Update,
     config: SwimConfig,
     random: () => number,
     nodesWithData: () => Iterable<string> = () => [],
-    hasVote: (section: SectionId) => boolean = () => false
+    votes: Votes = {}
   ) {
-    this.#hasVote = ({ boot, id }) => hasVote(sectionId(id, boot))
+    this.#votes = votes
     this.roster = new Roster(self, config.forgetAfterMs, nodesWithData)
     this.#config = config
     this.#rumours = new Rumours(config.retransmit)
@@ -99,7 +101,7 @@ export class Swim {
     this.#now = now
     this.#firstTickAtMs = Math.min(this.#firstTickAtMs, now)
     this.#detector.tick(now)
-    if (this.roster.dropExpired(now, (member) => mayEvict() && !this.#hasVote(member))) {
+    if (this.roster.dropExpired(now, ({ boot, id }) => mayEvict() && !this.#votes.hasVote?.(sectionId(id, boot)))) {
       this.#outputs.push({ _tag: "Evicted" })
     }
     return this.#takeOutputs()
@@ -316,7 +318,7 @@ export class Swim {
     }
     const disputedMembers = disputedEvictions(this.roster, updates)
     const acceptsEvictions = disputedMembers.length > 0 &&
-      mustRejoinAfterPartition(this.roster, senderUpdate, updates, now, this.#hasVote)
+      mustRejoinAfterPartition(this.roster, senderUpdate, updates, now, this.#votes.isOutvotedBy)
     // This function tells whether this node has joined the evicted side of a network partition. That is the case if the
     // peer's side lost a member before this node started, and this node has seen that member alive ever since.
     const joinedEvictedSide = ({ goneMs = 0, id }: Update): boolean =>

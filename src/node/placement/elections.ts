@@ -94,6 +94,10 @@ export class Elections {
     )
   }
 
+  isOutvotedBy(otherSide: ReadonlySet<string>): boolean {
+    return this.#electorates.values().some((electorate) => electorate.isOutvotedBy(otherSide))
+  }
+
   #merge(sworm: string, report: VoterReport): void {
     if (!this.of(sworm).merge(report)) return
     this.#parts.onChanged()

@@ -139,6 +139,18 @@ export class Electorate {
     return running.length > 0 ? running : this.#parts.notEnded().map(sectionOf).filter(this.#parts.isFounder)
   }
 
+  /**
+   * Whether the other side of a partition, and not this one, may have run the sworm: it has a voter's id, or at least half
+   * of the voters are dead. A running side takes a dead member's vote within seconds.
+   */
+  isOutvotedBy(otherSide: ReadonlySet<string>): boolean {
+    const voters = [...new Set(setsInForce(this.#list).flat())]
+    const running = voters.filter((voter) => this.fateOf(voter) === "mayRun")
+    const dead = running.filter((voter) => this.#parts.members.member(nodeOf(voter))?.status === "dead")
+    return voters.some((voter) => otherSide.has(nodeOf(voter)) && this.fateOf(voter) !== "left") ||
+      dead.length > 0 && 2 * dead.length >= running.length
+  }
+
   /** Whether a side may choose the next voters. */
   mayChoose(side: ReadonlySet<SectionId>): boolean {
     return this.#wins(this.#list.voters, side)
