@@ -52,7 +52,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "names that can't start are copied with the next cleanup after an eviction, when their node may have erased them",
     rule: "R11",
     edits: edit("adapters/gossip/backend.ts", "queueMicrotask(events.tend)", "undefined"),
-    test: ["test/engine/supervisor/rejoinForgets.long.test.ts", "quorum survives if its node is evicted"]
+    test: ["test/engine/supervisor/rejoinForgets.long.test.ts", "quorum survives if its node"]
   },
   {
     id: "dead-peer-not-told",

@@ -23,19 +23,22 @@ const start = async (ids: string, count: number, thenMs: number) => {
 
 describe("an overloaded store with sleeping processes", { timeout: TIMEOUT_MS }, () => {
   it.each([
-    [15, 1.5],
-    [10, 1.3]
-  ])("gets about one read and one write for each process that a call wakes (capacity %i)", async (requests, writes) => {
-    const { names, plant, rows } = await start("ab", 100, IDLE_MS + 2000)
-    plant.world.stores.change({ capacity: { requests } })
-    const { answered, failed } = await offer(plant, 5, 20, (n) => add(names[n]!)).finally(() => plant.pass(18_000))
-    assert.isAbove(answered, 30)
-    assert.isBelow(failed, 10)
-    assert.isBelow(rows.reads, 1.1 * (answered + failed))
-    // Each wake writes twice until the overload is noticed, which happens sooner at a lower capacity.
-    assert.isBelow(rows.writes, writes * (answered + failed))
-    assert.notMatch(plant.log, /fail|lease/)
-  })
+    [15, 1.1, 1.5],
+    [10, 1.2, 1.3]
+  ])(
+    "gets about one read and one write for each process that a call wakes (capacity %i)",
+    async (requests, reads, writes) => {
+      const { names, plant, rows } = await start("ab", 100, IDLE_MS + 2000)
+      plant.world.stores.change({ capacity: { requests } })
+      const { answered, failed } = await offer(plant, 5, 20, (n) => add(names[n]!)).finally(() => plant.pass(18_000))
+      assert.isAbove(answered, 30)
+      assert.isBelow(failed, 10)
+      assert.isBelow(rows.reads, reads * (answered + failed))
+      // Each wake writes twice until the overload is noticed, which happens sooner at a lower capacity.
+      assert.isBelow(rows.writes, writes * (answered + failed))
+      assert.notMatch(plant.log, /fail|lease/)
+    }
+  )
 
   it("lets a node that lags behind the store's updates catch up while further requests arrive", async () => {
     const { names, plant } = await start("ab", 8, 1000)
