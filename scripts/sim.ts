@@ -36,7 +36,7 @@ import { simulate as simulateRoom } from "../test/simulation/rooms/simulate.ts"
 import { losesKeptStates, planOf, type Result, simulate } from "../test/simulation/simulate.ts"
 import { checkers as slowCheckers } from "../test/simulation/slow/checkers.ts"
 import { planOf as slowPlanOf, setups } from "../test/simulation/slow/plan.ts"
-import { AIMS, simulate as simulateSlow } from "../test/simulation/slow/simulate.ts"
+import { AIMS, simulate as simulateSlow, SITUATIONS as SLOW_SITUATIONS } from "../test/simulation/slow/simulate.ts"
 import { type Count, sum, tableOf } from "../test/simulation/tally.ts"
 import { currentRuntimeName, largeHeapFlags } from "./runtimes.ts"
 
@@ -58,7 +58,7 @@ Simulates seeds one after the other, and prints what each checker has judged and
   --evictions simulates deaths and firewalls on a strict backend instead; it chooses its own nodes and steps
   --rooms     simulates a room with its web servers and clients instead; it chooses its own nodes and steps
   --slow      simulates a slow cluster without a database instead; it chooses its own nodes and steps
-  --setup S   of the slow cluster: gossip (the default), majority, etcd or postgres
+  --setup S   of the slow cluster: gossip (the default), keepAll, etcd or postgres
   --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
   --without A,B  of the bank or the lives, switches these features off ("features" in their plan.ts)
   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
@@ -263,7 +263,7 @@ if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
   const used = values.slow
-    ? [...slowCheckers, { name: AIMS }]
+    ? [...slowCheckers, { name: AIMS }, { name: SLOW_SITUATIONS }]
     : values.rooms
     ? roomCheckers
     : values.evictions

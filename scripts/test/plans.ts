@@ -43,7 +43,7 @@ const otherSimulations: ReadonlyArray<SimulationStage> = [
     simulation(`the bank on ${nodes} nodes`, "--bank", "--seeds", "30", "--from", `${nodes}001`, "--nodes", nodes)
   ),
   simulation("lives", "--lives", "--seeds", "120"),
-  ...["gossip", "majority", "etcd", "postgres"].map((setup) =>
+  ...["gossip", "keepAll", "etcd", "postgres"].map((setup) =>
     simulation(`slow cluster, ${setup}`, "--slow", "--setup", setup, "--seeds", "100")
   ),
   rooms(400)

@@ -19,6 +19,7 @@
  * - Gossip has declared a living node dead after all, so the rest of the history is a network partition.
  */
 import { Tally } from "../tally.ts"
+import { LOST_STATE } from "./groundTruth.ts"
 import type { Execution, History, ListHistory, Period, Response } from "./history.ts"
 
 /** The time for which a registrar waits for the previous registrar of a name. */
@@ -44,12 +45,12 @@ const isPrefix = (part: ReadonlyArray<number>, whole: ReadonlyArray<number>): bo
 const describe = ({ endedMs, node, values }: Response): string =>
   `[${values.join()}] through ${node} at ${Math.round(endedMs)} ms`
 
-/** Excuses the loss of what a call has seen, if only the node of the list had that state. */
-const excuseOfLoss = (list: ListHistory, earlier: Response, missedMs: number): string | undefined =>
-  !list.hasSnapshots &&
-    list.nodeLosses.some(({ sinceMs, untilMs }) => earlier.sinceMs <= untilMs && sinceMs <= missedMs)
-    ? "no snapshots, and the node was lost"
-    : undefined
+/** Excuses the loss of what a call has seen, if all nodes that had that state were lost in between. */
+const excuseOfLoss = (list: ListHistory, earlier: Response, missedMs: number): string | undefined => {
+  const isBetween = ({ sinceMs, untilMs }: Period): boolean => earlier.sinceMs <= untilMs && sinceMs <= missedMs
+  if (list.hasSnapshots) return list.stateLosses.some(isBetween) ? LOST_STATE : undefined
+  return list.nodeLosses.some(isBetween) ? "no snapshots, and the node was lost" : undefined
+}
 
 const lost: Checker = {
   name: "lost",
@@ -100,10 +101,18 @@ const returningInstances = ({ turns }: ListHistory): ReadonlyArray<Finding> => {
 }
 
 /** Whether a node that may have lost its lease was stalled at this time, so that it couldn't end its executions. */
-const isBlockedWithoutLease = ({ stalls, storeCuts }: History, { node }: Execution, atMs: number): boolean => {
+const isBlockedWithoutLease = (
+  { cuts, keepsMajority, stalls, storeCuts }: History,
+  { node }: Execution,
+  atMs: number
+): boolean => {
   const includes = (time: number, slackMs: number) => (period: Period): boolean =>
     period.node === node && period.sinceMs <= time && time <= period.untilMs + slackMs
-  return stalls.filter(includes(atMs, RESUME_MS)).some(({ sinceMs }) => storeCuts.some(includes(sinceMs, RESUME_MS)))
+  // On gossip, the contact with a majority is the lease.
+  const leaseCuts = keepsMajority
+    ? cuts.filter(({ from, to }) => from === node || to === node).map((cut): Period => ({ ...cut, node }))
+    : storeCuts
+  return stalls.filter(includes(atMs, RESUME_MS)).some(({ sinceMs }) => leaseCuts.some(includes(sinceMs, RESUME_MS)))
 }
 
 const overlappingRuns = ({ executions }: ListHistory, history: History): ReadonlyArray<Finding> =>
@@ -171,8 +180,12 @@ const unconfirmedStartMs = ({ registrarQueries, starts }: ListHistory): number =
     })
   )?.atMs ?? Infinity
 
-const excuseOf = ({ atMs, excuse }: Finding, list: ListHistory, { partitionedMs }: History): string | undefined => {
-  if (excuse !== undefined) return excuse
+const excuseOf = (
+  { atMs, excuse }: Finding,
+  list: ListHistory,
+  { keepsMajority, partitionedMs }: History
+): string | undefined => {
+  if (excuse !== undefined || keepsMajority) return excuse
   if (atMs >= unconfirmedStartMs(list)) return "the previous registrar was silent for 3 s"
   return atMs >= partitionedMs ? "a living node was declared dead" : undefined
 }

@@ -12,16 +12,22 @@ const LATE_NAMES = 3
 /** The number of idle lists that a node calls as soon as it has joined. */
 const SWEPT_NAMES = 100
 const PATIENCE_MS = 60_000
+/** This long after the last fault or heal, the lists are called less often, which keeps a long partition affordable. */
+const QUIET_AFTER_MS = 25_000
+const QUIET_SLOWDOWN = 8
 
 export class Clients {
   readonly #cluster: Cluster
   readonly #idleNames: ReadonlyArray<string>
+  readonly #lastChangeMs: () => number
+  readonly #unaudited = new Set<string>()
   #lastValue = 0
   #lateCount = 0
   #pendingCount = 0
   #isStopped = false
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, lastChangeMs: () => number) {
+    this.#lastChangeMs = lastChangeMs
     this.#cluster = cluster
     this.#idleNames = namesOf("idle", cluster.plan.idleNames)
   }
@@ -46,22 +52,32 @@ export class Clients {
     this.#isStopped = true
   }
 
-  /** Reads each list until it responds. */
-  async audit(): Promise<void> {
+  /** Calls each list until it responds. A list with snapshots gets an append, which needs its replica too. */
+  startAudit(): void {
     const cluster = this.#cluster
     const lists = [...cluster.history.lists.values()]
     const { serving } = cluster
-    let missingCount = lists.length
     for (const [at, list] of lists.entries()) {
-      const read = (): void =>
-        this.#call(serving[at % serving.length]!, list.name, undefined, (response) => {
-          if (response === undefined) return cluster.after(500, read)
-          list.audit = response
-          missingCount--
-        })
-      read()
+      const call = (): void =>
+        this.#call(
+          serving[at % serving.length]!,
+          list.name,
+          list.hasSnapshots ? ++this.#lastValue : undefined,
+          (response) => {
+            if (response === undefined) return cluster.after(1000, call)
+            list.audit = response
+            this.#unaudited.delete(list.name)
+          }
+        )
+      this.#unaudited.add(list.name)
+      call()
     }
-    await cluster.pass(PATIENCE_MS, () => missingCount === 0)
+  }
+
+  /** Waits for the audit, and returns the names of the lists that have not responded. */
+  async awaitAudit(): Promise<ReadonlyArray<string>> {
+    await this.#cluster.pass(PATIENCE_MS, () => this.#unaudited.size === 0)
+    return [...this.#unaudited]
   }
 
   #keepCalling(name: string): void {
@@ -71,8 +87,14 @@ export class Clients {
     const next = (): void => {
       if (this.#isStopped) return
       this.#call(dice.pick(cluster.serving), name, dice.chance(0.25) ? undefined : ++this.#lastValue)
-      cluster.after(dice.between(100, 3500), next)
+      const isQuiet = cluster.nowMs > this.#lastChangeMs() + QUIET_AFTER_MS
+      waitFrom(cluster.nowMs, dice.between(100, 3500), isQuiet ? QUIET_SLOWDOWN : 1)
     }
+    const waitFrom = (sinceMs: number, gapMs: number, gapCount: number): void =>
+      cluster.after(
+        gapMs,
+        () => gapCount === 1 || this.#lastChangeMs() > sinceMs ? next() : waitFrom(sinceMs, gapMs, gapCount - 1)
+      )
     cluster.after(dice.between(0, 1000), next)
   }
 
@@ -102,6 +124,7 @@ export class Clients {
     const end = (response: Response | undefined, outcome: string): void => {
       this.#pendingCount--
       if (response !== undefined) list.responses.push(response)
+      if (response?.value !== undefined) cluster.truth.onAcknowledged(name, response.value)
       const request = value === undefined ? `read ${name}` : `append ${value} to ${name}`
       world.trace.remark(cluster.nowMs, `${node}: ${request}, since ${sinceMs.toFixed(1)} -> ${outcome}`)
       onEnd?.(response)

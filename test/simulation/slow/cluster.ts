@@ -1,16 +1,19 @@
-/** Simulated nodes with the timings of `Setup`, which record their history and announce the steps of moves and joins. */
+/** Simulated nodes with the default timings, which record their history and announce the steps of moves and joins. */
 import { Effect, Layer, Logger, Scope, Stream } from "effect"
-import { Membership, Supervisor } from "@sworm/sworm"
+import { Membership, Supervisor, type SwormError } from "@sworm/sworm"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { TIMINGS } from "../../../src/util/time/defaultTimings.ts"
 import { layerOfNode } from "../../../adapters/testing/backends.ts"
 import { textOf } from "../../../adapters/testing/testRun.ts"
 import * as Relaying from "../../../src/messaging/transport/relaying.ts"
+import { type SectionId, sectionId } from "../../../src/protocol/rules/ids.ts"
+import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { Machine } from "../../../src/testing/simulation/Machine.ts"
 import type { Transport } from "../../../src/Transport.ts"
+import { GroundTruth } from "./groundTruth.ts"
 import { type Execution, History, ListHistory, type RegistrarQuery } from "./history.ts"
-import { isStrict, type Moment, type Plan } from "./plan.ts"
+import { CLIENT_NODE, isStrict, type Moment, type Plan } from "./plan.ts"
 import { hasSnapshots, type Lists, type Probe, type Program, programOf } from "./program.ts"
 import { withRequestTimeout } from "./requestTimeout.ts"
 import { type Listener, tap } from "./wiretap.ts"
@@ -26,7 +29,18 @@ export interface Occurrence {
 export interface Boot {
   readonly node: string
   readonly machine: Machine
+  readonly isHost: boolean
+  readonly sinceMs: number
   readonly executions: Array<Execution>
+  /** The other hosts that this node considers alive. */
+  readonly livingPeers: Set<string>
+  /** The nodes that this node has declared dead after a cut between the two. */
+  readonly cutOffPeers: Set<string>
+  section?: SectionId
+  forget?: (node: string) => Effect.Effect<void, SwormError.Unavailable>
+  leavingSinceMs?: number
+  /** The witnesses were serving and reachable during the node's whole shutdown. A killed node has none. */
+  end?: { readonly witnesses: ReadonlyArray<Boot> }
   /** The node's boot number and its transport below the relays, while the node is attached to the network. */
   attachment?: { readonly boot: number; readonly transport: Transport } | undefined
   isMember: boolean
@@ -40,6 +54,8 @@ export class Cluster {
   readonly world: Simulation.World<Lists, unknown>
   /** The latest boot of each node. */
   readonly boots = new Map<string, Boot>()
+  readonly allBoots: Array<Boot> = []
+  readonly truth: GroundTruth = new GroundTruth(this)
   readonly stepListeners = new Set<(occurrence: Occurrence) => void>()
   /** Called when gossip suspects a node that is alive. */
   onSuspicion: (node: string) => void = () => {}
@@ -50,7 +66,7 @@ export class Cluster {
   constructor(plan: Plan) {
     this.plan = plan
     this.program = programOf(plan.setup)
-    this.history = new History(isStrict(plan.setup))
+    this.history = new History(isStrict(plan.setup), plan.setup === "gossip")
     this.world = new Simulation.World<Lists, unknown>({
       seed: plan.seed,
       promises: false,
@@ -98,12 +114,38 @@ export class Cluster {
 
   /** The nodes whose machines run, including those that are joining or leaving. */
   get living(): ReadonlyArray<string> {
-    return [...this.boots.values()].filter(({ machine }) => !machine.isDead).map(({ node }) => node)
+    return this.livingBoots.map(({ node }) => node)
+  }
+
+  get livingBoots(): ReadonlyArray<Boot> {
+    return [...this.boots.values()].filter(({ machine }) => !machine.isDead)
   }
 
   /** The nodes that have joined, and have not begun to leave. */
   get serving(): ReadonlyArray<string> {
     return this.world.ready.map(({ id }) => id).filter((node) => this.boots.get(node)!.isSynced)
+  }
+
+  get servingHosts(): ReadonlyArray<string> {
+    return this.serving.filter((node) => node !== CLIENT_NODE)
+  }
+
+  /** Whether frames between two nodes were dropped at any time since `sinceMs`. */
+  wasCut(a: string, b: string, sinceMs: number): boolean {
+    return this.history.cuts.some(({ from, to, untilMs }) =>
+      untilMs >= sinceMs && ((from === a && to === b) || (from === b && to === a))
+    )
+  }
+
+  /** Records that a node was killed, or has finished its shutdown. */
+  recordEnd(node: string, how: "killed" | "left"): void {
+    const boot = this.boots.get(node)!
+    const sinceMs = boot.leavingSinceMs!
+    const others = how === "killed" ? [] : this.serving.map((other) => this.boots.get(other)!)
+    boot.end = {
+      witnesses: others.filter((other) => other.sinceMs < sinceMs && !this.wasCut(node, other.node, sinceMs))
+    }
+    this.truth.onEnded(boot)
   }
 
   start(node: string, expectsCluster: boolean): Machine {
@@ -120,14 +162,28 @@ export class Cluster {
   }
 
   #layerOf(node: string, machine: Machine, stores: Simulation.NodeStores) {
-    const boot: Boot = { node, machine, executions: [], isMember: false, isSynced: false }
+    const boot: Boot = {
+      node,
+      machine,
+      isHost: node !== CLIENT_NODE,
+      sinceMs: this.nowMs,
+      executions: [],
+      livingPeers: new Set(),
+      cutOffPeers: new Set(),
+      isMember: false,
+      isSynced: false
+    }
     this.boots.set(node, boot)
+    this.allBoots.push(boot)
     const backend = layerOfNode({
-      backend: this.plan.setup === "majority" ? "gossip" : this.plan.setup,
+      backend: this.plan.setup === "keepAll" ? "gossip" : this.plan.setup,
       host: node,
       id: node,
       peers: () => this.living.filter((other) => other !== node),
-      settings: this.#expectingCluster.has(node) ? { expect: "existing" } : {},
+      settings: {
+        ...this.#expectingCluster.has(node) && { expect: "existing" },
+        ...this.plan.forgetAfterMs !== undefined && { forgetAfter: this.plan.forgetAfterMs }
+      },
       hasDatabase: false,
       stores: { ...stores, strict: withRequestTimeout(stores.strict) },
       etcd: this.#etcd
@@ -137,7 +193,7 @@ export class Cluster {
       this.history.log.push({ atMs: this.nowMs, text })
       this.world.trace.remark(this.nowMs, text)
     })
-    return this.program.layer(this.#probeOf(boot)).pipe(
+    return (boot.isHost ? this.program.layer(this.#probeOf(boot)) : this.program.layerClient).pipe(
       Layer.provide(Layer.effectDiscard(this.#observe(boot))),
       Layer.provide(backend),
       Layer.provide(Layer.succeed(VirtualNetwork.VirtualNetwork)(this.#networkOf(boot))),
@@ -155,6 +211,11 @@ export class Cluster {
         this.#announce({ moment, source: isSource ? node : peer, target: isSource ? peer : node })
       },
       onRelease: (name) => void this.list(name).holders.delete(node),
+      onKept: (name, peer, holder) => {
+        if (!this.list(name).hasSnapshots) this.list(name).holders.add(peer)
+        this.truth.onKept(name, boot, this.boots.get(peer)!, holder === node)
+      },
+      onVoters: (list) => this.truth.onVoters(boot, list),
       onRegistrarQuery: (name) => {
         const query: RegistrarQuery = { sinceMs: this.nowMs }
         this.list(name).registrarQueries.push(query)
@@ -166,6 +227,7 @@ export class Cluster {
       isRelaying: false,
       attach: Effect.fnUntraced(function* (self, host) {
         const transport = yield* network.attach(self, host)
+        boot.section = sectionId(node, self.boot)
         boot.attachment = { boot: self.boot, transport }
         yield* Effect.addFinalizer(() => Effect.sync(() => void (boot.attachment = undefined)))
         return tap(yield* Relaying.make(node, transport), history.isStrict, listener)
@@ -173,25 +235,29 @@ export class Cluster {
     }
   }
 
-  #probeOf({ executions, machine, node }: Boot): Probe {
+  #probeOf(boot: Boot): Probe {
+    const { executions, machine, node } = boot
     const instances = new Map<string, number>()
     const recordTurn = (name: string, epoch: number): void => {
       const { holders, turns } = this.list(name)
       turns.push({ atMs: this.nowMs, node, instance: instances.get(name)!, epoch })
       holders.clear()
       holders.add(node)
+      this.truth.onServing(name, boot)
     }
     return {
       onInit: (name, isEmpty) => {
         instances.set(name, ++this.#lastInstance)
+        this.#recordCutOffHolders(name, boot)
         this.list(name).holders.add(node)
         this.list(name).starts.push({ atMs: this.nowMs, node, isEmpty, isUnused: true })
         this.world.trace.note(this.nowMs, `${node} starts ${name} from ${isEmpty ? "its args" : "a state"}`)
         if (!isEmpty) this.#announce({ moment: "init", target: node })
         machine.work(this.plan.workMs.init)
       },
-      onHandler: (name, epoch) => {
+      onHandler: (name, epoch, value) => {
         recordTurn(name, epoch)
+        if (value !== undefined) this.truth.onAppend(value, boot)
         this.world.trace.note(this.nowMs, `${node} handles a call of ${name} with epoch ${epoch}`)
         machine.work(this.plan.workMs.handler)
       },
@@ -206,40 +272,60 @@ export class Cluster {
     }
   }
 
+  /** A majority that starts a list has lost the list's previous node, if a partition has made that node count as dead. */
+  #recordCutOffHolders(name: string, { cutOffPeers }: Boot): void {
+    const { holders, nodeLosses } = this.list(name)
+    for (const node of holders.intersection(cutOffPeers)) {
+      nodeLosses.push({ node, sinceMs: this.nowMs, untilMs: this.nowMs })
+    }
+  }
+
   /** Follows a node's members and events, and its own join. */
   #observe(boot: Boot) {
     return Effect.gen({ self: this }, function* () {
       const membership = yield* Membership.Membership
       const supervisor = yield* Supervisor.Supervisor
+      boot.forget = nodeInternalsOf(membership)!.forget
       const onSynced = Effect.sync(() => {
         boot.isSynced = true
         this.#announce({ moment: "synced", target: boot.node })
       })
       const observers = [
-        Stream.runForEach(membership.changes, ({ member }) => Effect.sync(() => this.#onMember(boot.node, member))),
-        Stream.runForEach(supervisor.events, (event) => Effect.sync(() => this.#onEvent(boot.node, event))),
+        Stream.runForEach(membership.changes, ({ member }) => Effect.sync(() => this.#onMember(boot, member))),
+        Stream.runForEach(supervisor.events, (event) => Effect.sync(() => this.#onEvent(boot, event))),
         Effect.andThen(Effect.eventually(membership.awaitSynced), onSynced)
       ]
       for (const observer of observers) yield* Effect.forkScoped(observer, { startImmediately: true })
     })
   }
 
-  #onMember(observer: string, { boot: number, id, status }: Membership.Member): void {
+  #onMember(
+    { cutOffPeers, livingPeers, node: observer }: Boot,
+    { boot: number, id, status, synced }: Membership.Member
+  ): void {
     const boot = this.boots.get(id)
+    const isLivingHost = id !== observer && id !== CLIENT_NODE && synced && (status === "alive" || status === "suspect")
+    if (isLivingHost) livingPeers.add(id)
+    else livingPeers.delete(id)
+    if (status === "dead" && this.plan.hasPartitions && this.wasCut(observer, id, 0)) cutOffPeers.add(id)
     if (id === observer || boot === undefined || boot.machine.isDead || boot.attachment?.boot !== number) return
     if (!boot.isMember) this.#announce({ moment: "member", source: observer, target: id })
     boot.isMember = true
-    if (this.history.isStrict) return
+    if (this.history.isStrict || this.plan.hasPartitions) return
     if (status === "suspect") this.onSuspicion(id)
-    if (status === "dead" && this.history.partitionedMs === Infinity) {
+    if (status === "dead" && !this.history.keepsMajority && this.history.partitionedMs === Infinity) {
       this.history.partitionedMs = this.nowMs
       this.note(`${observer} declares ${id} dead, although ${id} is alive`)
     }
   }
 
-  #onEvent(node: string, event: Supervisor.SupervisorEvent): void {
+  #onEvent(boot: Boot, event: Supervisor.SupervisorEvent): void {
+    const { node } = boot
     const start = event._tag === "Started" && this.list(event.ref.name).starts.findLast((one) => one.node === node)
-    if (start) start.isUnused = false
+    if (start) {
+      start.isUnused = false
+      this.truth.onServing(event.ref.name, boot)
+    }
     if (event._tag !== "StateLost" && event._tag !== "StateDropped" && event._tag !== "StateUnreachable") return
     this.list(event.ref.name).lossReports.push({ atMs: this.nowMs, node, detail: event.detail })
   }

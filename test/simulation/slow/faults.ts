@@ -1,9 +1,10 @@
 /**
- * Applies the steps of a script. An action that would turn a slow cluster into a partitioned or a decimated one is
- * skipped, so every part of a script is a valid script.
+ * Applies the steps of a script. An action that would leave too few hosts, or would partition a cluster whose plan has no
+ * partitions, is skipped, so every part of a script is a valid script.
  */
 import type { Simulation } from "@sworm/sworm/testing"
 import type { Cluster, Occurrence } from "./cluster.ts"
+import type { Cut } from "./history.ts"
 import { type Action, type Aim, MAX_SILENCE_MS, type Step } from "./plan.ts"
 
 /** The time for which a node runs and is reachable between two silences. */
@@ -15,10 +16,13 @@ const MIN_SERVING_NODES = 2
 const SUSPICION_GRACE_MS = 500
 const POLL_MS = 10
 
-interface Cut {
-  readonly from: string
-  readonly to: string
-}
+type Link = Pick<Cut, "from" | "to">
+
+const linksBetween = (sides: ReadonlyArray<string>, isOneWay: boolean): ReadonlyArray<Link> =>
+  sides.flatMap((side, at) => {
+    const receivers = [...sides.filter((_, other) => isOneWay ? other > at : other !== at).join("")]
+    return [...side].flatMap((from) => receivers.map((to): Link => ({ from, to })))
+  })
 
 export class Faults {
   /** The aims that have hit their step. */
@@ -28,6 +32,8 @@ export class Faults {
   readonly #silentUntilMs = new Map<string, number>()
   #killedMs = -Infinity
   #pendingCount = 0
+  /** When the latest action has happened, or the latest stall or cut has ended. */
+  lastChangeMs = 0
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -92,7 +98,10 @@ export class Faults {
     if (!this.#isAllowed(action, node, peer)) return false
     const duration = "forMs" in action ? ` for ${action.forMs} ms` : ""
     const hasPeer = action.kind === "cut" || action.kind === "mute" || action.kind === "reset"
-    this.#cluster.note(`${action.kind} ${node}${hasPeer ? ` to ${peer}` : ""}${duration}`)
+    const subject = action.kind === "partition" ? action.sides.join(action.isOneWay ? " > " : " | ") : node
+    this.#cluster.truth.recordCalm(this.lastChangeMs)
+    this.lastChangeMs = this.#cluster.nowMs
+    this.#cluster.note(`${action.kind} ${subject}${hasPeer ? ` to ${peer}` : ""}${duration}`)
     if (this.#isSilence(action)) this.#silentUntilMs.set(node, this.#cluster.nowMs + action.forMs)
     this.#execute(action, node, peer!)
     return true
@@ -105,17 +114,19 @@ export class Faults {
   }
 
   #isAllowed(action: Action, node: string, peer: string | undefined): boolean {
-    const { history, living, nowMs, serving, world } = this.#cluster
+    const { history, living, nowMs, plan, serving, servingHosts, world } = this.#cluster
+    if (action.kind === "partition") return true
     if (action.kind === "join") return !living.includes(node)
     if (!living.includes(node)) return false
     if (this.#isSilence(action) && nowMs < (this.#silentUntilMs.get(node) ?? -Infinity) + MIN_GAP_MS) return false
-    const leavesEnough = serving.filter((other) => other !== node).length >= MIN_SERVING_NODES
+    const leavesEnough =
+      servingHosts.filter((other) => other !== node).length >= (plan.hasPartitions ? 1 : MIN_SERVING_NODES)
     switch (action.kind) {
       case "leave":
       case "restart":
         return leavesEnough && serving.includes(node)
       case "kill":
-        return leavesEnough && this.#hasRecoveredFromKill()
+        return leavesEnough && (action.isReckless === true || this.#hasRecoveredFromKill())
       case "cutStore":
         return !history.storeCuts.some((cut) => cut.node === node && cut.untilMs >= nowMs)
       case "stall":
@@ -136,7 +147,7 @@ export class Faults {
   }
 
   #execute(action: Action, node: string, peer: string): void {
-    const bothWays = (other: string): ReadonlyArray<Cut> => [{ from: node, to: other }, { from: other, to: node }]
+    const bothWays = (other: string): ReadonlyArray<Link> => [{ from: node, to: other }, { from: other, to: node }]
     switch (action.kind) {
       case "join":
         return this.#throttle(this.#cluster.start(node, action.expectsCluster), action.turnMs)
@@ -158,6 +169,8 @@ export class Faults {
         return this.#cut(this.#cluster.living.filter((other) => other !== node).flatMap(bothWays), action.forMs)
       case "cutStore":
         return this.#cutStore(node, action.forMs)
+      case "partition":
+        return this.#cut(linksBetween(action.sides, action.isOneWay), action.forMs)
     }
   }
 
@@ -179,13 +192,21 @@ export class Faults {
 
   #leave(node: string, onExit: () => void): void {
     const { boots, world } = this.#cluster
-    const { machine } = boots.get(node)!
+    const boot = boots.get(node)!
+    const { machine } = boot
     const leaving = world.leave(node)!
+    boot.leavingSinceMs = this.#cluster.nowMs
     const poll = (): void => {
       if (machine.isDead) return
       if (leaving.exit === undefined) return this.#after(POLL_MS, poll)
       this.#cluster.note(`${node} has left`)
       world.exit(node)
+      this.lastChangeMs = this.#cluster.nowMs
+      this.#cluster.recordEnd(node, "left")
+      // Without a host to take them, a node's lists end with the node.
+      if (!boot.end!.witnesses.some(({ isHost }) => isHost) && this.#cluster.plan.hasPartitions) {
+        this.#recordLoss(node, this.#namesOn(node), boot.leavingSinceMs!)
+      }
       onExit()
     }
     poll()
@@ -196,6 +217,7 @@ export class Faults {
     this.#killedMs = nowMs
     this.#recordLoss(node, this.#namesOn(node), nowMs)
     world.crash(node)
+    this.#cluster.recordEnd(node, "killed")
     for (const execution of boots.get(node)!.executions) execution.endedMs ??= nowMs
     if (backAfterMs !== undefined) this.#after(backAfterMs, () => this.#startAgain(node))
   }
@@ -208,9 +230,12 @@ export class Faults {
     this.#after(forMs, () => machine.isDead || world.hold(node, false))
   }
 
-  #cut(cuts: ReadonlyArray<Cut>, forMs: number): void {
+  #cut(links: ReadonlyArray<Link>, forMs: number): void {
+    const { history, nowMs } = this.#cluster
+    const cuts = links.map((link): Cut => ({ ...link, sinceMs: nowMs, untilMs: Infinity }))
     for (const cut of cuts) {
       this.#cuts.add(cut)
+      history.cuts.push(cut)
       this.#cluster.world.network.cut(cut.from, cut.to)
     }
     this.#after(forMs, () => this.#heal(cuts))
@@ -219,7 +244,10 @@ export class Faults {
   #heal(cuts: ReadonlyArray<Cut>): void {
     const { network } = this.#cluster.world
     const ending = cuts.filter((cut) => this.#cuts.delete(cut))
-    for (const { from, to } of ending) network.heal(from, to)
+    for (const cut of ending) {
+      network.heal(cut.from, cut.to)
+      this.lastChangeMs = cut.untilMs = this.#cluster.nowMs
+    }
     // Healing restores both directions of a link, which another cut may still cover.
     const reopened = [...this.#cuts].filter(({ from, to }) => network.isLinked(from, to))
     for (const { from, to } of reopened) network.cut(from, to)

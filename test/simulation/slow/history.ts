@@ -52,9 +52,11 @@ export class ListHistory {
   readonly lossReports: Array<LossReport> = []
   /** The times at which the list's node was killed, or was cut from its store for long enough to lose its lease. */
   readonly nodeLosses: Array<Period> = []
+  /** The times at which all nodes that had the acknowledged changes of a list with snapshots had ended. */
+  readonly stateLosses: Array<Period> = []
   /** The node of the last turn and the nodes of later starts, except those that have released the list in a move. */
   readonly holders = new Set<string>()
-  /** The final read, if it has succeeded. */
+  /** The final call, if it has succeeded. */
   audit: Response | undefined
 
   constructor(name: string, hasSnapshots: boolean) {
@@ -80,6 +82,14 @@ export interface Period {
   readonly untilMs: number
 }
 
+/** A time in which the frames from one node to another were dropped. */
+export interface Cut {
+  readonly from: string
+  readonly to: string
+  readonly sinceMs: number
+  untilMs: number
+}
+
 export interface LogLine {
   readonly atMs: number
   readonly text: string
@@ -87,17 +97,21 @@ export interface LogLine {
 
 export class History {
   readonly isStrict: boolean
+  /** Whether only a majority runs the lists, as on gossip by default. */
+  readonly keepsMajority: boolean
   readonly lists = new Map<string, ListHistory>()
   readonly stalls: Array<Period> = []
   readonly storeCuts: Array<Period> = []
+  readonly cuts: Array<Cut> = []
   /** The changes of the cluster and the faults, at their true times. */
   readonly actions: Array<LogLine> = []
   /** What Sworm has logged. */
   readonly log: Array<LogLine> = []
-  /** The first time at which gossip has declared a living node dead. From then on, the cluster is partitioned. */
+  /** With `keepAll`, the first time at which gossip has declared a living node dead although no partition was planned. */
   partitionedMs = Infinity
 
-  constructor(isStrict: boolean) {
+  constructor(isStrict: boolean, keepsMajority = false) {
+    this.keepsMajority = keepsMajority
     this.isStrict = isStrict
   }
 }

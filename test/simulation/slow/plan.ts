@@ -3,8 +3,8 @@ import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Dice } from "../../support/faultScripts.ts"
 
-/** The configurations. `majority` is gossip with `Placement.keepMajority`. */
-export const setups = ["gossip", "majority", "etcd", "postgres"] as const
+/** The configurations. `keepAll` is gossip with `Placement.keepAll`, and the others have the default options. */
+export const setups = ["gossip", "keepAll", "etcd", "postgres"] as const
 export type Setup = typeof setups[number]
 
 export const isStrict = (setup: Setup): boolean => setup === "etcd" || setup === "postgres"
@@ -24,13 +24,29 @@ export type Moment = typeof MOVE_MOMENTS[number] | typeof JOIN_MOMENTS[number]
 /** The longest time for which a node is silent to all others. The timings of `Setup` allow for 4 s. */
 export const MAX_SILENCE_MS = 3000
 
+/** The node that calls the lists without hosting them, in the seeds that have one. */
+export const CLIENT_NODE = "z"
+
 /** Something that happens to a node. Some actions also concern a peer of that node. */
 export type Action =
   /** Starts a node. Each turn of a cold node's event loop takes `turnMs` at first. */
   | { readonly kind: "join"; readonly turnMs?: number; readonly expectsCluster: boolean }
   | { readonly kind: "leave" | "restart" }
-  /** Kills a node, and starts it again with the same id after `backAfterMs`. */
-  | { readonly kind: "kill"; readonly backAfterMs?: number }
+  /**
+   * Kills a node, and starts it again with the same id after `backAfterMs`. Only a reckless kill happens while the cluster
+   * is still recovering from the previous one.
+   */
+  | { readonly kind: "kill"; readonly backAfterMs?: number; readonly isReckless?: boolean }
+  /**
+   * Cuts the links between the sides, each of which is a string of node ids. A node without a side reaches all others.
+   * A one-way partition drops only the frames from each side to the later sides.
+   */
+  | {
+    readonly kind: "partition"
+    readonly sides: ReadonlyArray<string>
+    readonly isOneWay: boolean
+    readonly forMs: number
+  }
   /** Breaks the connection to the peer. The two nodes can connect again immediately. */
   | { readonly kind: "reset" }
   /** `cut` concerns the link to the peer, `mute` only the frames to the peer, and `isolate` the links to all nodes. */
@@ -64,6 +80,12 @@ export interface Plan {
   /** The processor time of each `init` and of each handler. */
   readonly workMs: { readonly init: number; readonly handler: number }
   readonly script: ReadonlyArray<Step>
+  /** Whether the network may be partitioned, and the cluster may shrink to one host. */
+  readonly hasPartitions?: boolean
+  /** Replaces the default of a day, which no simulated partition outlasts. */
+  readonly forgetAfterMs?: number | undefined
+  /** What the operator does about a lost node, in a situation that needs one. Default `"forget"`. */
+  readonly remedy?: "restart" | "forget"
 }
 
 /** A round has one change of the cluster, and the faults that are aimed at that change. */
@@ -83,6 +105,13 @@ const CHANGES = [
 ] as const
 const CHANGES_WITH_BACKLOG = ["leaveDuringJoin", "leaveDuringJoin", "leaveDuringJoin", "killDuringDeploy"] as const
 type Change = typeof CHANGES[number]
+
+const HOSTS = [..."abcdefghijkl"]
+const MAX_HOSTS = 7
+const SHORT_FORGET_AFTER_MS = 60_000
+/** The ranges of a partition's length in seconds: unnoticed, around a death, around a failover, and far beyond it. */
+const PARTITION_SECONDS = [[0.1, 1], [1, 6], [4, 12], [4, 12], [8, 20], [8, 20], [15, 45], [15, 45], [45, 100]] as const
+const CHANGES_IN_PARTITION = ["join", "join", "leave", "restart", "restart", "crash", "crash", "crash", "kill"] as const
 
 class Planner {
   readonly steps: Array<Step> = []
@@ -207,6 +236,73 @@ class Planner {
     this.#members.push(newNode)
   }
 
+  #sides(): ReadonlyArray<string> {
+    const dice = this.#dice
+    const members = dice.shuffled(this.#members)
+    const sides = members.splice(0, dice.chance(0.25) ? 3 : 2)
+    if (dice.chance(0.1)) members.pop()
+    // The nodes that may start later need a side too.
+    const others = [...HOSTS, CLIENT_NODE].filter((node) => !this.#members.includes(node))
+    while (sides.length < 2) sides.push("")
+    for (const node of [...members, ...others]) sides[dice.below(sides.length)] += node
+    return sides.map((side) => [...side].sort().join(""))
+  }
+
+  #partitionMs(forgetAfterMs: number | undefined): number {
+    const dice = this.#dice
+    if (forgetAfterMs !== undefined && dice.chance(0.5)) return this.#ms(forgetAfterMs, 3 * forgetAfterMs)
+    const [min, max] = dice.chance(0.03) ? [120, 900] : dice.pick(PARTITION_SECONDS)
+    return this.#ms(1000 * min, 1000 * max)
+  }
+
+  /** Adds a join, unless the cluster is full. */
+  addJoin(atMs: number): void {
+    const node = HOSTS.find((host) => !this.#members.includes(host) && this.steps.every((step) => step.node !== host))
+    if (node === undefined || this.#members.length >= MAX_HOSTS) return
+    this.#add(atMs, node, { kind: "join", expectsCluster: this.#dice.chance(0.3) })
+    this.#members.push(node)
+  }
+
+  #addChangeInPartition(atMs: number, hasClient: boolean): void {
+    const dice = this.#dice
+    const change = dice.pick(CHANGES_IN_PARTITION)
+    if (change === "join" || this.#members.length < 2) return this.addJoin(atMs)
+    if (change === "leave") return this.#add(atMs, this.#removeMember(), { kind: "leave" })
+    if (change === "kill") return this.#add(atMs, this.#removeMember(), { kind: "kill", isReckless: true })
+    const node = dice.pick(hasClient ? [...this.#members, CLIENT_NODE] : this.#members)
+    const backAfterMs = this.#ms(200, dice.pick([2000, 20_000]))
+    this.#add(atMs, node, change === "restart" ? { kind: "restart" } : { kind: "kill", backAfterMs, isReckless: true })
+  }
+
+  /** Adds partitions that follow each other, and changes of the cluster during them. Returns the time of the last heal. */
+  addPartitions(sinceMs: number, forgetAfterMs: number | undefined, hasClient: boolean): number {
+    const dice = this.#dice
+    let atMs = sinceMs
+    for (let count = dice.pick([1, 1, 2, 2, 3]); count > 0; count--) {
+      const forMs = this.#partitionMs(forgetAfterMs)
+      const partition: Action = { kind: "partition", sides: this.#sides(), isOneWay: dice.chance(0.2), forMs }
+      if (dice.chance(0.15)) {
+        this.#aim(atMs, dice.pick([...MOVE_MOMENTS, ...JOIN_MOMENTS]), "source", partition)
+        this.addJoin(atMs + 1)
+      } else this.#add(atMs, "network", partition)
+      for (let changes = dice.pick([0, 0, 1, 1, 2, 3]); changes > 0; changes--) {
+        // Most races are near the beginning of a partition, or near its end.
+        const afterMs = dice.pick([this.#ms(-500, 12_000), this.#ms(0, forMs), forMs + this.#ms(-3000, 5000)])
+        this.#addChangeInPartition(Math.max(0, atMs + afterMs), hasClient)
+      }
+      atMs += forMs + (count > 1 ? dice.pick([0, 0, this.#ms(-Math.min(forMs, 5000), 0), this.#ms(0, 8000)]) : 0)
+    }
+    return atMs
+  }
+
+  /** Kills nodes for good, either together or one after another. */
+  addKills(atMs: number): void {
+    const gapMs = this.#dice.pick([0, 0, this.#ms(0, 10_000), 25_000])
+    for (let count = 0; count < 3 && this.#members.length > 1 && (count < 2 || this.#dice.chance(0.5)); count++) {
+      this.#add(atMs + count * gapMs, this.#removeMember(), { kind: "kill", isReckless: true })
+    }
+  }
+
   /** Adds stalls of one node at random times, with at most `maxGapMs` between two stalls. */
   addStalls(node: string, untilMs: number, maxGapMs: number): void {
     for (let atMs = this.#ms(0, maxGapMs); atMs < untilMs; atMs += this.#ms(1000, maxGapMs)) {
@@ -217,7 +313,8 @@ class Planner {
   }
 }
 
-export const planOf = (seed: number, setup: Setup): Plan => {
+/** Returns a plan in which no node is silent for long enough to count as dead on gossip. */
+export const planWithoutPartitions = (seed: number, setup: Setup): Plan => {
   const dice = new Dice(seededRandom(mix32(seed ^ 0x510e)))
   // Few seeds have many names, since those seeds cost the most. A strict backend stores each claim separately, which
   // costs even more.
@@ -238,3 +335,38 @@ export const planOf = (seed: number, setup: Setup): Plan => {
   }
   return { seed, setup, nodes, idleNames, workMs, script: planner.steps.sort((a, b) => a.atMs - b.atMs) }
 }
+
+export const planWithPartitions = (seed: number, setup: Setup): Plan => {
+  const dice = new Dice(seededRandom(mix32(seed ^ 0x9a27)))
+  const hasBacklog = dice.chance(0.04)
+  const hosts = HOSTS.slice(0, hasBacklog ? 3 : 2 + dice.below(MAX_HOSTS - 1))
+  const idleNames = hasBacklog ? 850 + dice.below(115) : dice.below(12)
+  const workMs = { init: dice.pick([0, 0.2, 1, 3]), handler: dice.pick([0.1, 1, 5]) }
+  const hasClient = dice.chance(0.3)
+  const forgetAfterMs = dice.chance(0.2) ? SHORT_FORGET_AFTER_MS : undefined
+  const planner = new Planner(dice, setup, hosts)
+  const hasRound = hasBacklog || (hosts.length < MAX_HOSTS && dice.chance(0.5))
+  if (hasRound) planner.addRound(FIRST_ROUND_AT_MS, HOSTS[hosts.length]!, hasBacklog)
+  const healedMs = planner.addPartitions(
+    Math.round(dice.between(500, hasRound ? ROUND_MS : 3000)),
+    forgetAfterMs,
+    hasClient
+  )
+  if (dice.chance(0.15)) planner.addKills(healedMs + Math.round(dice.between(0, 30_000)))
+  if (dice.chance(0.3)) { for (const node of hosts) planner.addStalls(node, Math.min(healedMs, 40_000), 20_000) }
+  return {
+    seed,
+    setup,
+    nodes: hasClient ? [...hosts, CLIENT_NODE] : hosts,
+    idleNames,
+    workMs,
+    script: planner.steps.sort((a, b) => a.atMs - b.atMs),
+    hasPartitions: true,
+    forgetAfterMs,
+    remedy: dice.pick(["restart", "forget"] as const)
+  }
+}
+
+/** Only gossip with its default majority promises to lose nothing in a partition between the nodes. */
+export const planOf = (seed: number, setup: Setup): Plan =>
+  setup === "gossip" ? planWithPartitions(seed, setup) : planWithoutPartitions(seed, setup)

@@ -13,7 +13,7 @@ const protocol = [
 
 const Kept = Process.make("Kept", { state: Values, protocol })
 /** Has a `run` and a `beginHandoff`, so it moves alone, whereas the other lists can move in batches. */
-const Busy = Process.make("Busy", { state: Values, protocol, snapshot: "eachCall" })
+const Busy = Process.make("Busy", { state: Values, protocol })
 /** Has no snapshots, which makes it cheap enough for a thousand names. */
 const Plain = Process.make("Plain", { state: Values, protocol, snapshot: false })
 const processes = [Kept, Busy, Plain] as const
@@ -26,7 +26,8 @@ export const hasSnapshots = (name: string): boolean => /^(kept|busy|late)-/.test
 /** What the code of the lists reports to the simulation. */
 export interface Probe {
   readonly onInit: (name: string, isEmpty: boolean) => void
-  readonly onHandler: (name: string, epoch: number) => void
+  /** `value` is that of an append. */
+  readonly onHandler: (name: string, epoch: number, value: number | undefined) => void
   /** Returns the function to call when `run` has ended. */
   readonly onRun: (name: string, epoch: number) => () => void
   readonly onFreeze: () => void
@@ -39,10 +40,10 @@ interface ListSelf {
 }
 
 const codeOf = (probe: Probe) => {
-  const handle = ({ epoch, name, state }: ListSelf, change: (values: Values) => Values) =>
+  const handle = ({ epoch, name, state }: ListSelf, value?: number) =>
     Effect.suspend(() => {
-      probe.onHandler(name, epoch)
-      return Ref.updateAndGet(state, change)
+      probe.onHandler(name, epoch, value)
+      return Ref.updateAndGet(state, (values) => value === undefined ? values : [...values, value])
     })
   return {
     init: ({ handoff, name }: { readonly handoff: Values | undefined; readonly name: string }) =>
@@ -51,16 +52,16 @@ const codeOf = (probe: Probe) => {
         return []
       }),
     handlers: {
-      Append: ({ value }: { readonly value: number }, self: ListSelf) => handle(self, (values) => [...values, value]),
-      Read: (_: unknown, self: ListSelf) => handle(self, (values) => values)
+      Append: ({ value }: { readonly value: number }, self: ListSelf) => handle(self, value),
+      Read: (_: unknown, self: ListSelf) => handle(self)
     }
   }
 }
 
 /** Declares the sworm of a configuration. Returns its layer, and the operations of its clients. */
 export const programOf = (setup: Setup) => {
-  const placement = setup === "majority" ? Placement.keepMajority() : Placement.rendezvous
-  class Lists extends Sworm.Service<Lists>()("Lists", { processes, durable: false, placement }) {}
+  const options = setup === "keepAll" ? { placement: Placement.keepAll() } : {}
+  class Lists extends Sworm.Service<Lists>()("Lists", { processes, ...options }) {}
 
   const layer = (probe: Probe) =>
     Layer.provide(Lists.layer, [
@@ -88,7 +89,7 @@ export const programOf = (setup: Setup) => {
       return value === undefined ? list.Read() : list.Append({ value })
     })
 
-  return { call, layer }
+  return { call, layer, layerClient: Lists.layerClient }
 }
 
 export type Program = ReturnType<typeof programOf>

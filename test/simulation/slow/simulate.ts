@@ -27,12 +27,16 @@ import { judge, type Violation } from "./checkers.ts"
 import { Clients } from "./clients.ts"
 import { Cluster } from "./cluster.ts"
 import { Faults } from "./faults.ts"
+import { LOST_STATE } from "./groundTruth.ts"
 import type { History, LogLine } from "./history.ts"
 import { hasKillAndTwoFaults, isLossLogged, type KnownFailure, knownFailures } from "./knownFailures.ts"
-import type { Plan, Step } from "./plan.ts"
+import { Operator } from "./operator.ts"
+import { CLIENT_NODE, type Plan, type Step } from "./plan.ts"
 
 /** The name under which the table of counts lists the aims that have hit each step. */
 export const AIMS = "aims"
+/** The name under which the table of counts lists what the seeds have reached, and the situations that may need a person. */
+export const SITUATIONS = "situations"
 const PATIENCE_MS = 90_000
 /** The time after the last fault in which calls continue, and two instances of a process can meet. */
 const CALM_MS = 4000
@@ -57,12 +61,34 @@ const storyOf = ({ list }: Violation, { actions, log }: History): string => {
   return [...lines, ...omitted].join("\n")
 }
 
+const endOf = ({ atMs, operation }: Step): number => {
+  const action = operation.kind === "aim" ? operation.action : operation
+  return atMs + ("forMs" in action ? action.forMs : 0)
+}
+
+/** Counts what a seed has reached. */
+const situationsOf = ({ history, plan }: Cluster, { situations }: Operator): ReadonlyArray<Count> => {
+  const cutsMs = history.cuts.map(({ sinceMs, untilMs }) => untilMs - sinceMs)
+  const hasLostState = history.lists.values().some(({ stateLosses }) => stateLosses.length > 0)
+  const reached = [
+    `seeds that begin with ${plan.nodes.filter((node) => node !== CLIENT_NODE).length} hosts`,
+    plan.nodes.includes(CLIENT_NODE) && "seeds with a client-only node",
+    cutsMs.some((forMs) => forMs > 120_000) && "seeds with a partition of over two minutes",
+    cutsMs.some((forMs) => forMs > (plan.forgetAfterMs ?? Infinity)) && "seeds with a partition beyond forgetAfter",
+    hasLostState && `seeds in which ${LOST_STATE}`,
+    situations.length === 0 && "seeds that end without an operator",
+    ...situations.map(({ kind }) => `remedies by ${plan.remedy ?? "forget"}, because ${kind}`)
+  ]
+  return reached.filter((unit) => unit !== false).map((unit) => ({ checker: SITUATIONS, unit, units: 1, broken: 0 }))
+}
+
 /** Plays a plan, whether or not its seed is a known failure. */
 export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => {
   const cluster = new Cluster(plan)
   const { history, world } = cluster
   world.trace.isVerbose = verbose
-  const [clients, faults] = [new Clients(cluster), new Faults(cluster)]
+  const [faults, operator] = [new Faults(cluster), new Operator(cluster)]
+  const clients = new Clients(cluster, () => faults.lastChangeMs)
   const haveAllJoined = (): boolean => cluster.serving.length === cluster.living.length
 
   for (const node of plan.nodes) cluster.start(node, false)
@@ -74,7 +100,7 @@ export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => 
   clients.start()
   for (const step of plan.script) faults.schedule(step)
   const isCalm = (): boolean => faults.isOver && haveAllJoined()
-  const untilMs = cluster.nowMs + PATIENCE_MS
+  const untilMs = cluster.nowMs + Math.max(0, ...plan.script.map(endOf)) + PATIENCE_MS
   // An aim may still hit while the cluster seems calm.
   do {
     await cluster.pass(untilMs - cluster.nowMs, isCalm)
@@ -84,7 +110,11 @@ export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => 
   clients.stop()
 
   const calmMs = cluster.nowMs
-  await clients.audit()
+  clients.startAudit()
+  let silentNames = await clients.awaitAudit()
+  while (silentNames.length > 0 && plan.hasPartitions && operator.intervene(silentNames)) {
+    silentNames = await clients.awaitAudit()
+  }
   for (const machine of world.timeline.machines) machine.die()
 
   const { tally, violations } = judge(history)
@@ -93,6 +123,7 @@ export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => 
   return {
     violations: [
       ...violations.map(({ text }) => text),
+      ...operator.violations,
       ...stuck.map((node) => `stuck: ${node} has not finished its join or its shutdown`)
     ],
     stories: new Map(firstOfEachKind.map((violation) => [violation.text, storyOf(violation, history)])),
@@ -100,7 +131,7 @@ export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => 
     hash: world.trace.hash,
     trace: verbose ? [JSON.stringify({ ...plan, script: undefined }), ...world.trace.lines] : [],
     settledMs: Math.round(cluster.nowMs - calmMs),
-    counts: [...tally.counts, ...hits]
+    counts: [...tally.counts, ...hits, ...plan.hasPartitions ? situationsOf(cluster, operator) : []]
   }
 }
 

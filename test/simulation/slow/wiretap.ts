@@ -1,5 +1,7 @@
-/** Watches the frames of one node for the steps of moves and joins, and for the requests between registrars. */
+/** Watches the frames of one node for the steps of moves and joins, the requests between registrars, snapshots and voters. */
 import { Method } from "../../../src/messaging/requests/table.ts"
+import { nodeOf } from "../../../src/protocol/rules/ids.ts"
+import type { VoterList } from "../../../src/protocol/rules/voterLists.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { asArray, Channel } from "../../../src/protocol/wire/wire.ts"
 import type { Transport } from "../../../src/Transport.ts"
@@ -18,6 +20,10 @@ export interface Listener {
   readonly onRelease: (name: string) => void
   /** Reports that this node asks the previous registrar of a name. Returns the function to call with the response. */
   readonly onRegistrarQuery: (name: string) => () => void
+  /** Reports that `peer` has confirmed a snapshot which `holder` has taken, or a parked state. Only gossip reports it. */
+  readonly onKept: (name: string, peer: string, holder: string | undefined) => void
+  /** Reports a list of voters that this node has sent or received. */
+  readonly onVoters: (list: VoterList) => void
 }
 
 const messagesOf = (channel: number, frame: Uint8Array): ReadonlyArray<ReadonlyArray<unknown>> =>
@@ -36,7 +42,25 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
   const sentRequests = new Set<unknown>()
   const receivedOffers = new Set<string>()
   const registrarQueries = new Map<unknown, () => void>()
+  const responseReaders = new Map<unknown, (reply: unknown) => void>()
   let [hasContact, hasRegistry] = [false, false]
+
+  const awaitResponse = (to: string, id: unknown, method: unknown, body: unknown): void => {
+    const sending = [Method.keep, Method.patch, Method.patchParts, Method.spare, Method.bequeath]
+      .find(({ number }) => number === method)
+    if (sending !== undefined) {
+      const { name, snapshot } = sending.body.decode(body)
+      const holder = sending === Method.bequeath ? undefined : nodeOf(snapshot.holder)
+      responseReaders.set(id, (reply) => {
+        if (sending.reply.decode(reply).outcome === "kept") listener.onKept(name, to, holder)
+      })
+    } else if (method === Method.voters.number) listener.onVoters(Method.voters.body.decode(body).report.list)
+    else if (method === Method.rollCall.number) {
+      responseReaders.set(id, (reply) => {
+        for (const { report } of Method.rollCall.reply.decode(reply).sworms) if (report) listener.onVoters(report.list)
+      })
+    }
+  }
 
   const onSend = (to: string, [kind, id, method, payload]: ReadonlyArray<unknown>): void => {
     if (kind === RESPONSE && receivedOffers.delete(`${to} ${id}`)) listener.onStep("prepared", to)
@@ -45,6 +69,7 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
     sentRequests.add(id)
     // On a strict backend, the sender's revision precedes the body.
     const body = isStrict && Array.isArray(payload) ? payload[1] : payload
+    if (!isStrict) awaitResponse(to, id, method, body)
     if (isOffer(method)) listener.onStep("offer", to)
     // The released claims are sent immediately before the commit.
     if (isCommit(method)) listener.onStep("release", to)
@@ -55,7 +80,13 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
     }
   }
 
-  const onReceive = (from: string, [kind, id, method]: ReadonlyArray<unknown>): void => {
+  const onReceive = (from: string, [kind, id, method, body]: ReadonlyArray<unknown>): void => {
+    // In a response, the third field says whether the request has succeeded.
+    if (kind === RESPONSE && method === true) responseReaders.get(id)?.(body)
+    if (kind === RESPONSE) responseReaders.delete(id)
+    if (kind === REQUEST && method === Method.voters.number) {
+      listener.onVoters(Method.voters.body.decode(body).report.list)
+    }
     if (kind === RESPONSE) registrarQueries.get(id)?.()
     if (kind === REQUEST && isOffer(method)) receivedOffers.add(`${from} ${id}`)
     if (kind === REQUEST && isCommit(method)) listener.onStep("commit", from)

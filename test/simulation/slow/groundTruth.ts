@@ -1,0 +1,183 @@
+/**
+ * Knows who has each list's state and who votes, from the faults, the code of the lists and the frames between the nodes.
+ * Only three situations may need a restart or an operator, and this module recognizes them without Sworm's diagnosis.
+ */
+import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/rules/ids.ts"
+import type { VoterList } from "../../../src/protocol/rules/voterLists.ts"
+import type { Boot, Cluster } from "./cluster.ts"
+
+export const LOST_STATE = "a process's node and replicas are all lost"
+export const LOST_MAJORITY = "the majority is lost"
+export const LOST_SENIOR = "the senior of two machines is lost"
+
+export interface Situation {
+  readonly kind: typeof LOST_STATE | typeof LOST_MAJORITY | typeof LOST_SENIOR
+  /** The nodes that have ended, and have not been started again. */
+  readonly missing: ReadonlyArray<string>
+}
+
+/** The time in which an undisturbed majority takes the vote of a dead node away. It is that of two failovers. */
+const OUTVOTE_MS = 20_000
+
+/** The nodes that must keep the acknowledged changes of one list. */
+interface Copies {
+  holder: Boot | undefined
+  /** The node that has last confirmed a snapshot of the holder. */
+  replica: { readonly boot: Boot; readonly sinceMs: number } | undefined
+  keepers: Set<Boot>
+  /** The keepers at the time when the last of them ended, until the list runs again. */
+  lostKeepers: ReadonlyArray<Boot>
+}
+
+/** Whether these voters are more than half of all, or half of them with the senior. */
+const isMajority = (some: ReadonlyArray<SectionId>, all: ReadonlyArray<SectionId>): boolean => {
+  const [senior] = all.toSorted((a, b) => bootOf(a) - bootOf(b) || (a < b ? -1 : 1))
+  return 2 * some.length > all.length || (2 * some.length === all.length && some.includes(senior!))
+}
+
+export class GroundTruth {
+  readonly #cluster: Cluster
+  readonly #copies = new Map<string, Copies>()
+  /** The latest execution of each append. */
+  readonly #appends = new Map<number, { readonly boot: Boot; readonly atMs: number; readonly wasAlone: boolean }>()
+  /** The latest list of voters that each boot has sent or received. */
+  readonly #voterLists = new Map<Boot, VoterList>()
+  /** The dead voters whose votes a majority has had the time to take away. */
+  readonly #outvoted = new Set<SectionId>()
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  // ---- states
+
+  #copiesOf(name: string): Copies {
+    return this.#copies.getOrInsertComputed(
+      name,
+      (): Copies => ({ holder: undefined, replica: undefined, keepers: new Set(), lostKeepers: [] })
+    )
+  }
+
+  /** Returns the living nodes that have the state of a list. */
+  keepersOf(name: string): ReadonlyArray<Boot> {
+    return [...this.#copiesOf(name).keepers].filter(({ machine }) => !machine.isDead)
+  }
+
+  onServing(name: string, boot: Boot): void {
+    const copies = this.#copiesOf(name)
+    if (copies.holder !== boot) copies.replica = undefined
+    copies.holder = boot
+    copies.keepers.add(boot)
+    copies.lostKeepers = []
+  }
+
+  onAppend(value: number, boot: Boot): void {
+    this.#appends.set(value, { boot, atMs: this.#cluster.nowMs, wasAlone: boot.livingPeers.size === 0 })
+  }
+
+  /** Records that `receiver` has confirmed a snapshot, which `sender` has taken or has passed on. */
+  onKept(name: string, sender: Boot, receiver: Boot, isOwn: boolean): void {
+    const copies = this.#copiesOf(name)
+    if (!isOwn) {
+      if (copies.keepers.has(sender)) copies.keepers.add(receiver)
+      if (sender.leavingSinceMs !== undefined) copies.keepers.delete(sender)
+    } else if (copies.holder === sender) {
+      copies.replica = { boot: receiver, sinceMs: this.#cluster.nowMs }
+      // Without a majority, a process can't release its former replica.
+      if (this.#reachesMajority(sender)) copies.keepers = new Set([sender, receiver])
+    }
+  }
+
+  /** A change may lack a replica only if its node had no other host. Otherwise the former keepers remain responsible. */
+  onAcknowledged(name: string, value: number): void {
+    const [copies, append] = [this.#copiesOf(name), this.#appends.get(value)]
+    if (append === undefined || copies.holder !== append.boot) return
+    const { atMs, boot, wasAlone } = append
+    if (copies.replica !== undefined && copies.replica.sinceMs >= atMs) {
+      copies.keepers = new Set([boot, copies.replica.boot])
+    } else if (wasAlone || boot.livingPeers.size === 0) copies.keepers = new Set([boot])
+    this.#recordLoss(name, copies)
+  }
+
+  onEnded(boot: Boot): void {
+    for (const [name, copies] of this.#copies) if (copies.keepers.has(boot)) this.#recordLoss(name, copies)
+  }
+
+  #recordLoss(name: string, copies: Copies): void {
+    const { nowMs } = this.#cluster
+    const list = this.#cluster.list(name)
+    const keepers = [...copies.keepers]
+    if (!list.hasSnapshots || !keepers.every((boot) => this.#isLost(boot, keepers))) return
+    copies.lostKeepers = keepers
+    list.stateLosses.push({ node: keepers.map(({ node }) => node).join(), sinceMs: nowMs, untilMs: nowMs })
+    this.#cluster.note(`the node and the replicas of ${name} are lost`)
+  }
+
+  /** A node that has left has lost a state only if it could reach no further host. */
+  #isLost({ end }: Boot, keepers: ReadonlyArray<Boot>): boolean {
+    return end !== undefined && end.witnesses.every((witness) => !witness.isHost || keepers.includes(witness))
+  }
+
+  // ---- voters
+
+  onVoters(boot: Boot, list: VoterList): void {
+    const known = this.#voterLists.get(boot)
+    const isNews = known === undefined || list.version > known.version ||
+      (list.version === known.version && list.proposal !== undefined)
+    if (isNews) this.#voterLists.set(boot, list)
+  }
+
+  /** Returns the sets of which a side needs a majority: the latest voters that it knows, and any proposed ones. */
+  #setsKnownTo(side: ReadonlyArray<Boot>): ReadonlyArray<ReadonlyArray<SectionId>> {
+    const lists = side.flatMap((boot) => this.#voterLists.get(boot) ?? [])
+    const latest = Math.max(...lists.map(({ version }) => version))
+    return lists.filter(({ version }) => version === latest)
+      .flatMap(({ proposal, voters }) => [voters, proposal?.voters ?? []]).filter((voters) => voters.length > 0)
+  }
+
+  /** Whether a side has a majority of the latest voters that any node has known, even if all of those count. */
+  isMajoritySide(side: ReadonlyArray<Boot>): boolean {
+    return this.#setsKnownTo([...this.#voterLists.keys()]).every((voters) =>
+      isMajority(voters.filter((voter) => side.some(({ section }) => section === voter)), voters)
+    )
+  }
+
+  #reachesMajority(boot: Boot): boolean {
+    const cluster = this.#cluster
+    return cluster.history.cuts.every(({ untilMs }) => untilMs < cluster.nowMs) ||
+      this.isMajoritySide(cluster.livingBoots.filter(({ node }) => !cluster.wasCut(boot.node, node, cluster.nowMs)))
+  }
+
+  /** Call it before each fault. If a majority has been undisturbed, then the dead nodes must have lost their votes. */
+  recordCalm(sinceMs: number): void {
+    const { allBoots, history, livingBoots, nowMs } = this.#cluster
+    const calmSinceMs = Math.max(sinceMs, ...history.cuts.map(({ untilMs }) => untilMs))
+    if (nowMs - calmSinceMs < OUTVOTE_MS || !this.isMajoritySide(livingBoots)) return
+    for (const { end, section } of allBoots) if (end !== undefined && section) this.#outvoted.add(section)
+  }
+
+  // ---- situations
+
+  /** Returns the situation that keeps the healed cluster from running any process, if there is one. */
+  lostMajority(): Situation | undefined {
+    const { allBoots, living, livingBoots } = this.#cluster
+    const bootOfVoter = (voter: SectionId): Boot => allBoots.find(({ section }) => section === voter)!
+    // A node's farewell may have ended with the nodes that have received it.
+    const hasLeft = (voter: SectionId): boolean =>
+      bootOfVoter(voter).end?.witnesses.some(({ machine }) => !machine.isDead) === true
+    for (const set of this.#setsKnownTo(livingBoots)) {
+      const voters = set.filter((voter) => !hasLeft(voter) && !this.#outvoted.has(voter))
+      const missing = voters.map(nodeOf).filter((node) => !living.includes(node))
+      if (missing.length === 0 || isMajority(voters.filter((voter) => !bootOfVoter(voter).end), voters)) continue
+      return { kind: voters.length === 2 && missing.length === 1 ? LOST_SENIOR : LOST_MAJORITY, missing }
+    }
+    return undefined
+  }
+
+  /** Returns the situation that keeps one list from running, if there is one. */
+  lostState(name: string): Situation | undefined {
+    const { living } = this.#cluster
+    const missing = this.#copiesOf(name).lostKeepers.map(({ node }) => node).filter((node) => !living.includes(node))
+    return missing.length === 0 ? undefined : { kind: LOST_STATE, missing }
+  }
+}
