@@ -13,9 +13,10 @@ import { make } from "../../adapters/etcd/client.ts"
 import type { Runtime } from "../../scripts/runtimes.ts"
 import { startServers, withEtcd } from "../adapters/etcd/servers.ts"
 import { startRelay } from "../adapters/postgres/relay.ts"
-import { listFindings, type ListOperation } from "../linearizability/lists.ts"
+import { listFindings } from "../linearizability/lists.ts"
 import { certificates, withOpenssl } from "../support/certificates.ts"
 import { needing } from "../support/needs.ts"
+import { Callers } from "./listCallers.ts"
 import { seeEachOther, start, survivors, type TestNode, three, timeout_ms, waitUntil } from "./harness.ts"
 import type { Commands, Settings } from "./listNode.ts"
 import { named } from "./load.ts"
@@ -28,7 +29,6 @@ type ListNode = TestNode<Commands>
  * source serves for about 8 seconds even if the cut comes just before a renewal.
  */
 const LEASE_SECONDS = 15
-const PACE = "50 millis"
 
 const names = named("list", 4)
 const program = fileURLToPath(new URL("listNode.ts", import.meta.url))
@@ -60,57 +60,6 @@ const startLink = Effect.fnUntraced(function* (endpoints: ReadonlyArray<string>)
 
 const formCluster = (nodes: ReadonlyArray<ListNode>) => seeEachOther(nodes as unknown as ReadonlyArray<TestNode>)
 
-/** Appends to the lists and reads them, and records each operation. */
-class Callers {
-  readonly history: Array<ListOperation> = []
-  readonly #acknowledged: Array<{ readonly name: string; readonly host: string; readonly returnedAt: number }> = []
-  #time = 0
-  #isStopped = false
-
-  /** Returns the next place in the order of all events. */
-  now(): number {
-    return ++this.#time
-  }
-
-  /** Returns the nodes that have acknowledged an append to a list after `since`. */
-  hostsSince(name: string, since: number): ReadonlyArray<string> {
-    return this.#acknowledged.flatMap((append) =>
-      append.name === name && append.returnedAt > since ? [append.host] : []
-    )
-  }
-
-  /** Calls each list through a node until `stop`. Every fourth call is a read. */
-  callThrough(node: ListNode): Effect.Effect<void> {
-    const callList = Effect.fnUntraced({ self: this }, function* (this: Callers, name: string) {
-      for (let count = 1; !this.#isStopped; count++) {
-        yield* count % 4 === 0 ? Effect.ignore(this.read(node, name)) : this.#append(node, name)
-        yield* Effect.sleep(PACE)
-      }
-    })
-    return Effect.forEach(names, callList, { concurrency: "unbounded", discard: true })
-  }
-
-  stop(): void {
-    this.#isStopped = true
-  }
-
-  readonly read = Effect.fnUntraced({ self: this }, function* (this: Callers, node: ListNode, name: string) {
-    const invokedAt = this.now()
-    const values = yield* node.ask("read", name)
-    this.history.push({ op: "read", client: node.id, name, invokedAt, returnedAt: this.now(), values })
-  })
-
-  readonly #append = Effect.fnUntraced({ self: this }, function* (this: Callers, node: ListNode, name: string) {
-    const invokedAt = this.now()
-    const value = `${node.id}-${invokedAt}`
-    const result = yield* Effect.result(node.ask("append", { name, value }))
-    const append = { op: "append", client: node.id, name, invokedAt, returnedAt: this.now(), value } as const
-    if (result._tag === "Failure") return void this.history.push(append)
-    this.history.push({ ...append, length: result.success.length })
-    this.#acknowledged.push({ name, host: result.success.host, returnedAt: append.returnedAt })
-  })
-}
-
 /**
  * The target prepares its instances, but the source can't learn of that without etcd. The source therefore resumes the
  * lists, and acknowledges appends until its lease ends. The prepared instances lack those appends.
@@ -135,7 +84,7 @@ const cutDuringMove = Effect.fnUntraced(function* (
   const [source, other] = yield* Effect.all([startNode("source"), startNode("other")], { concurrency: "unbounded" })
   yield* formCluster([source, other])
   yield* Effect.forEach(names, (name) => other.ask("register", name))
-  const callers = new Callers()
+  const callers = new Callers(names, "50 millis")
   const calling = yield* Effect.forEach([source, other], (node) => Effect.forkScoped(callers.callThrough(node)))
   const allAcknowledge = (what: string, isHost: (id: string) => boolean) => {
     const since = callers.now()

@@ -5,6 +5,7 @@
 import { Effect, type Scope } from "effect"
 import { spawnSync } from "node:child_process"
 import process from "node:process"
+import type { TestContext } from "vitest"
 
 export interface Host {
   readonly address: string
@@ -24,18 +25,31 @@ export class NotPermitted extends Error {
   readonly _tag = "NotPermitted"
 }
 
+/** Skips a test whose namespaces can't be created. */
+export const skipIfNotPermitted =
+  (context: TestContext) => <A, E, R>(test: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+    Effect.tapError(
+      test,
+      (error) =>
+        Effect.sync(() =>
+          error instanceof NotPermitted && context.skip(`network namespaces can't be made here: ${error.message}`)
+        )
+    )
+
 const ip = (...args: ReadonlyArray<string>): void => {
   const { error, status, stderr } = spawnSync("ip", args, { encoding: "utf8", timeout: 10_000 })
   if (status === 0) return
   throw new NotPermitted(`ip ${args.join(" ")}: ${error?.message ?? stderr.trim()}`)
 }
 
+let switchCount = 0
+
 /**
  * Two switches, one cable between them: a split moves hosts from one to the other and pulls that cable, so that both sides
  * still have company.
  */
 export const makeSwitch = (count: number): Effect.Effect<Switch, NotPermitted, Scope.Scope> => {
-  const prefix = `sw${process.pid}`
+  const prefix = `sw${process.pid}-${++switchCount}`
   const core = `${prefix}-core`
   const made: Array<string> = []
   const namespace = (name: string): void => {
@@ -74,7 +88,9 @@ export const makeSwitch = (count: number): Effect.Effect<Switch, NotPermitted, S
       hosts,
       split: (side) => {
         ip("-n", core, "link", "set", "cable", "down")
-        for (const host of side) ip("-n", core, "link", "set", `port${hosts.indexOf(host)}`, "master", "right")
+        for (const [index, host] of hosts.entries()) {
+          ip("-n", core, "link", "set", `port${index}`, "master", side.includes(host) ? "right" : "left")
+        }
       },
       heal: () => ip("-n", core, "link", "set", "cable", "up")
     }

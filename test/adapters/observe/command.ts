@@ -15,15 +15,17 @@ export interface Ran {
 
 const runtime = findRuntime(currentRuntimeName)!
 
-/** Runs the command until it ends, or until it has printed something. */
+/** Runs the command until it ends, or until it has printed something. `via` is a command that runs it, such as `ip netns exec`. */
 export const sworm = (
   address: string,
   args: ReadonlyArray<string>,
   until?: RegExp,
-  env: Readonly<Record<string, string>> = {}
+  env: Readonly<Record<string, string>> = {},
+  via: ReadonlyArray<string> = []
 ): Effect.Effect<Ran> =>
   Effect.callback<Ran>((resume) => {
-    const child = spawn(runtime.command, runtime.argsFor(join(root, "adapters/cli/main.ts"), args), {
+    const [command, ...rest] = [...via, runtime.command, ...runtime.argsFor(join(root, "adapters/cli/main.ts"), args)]
+    const child = spawn(command!, rest, {
       env: { ...process.env, SWORM_URL: `http://${address}`, SWORM_TOKEN: TOKEN, NO_COLOR: "1", ...env }
     })
     let [out, err] = ["", ""]

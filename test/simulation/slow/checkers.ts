@@ -19,7 +19,7 @@
  * - Gossip has declared a living node dead after all, so the rest of the history is a network partition.
  */
 import { Tally } from "../tally.ts"
-import { LOST_STATE } from "./groundTruth.ts"
+import { EVICTED_STATE, LOST_STATE } from "./groundTruth.ts"
 import type { Execution, History, ListHistory, Period, Response } from "./history.ts"
 
 /** The time for which a registrar waits for the previous registrar of a name. */
@@ -48,7 +48,8 @@ const describe = ({ endedMs, node, values }: Response): string =>
 /** Excuses the loss of what a call has seen, if all nodes that had that state were lost in between. */
 const excuseOfLoss = (list: ListHistory, earlier: Response, missedMs: number): string | undefined => {
   const isBetween = ({ sinceMs, untilMs }: Period): boolean => earlier.sinceMs <= untilMs && sinceMs <= missedMs
-  if (list.hasSnapshots) return list.stateLosses.some(isBetween) ? LOST_STATE : undefined
+  if (list.stateLosses.some(isBetween)) return LOST_STATE
+  if (list.hasSnapshots) return list.evictions.some(isBetween) ? EVICTED_STATE : undefined
   return list.nodeLosses.some(isBetween) ? "no snapshots, and the node was lost" : undefined
 }
 

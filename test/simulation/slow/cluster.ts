@@ -210,8 +210,12 @@ export class Cluster {
         const isSource = moment === "offer" || moment === "release"
         this.#announce({ moment, source: isSource ? node : peer, target: isSource ? peer : node })
       },
-      onRelease: (name) => void this.list(name).holders.delete(node),
+      onRelease: (name, peer) => {
+        this.list(name).holders.delete(node)
+        this.truth.onServing(name, this.boots.get(peer)!)
+      },
       onKept: (name, peer, holder) => {
+        this.world.trace.remark(this.nowMs, `${peer} keeps a snapshot of ${name} from ${node}`)
         if (!this.list(name).hasSnapshots) this.list(name).holders.add(peer)
         this.truth.onKept(name, boot, this.boots.get(peer)!, holder === node)
       },
@@ -249,6 +253,7 @@ export class Cluster {
       onInit: (name, isEmpty) => {
         instances.set(name, ++this.#lastInstance)
         this.#recordCutOffHolders(name, boot)
+        if (hasSnapshots(name)) this.truth.onInit(name, boot)
         this.list(name).holders.add(node)
         this.list(name).starts.push({ atMs: this.nowMs, node, isEmpty, isUnused: true })
         this.world.trace.note(this.nowMs, `${node} starts ${name} from ${isEmpty ? "its args" : "a state"}`)

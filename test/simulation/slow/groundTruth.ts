@@ -10,6 +10,9 @@ export const LOST_STATE = "a process's node and replicas are all lost"
 export const LOST_MAJORITY = "the majority is lost"
 export const LOST_SENIOR = "the senior of two machines is lost"
 
+/** Sworm treats a node that has been unreachable for `forgetAfter` as lost. */
+export const EVICTED_STATE = "a process's node and replicas are cut off beyond forgetAfter"
+
 export interface Situation {
   readonly kind: typeof LOST_STATE | typeof LOST_MAJORITY | typeof LOST_SENIOR
   /** The nodes that have ended, and have not been started again. */
@@ -19,11 +22,14 @@ export interface Situation {
 /** The time in which an undisturbed majority takes the vote of a dead node away. It is that of two failovers. */
 const OUTVOTE_MS = 20_000
 
+/** The default of `redialInterval`. Two sides may miss a shorter gap between two partitions. */
+const REDIAL_MS = 10_000
+
 /** The nodes that must keep the acknowledged changes of one list. */
 interface Copies {
   holder: Boot | undefined
-  /** The node that has last confirmed a snapshot of the holder. */
-  replica: { readonly boot: Boot; readonly sinceMs: number } | undefined
+  /** For each node with an instance, the node that has last confirmed a snapshot of that instance. */
+  readonly replicas: Map<Boot, { readonly boot: Boot; readonly sinceMs: number }>
   keepers: Set<Boot>
   /** The keepers at the time when the last of them ended, until the list runs again. */
   lostKeepers: ReadonlyArray<Boot>
@@ -54,7 +60,7 @@ export class GroundTruth {
   #copiesOf(name: string): Copies {
     return this.#copies.getOrInsertComputed(
       name,
-      (): Copies => ({ holder: undefined, replica: undefined, keepers: new Set(), lostKeepers: [] })
+      (): Copies => ({ holder: undefined, replicas: new Map(), keepers: new Set(), lostKeepers: [] })
     )
   }
 
@@ -63,12 +69,43 @@ export class GroundTruth {
     return [...this.#copiesOf(name).keepers].filter(({ machine }) => !machine.isDead)
   }
 
+  onInit(name: string, boot: Boot): void {
+    this.#copiesOf(name).replicas.delete(boot)
+    const { node } = boot
+    const { nowMs, plan: { forgetAfterMs = Infinity } } = this.#cluster
+    const list = this.#cluster.list(name)
+    const acknowledgedMs = list.responses.findLast(({ value }) => value !== undefined)?.endedMs ?? 0
+    const isEvicted = (keeper: Boot): boolean => this.#longestCutMs(node, keeper.node, acknowledgedMs) >= forgetAfterMs
+    const keepers = this.keepersOf(name)
+    if (keepers.length > 0 && keepers.every(isEvicted)) list.evictions.push({ node, sinceMs: nowMs, untilMs: nowMs })
+  }
+
+  /** Returns the length of the longest separation of two nodes, among those that had not ended at `afterMs`. */
+  #longestCutMs(a: string, b: string, afterMs: number): number {
+    const { history, nowMs } = this.#cluster
+    let [sinceMs, untilMs, longestMs] = [-Infinity, -Infinity, 0]
+    for (const cut of history.cuts.filter(({ from, to }) => (from === a && to === b) || (from === b && to === a))) {
+      if (cut.sinceMs > untilMs + REDIAL_MS) sinceMs = cut.sinceMs
+      untilMs = Math.max(untilMs, Math.min(nowMs, cut.untilMs))
+      if (untilMs >= afterMs) longestMs = Math.max(longestMs, untilMs - sinceMs)
+    }
+    return longestMs
+  }
+
   onServing(name: string, boot: Boot): void {
     const copies = this.#copiesOf(name)
-    if (copies.holder !== boot) copies.replica = undefined
+    if (copies.holder === boot || boot.end !== undefined) return
     copies.holder = boot
     copies.keepers.add(boot)
     copies.lostKeepers = []
+    // The target of a move replicates the state before it serves.
+    this.#releaseFormerKeepers(copies, boot)
+  }
+
+  /** Without a majority, a process can't release its former replica. */
+  #releaseFormerKeepers(copies: Copies, holder: Boot): void {
+    const replica = copies.replicas.get(holder)
+    if (replica !== undefined && this.#reachesMajority(holder)) copies.keepers = new Set([holder, replica.boot])
   }
 
   onAppend(value: number, boot: Boot): void {
@@ -81,10 +118,9 @@ export class GroundTruth {
     if (!isOwn) {
       if (copies.keepers.has(sender)) copies.keepers.add(receiver)
       if (sender.leavingSinceMs !== undefined) copies.keepers.delete(sender)
-    } else if (copies.holder === sender) {
-      copies.replica = { boot: receiver, sinceMs: this.#cluster.nowMs }
-      // Without a majority, a process can't release its former replica.
-      if (this.#reachesMajority(sender)) copies.keepers = new Set([sender, receiver])
+    } else {
+      copies.replicas.set(sender, { boot: receiver, sinceMs: this.#cluster.nowMs })
+      if (copies.holder === sender) this.#releaseFormerKeepers(copies, sender)
     }
   }
 
@@ -93,9 +129,9 @@ export class GroundTruth {
     const [copies, append] = [this.#copiesOf(name), this.#appends.get(value)]
     if (append === undefined || copies.holder !== append.boot) return
     const { atMs, boot, wasAlone } = append
-    if (copies.replica !== undefined && copies.replica.sinceMs >= atMs) {
-      copies.keepers = new Set([boot, copies.replica.boot])
-    } else if (wasAlone || boot.livingPeers.size === 0) copies.keepers = new Set([boot])
+    const replica = copies.replicas.get(boot)
+    if (replica !== undefined && replica.sinceMs >= atMs) copies.keepers = new Set([boot, replica.boot])
+    else if (wasAlone || boot.livingPeers.size === 0) copies.keepers = new Set([boot])
     this.#recordLoss(name, copies)
   }
 

@@ -16,8 +16,8 @@ const DELTAS = 2
 export interface Listener {
   /** Reports a step that this node takes with `peer`. */
   readonly onStep: (moment: "offer" | "prepared" | "release" | "commit" | "contact" | "registry", peer: string) => void
-  /** Reports that this node has handed a process over. */
-  readonly onRelease: (name: string) => void
+  /** Reports that this node has handed a process over to `peer`. */
+  readonly onRelease: (name: string, peer: string) => void
   /** Reports that this node asks the previous registrar of a name. Returns the function to call with the response. */
   readonly onRegistrarQuery: (name: string) => () => void
   /** Reports that `peer` has confirmed a snapshot which `holder` has taken, or a parked state. Only gossip reports it. */
@@ -73,8 +73,12 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
     if (isOffer(method)) listener.onStep("offer", to)
     // The released claims are sent immediately before the commit.
     if (isCommit(method)) listener.onStep("release", to)
-    if (method === Method.commit.number) listener.onRelease(nameIn(body))
-    if (method === Method.commitAll.number) { for (const commit of asArray(body)) listener.onRelease(nameIn(commit)) }
+    if (method === Method.commit.number) listener.onRelease(nameIn(body), to)
+    if (method === Method.commitAll.number) {
+      for (const commit of asArray(body)) {
+        listener.onRelease(nameIn(commit), to)
+      }
+    }
     if (method === Method.reserved.number) {
       registrarQueries.set(id, listener.onRegistrarQuery(nameIn(body)))
     }

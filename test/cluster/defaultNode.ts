@@ -1,0 +1,56 @@
+/** A node on gossip that hosts append-only lists. Neither the sworm nor the backend has any option beyond the addresses. */
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { parseArgs } from "node:util"
+import { Membership, Process, Sworm } from "@sworm/sworm"
+import * as Setup from "@sworm/sworm/setup"
+import { type CommandsOf, Quiet, runUntilStopped, serve } from "./commands.ts"
+
+export type Settings = Pick<Setup.SetupOptions, "listen" | "observe" | "peers" | "secret" | "tls">
+
+const { values } = parseArgs({ options: { id: { type: "string" }, settings: { type: "string" } } })
+
+const List = Process.make("List", {
+  state: Schema.Array(Schema.String),
+  protocol: [
+    Rpc.make("Append", {
+      payload: { value: Schema.String },
+      success: Schema.Struct({ length: Schema.Int, host: Schema.String })
+    }),
+    Rpc.make("Read", { success: Schema.Array(Schema.String) })
+  ]
+})
+
+class Lists extends Sworm.Service<Lists>()("Lists", { processes: [List] }) {}
+
+const ListLayer = Lists.toLayer(List, {
+  init: () => Effect.succeed([]),
+  handlers: {
+    Append: ({ value }, { node, state }) =>
+      Ref.modify(state, (list) => [{ length: list.length + 1, host: node }, [...list, value]]),
+    Read: (_, { state }) => Ref.get(state)
+  }
+})
+
+const main = Effect.gen(function* () {
+  const [membership, lists] = [yield* Membership.Membership, yield* Lists]
+  return yield* serve({
+    // `seeEachOther` needs these two commands.
+    membership: () =>
+      Effect.map(membership.members, (members) => members.map(({ id, status, synced }) => ({ id, status, synced }))),
+    hosts: () => Effect.map(lists.explain("nobody"), ({ candidates }) => candidates.map(({ node }) => node)),
+
+    append: ({ name, value }: { readonly name: string; readonly value: string }) =>
+      lists.ensure(List, name, {}).Append({ value }),
+    read: (name: string) => lists.ensure(List, name, {}).Read()
+  })
+})
+
+/** Commands that the test can send. */
+export type Commands = CommandsOf<Effect.Success<typeof main>>
+
+const Backend = Setup.layerWithoutDatabase({ id: values.id, ...JSON.parse(values.settings!) as Settings })
+runUntilStopped(Effect.provide(
+  main,
+  Lists.layer.pipe(Layer.provide(ListLayer), Layer.provideMerge(Backend), Layer.provideMerge(Quiet))
+))
