@@ -98,7 +98,7 @@ for (const [title, applyRemedy] of Object.entries(remedies)) {
       yield* isAdvised(rest, /waits? for (its|their) states?.* "d", "e"/, RESTART_OR_FORGET)
       for (const id of "de") yield* applyRemedy(machines, rest[0]!, id)
       assert.includeDeepMembers(yield* readAll(rest[0]!), [["before"], []])
-      yield* Effect.raceAll(rest.map((node) => hasLogged(node, /has lost its state/)))
+      yield* Effect.raceAll(machines.ids.map((id) => hasLogged(machines.node(id), /has lost its state/)))
     }))
 }
 

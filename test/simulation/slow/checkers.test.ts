@@ -17,8 +17,11 @@ const response = (sinceMs: number, values: ReadonlyArray<number>, value?: number
 })
 
 /** Returns the history of a list that has acknowledged two values and has kept them, with some changes. */
-const historyOf = (changes: ReadonlyArray<Change>, { hasSnapshots = true, isStrict = true } = {}): History => {
-  const [history, list] = [new History(isStrict), new ListHistory("list", hasSnapshots)]
+const historyOf = (
+  changes: ReadonlyArray<Change>,
+  { hasSnapshots = true, isStrict = true, keepsMajority = false } = {}
+): History => {
+  const [history, list] = [new History(isStrict, keepsMajority), new ListHistory("list", hasSnapshots)]
   history.lists.set(list.name, list)
   list.starts.push({ atMs: 0, node: "a", isEmpty: true })
   list.turns.push({ atMs: 0, node: "a", instance: 1, epoch: 1 })
@@ -46,6 +49,10 @@ const asksRegistrar = (sinceMs: number, respondedMs?: number): Change => (list) 
 const partitions = (atMs: number): Change => (_, history) => history.partitionedMs = atMs
 const stalls = (untilMs: number): Change => (_, history) => history.stalls.push({ node: "a", sinceMs: 2000, untilMs })
 const cutsStore: Change = (_, history) => history.storeCuts.push({ node: "a", sinceMs: 1000, untilMs: 9000 })
+const losesCopies = (atMs: number): Change => (list) =>
+  list.stateLosses.push({ node: "a,b", sinceMs: atMs, untilMs: atMs })
+const evicts = (atMs: number): Change => (list) => list.evictions.push({ node: "c", sinceMs: atMs, untilMs: atMs })
+const cutsOff: Change = (_, history) => history.cuts.push({ from: "a", to: "b", sinceMs: 1000, untilMs: 9000 })
 const neverResponds: Change = (list) => list.audit = undefined
 
 describe("the checkers of the slow cluster", () => {
@@ -85,6 +92,21 @@ describe("the checkers of the slow cluster", () => {
     ["is merged with a second instance", [losesNode(200), reports("it ran twice")], ["twice"]]
   ])("a list without snapshots %s", (_, changes, kinds) => {
     expect(kindsOf(changes, { hasSnapshots: false })).toEqual(kinds)
+  })
+
+  it.each<[string, ReadonlyArray<Change>, ReadonlyArray<string>]>([
+    ["a partition excuses no loss", [cutsOff, partitions(150), endsAs(1)], ["lost"]],
+    ["a silent registrar excuses nothing", [asksRegistrar(1000), starts(4000, true)], ["restarted"]],
+    ["a list loses its values with its node and its replica", [losesCopies(200), starts(300, true), endsAs()], []],
+    ["a list loses a value from after the loss of its copies", [losesCopies(50), endsAs(1)], ["lost"]],
+    ["a list is stale before the loss of its copies", [reads(200, 1), losesCopies(300)], ["stale"]],
+    ["a list doesn't respond after the loss of its copies", [losesCopies(200), neverResponds], ["down"]],
+    ["a list loses its values with its evicted nodes", [evicts(300), starts(300, true), endsAs()], []],
+    ["a list loses a value from after an eviction", [evicts(50), endsAs(1)], ["lost"]],
+    ["a run overlaps that of a node that is cut off", [cutsOff, runs(4000)], ["twice"]],
+    ["a run overlaps that of a stalled node that is cut off", [cutsOff, stalls(4500), runs(4000)], []]
+  ])("with a majority, %s", (_, changes, kinds) => {
+    expect(kindsOf(changes, { isStrict: false, keepsMajority: true })).toEqual(kinds)
   })
 
   it("allows a lower epoch on gossip", () => {

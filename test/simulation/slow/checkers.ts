@@ -11,12 +11,16 @@
  * - `epochs`: on a strict backend, no lower epoch serves after a higher one.
  * - `down`: after the faults, each list responds.
  *
- * A seed also fails as `stuck` if a node doesn't finish its join or its shutdown. The checkers excuse four cases:
+ * A seed also fails as `stuck` if a node doesn't finish its join or its shutdown, and as `unadvised` if it needs an operator
+ * whom the log gives no remedy. The checkers excuse these cases:
  *
- * - A list without snapshots loses its values when its node is killed, or is cut from its store for more than 3 s.
- * - A list was registered while its previous registrar had been silent for 3 s.
- * - An execution of `run` overlaps the next one, because its node was stalled when its lease ended.
- * - Gossip has declared a living node dead after all, so the rest of the history is a network partition.
+ * - A list without snapshots loses its values when its node is killed, is cut from its store for more than 3 s, is
+ *   declared dead in a partition, or leaves while it reaches no host.
+ * - On gossip, a list with snapshots loses its values when its node and its replica have both ended, or have been cut off
+ *   for `forgetAfter`.
+ * - An execution of `run` overlaps the next one, because its node was stalled when its lease or its majority ended.
+ * - Except with the default majority, a list was registered while its previous registrar had been silent for 3 s.
+ * - With `keepAll`, gossip has declared a living node dead after all, so the rest of the history is a network partition.
  */
 import { Tally } from "../tally.ts"
 import { EVICTED_STATE, LOST_STATE } from "./groundTruth.ts"

@@ -140,10 +140,11 @@ export class GroundTruth {
   }
 
   #recordLoss(name: string, copies: Copies): void {
-    const { nowMs } = this.#cluster
+    // A plan without partitions kills one node at a time, which must lose nothing.
+    const { nowMs, plan } = this.#cluster
     const list = this.#cluster.list(name)
     const keepers = [...copies.keepers]
-    if (!list.hasSnapshots || !keepers.every((boot) => this.#isLost(boot, keepers))) return
+    if (!plan.hasPartitions || !list.hasSnapshots || !keepers.every((boot) => this.#isLost(boot, keepers))) return
     copies.lostKeepers = keepers
     list.stateLosses.push({ node: keepers.map(({ node }) => node).join(), sinceMs: nowMs, untilMs: nowMs })
     this.#cluster.note(`the node and the replicas of ${name} are lost`)

@@ -56,9 +56,10 @@ export class Operator {
     }
     const [host] = cluster.servingHosts
     cluster.note(`the operator runs sworm forget ${node} on ${host}`)
+    // The log may also name a node that has been evicted since. The audit shows whether the remedy was sufficient.
     const forget = Effect.catch(
       cluster.boots.get(host!)!.forget!(node),
-      (error) => Effect.sync(() => this.violations.push(`unadvised: the remedy fails on ${host}: ${error.message}`))
+      ({ message }) => Effect.sync(() => cluster.note(message))
     )
     cluster.world.run(host!, forget)
   }

@@ -1,38 +1,50 @@
 // A few seeds of the slow cluster. `npm run sim -- --slow` runs more, and explains a failure.
 import { describe, expect, it } from "@effect/vitest"
 import { variants } from "../../support/variants.ts"
+import { kindOf } from "../report.ts"
+import { LOST_MAJORITY, LOST_SENIOR, LOST_STATE } from "./groundTruth.ts"
 import { knownFailures } from "./knownFailures.ts"
-import { isStrict, JOIN_MOMENTS, MOVE_MOMENTS, type Plan, planOf, type Setup, type Step } from "./plan.ts"
-import { AIMS, play, simulate } from "./simulate.ts"
+import {
+  type Action,
+  isStrict,
+  JOIN_MOMENTS,
+  MOVE_MOMENTS,
+  type Plan,
+  planOf,
+  planWithoutPartitions,
+  type Setup,
+  type Step
+} from "./plan.ts"
+import { AIMS, play, simulate, SITUATIONS } from "./simulate.ts"
 
 type Seed = readonly [setup: Setup, seed: number]
 
 describe("a slow cluster", () => {
   // The target must not serve its prepared instance, since the source has resumed the process.
-  it.each(variants<Seed>([["postgres", 33], ["etcd", 7], ["majority", 6]]))(
+  it.each(variants<Seed>([["postgres", 33], ["etcd", 7], ["gossip", 6]]))(
     "loses nothing after a failed move: %s, seed %i",
-    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+    async (setup, seed) => expect((await simulate(planWithoutPartitions(seed, setup))).violations).toEqual([])
   )
 
   // The new node must not start processes from their args that a leaving node has already moved.
-  it.each(variants<Seed>([["gossip", 17], ["majority", 17]]))(
+  it.each(variants<Seed>([["keepAll", 17], ["gossip", 17]]))(
     "restarts nothing while a new node merges the registry: %s, seed %i",
-    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+    async (setup, seed) => expect((await simulate(planWithoutPartitions(seed, setup))).violations).toEqual([])
   )
 
-  it.each(variants<Seed>([["gossip", 175], ["gossip", 233], ["gossip", 231], ["majority", 9]]))(
+  it.each(variants<Seed>([["keepAll", 175], ["keepAll", 233], ["keepAll", 231], ["gossip", 9]]))(
     "starts nothing twice while a member doesn't know a new node: %s, seed %i",
-    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+    async (setup, seed) => expect((await simulate(planWithoutPartitions(seed, setup))).violations).toEqual([])
   )
 
   it.each(variants<Seed>([["postgres", 100], ["etcd", 100]]))(
     "loses nothing if a replica leaves while a killed node restarts with its id: %s, seed %i",
-    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+    async (setup, seed) => expect((await simulate(planWithoutPartitions(seed, setup))).violations).toEqual([])
   )
 
   it.each(variants<Seed>([["postgres", 249], ["etcd", 248]]))(
     "loses nothing if the only copy is on a slow node without a lease: %s, seed %i",
-    async (setup, seed) => expect((await simulate(planOf(seed, setup))).violations).toEqual([])
+    async (setup, seed) => expect((await simulate(planWithoutPartitions(seed, setup))).violations).toEqual([])
   )
 
   it.each(variants<Setup>(["etcd", "gossip"]))("can aim at each step, and repeats its history: %s", async (setup) => {
@@ -56,5 +68,51 @@ describe("a slow cluster", () => {
 
   it.each(knownFailures)("still has the known failure of $setup, seed $seed", async ({ seed, setup }) => {
     expect((await play(planOf(seed, setup))).violations).not.toEqual([])
+  })
+})
+
+describe("a slow cluster with partitions", () => {
+  const step = (atMs: number, node: string, operation: Action): Step => ({ atMs, node, operation })
+  const kill = (node: string, atMs = 3000): Step => step(atMs, node, { kind: "kill", isReckless: true })
+  const planWith = (nodes: string, script: ReadonlyArray<Step>): Plan => ({
+    seed: 1,
+    setup: "gossip",
+    nodes: [...nodes],
+    idleNames: 0,
+    workMs: { init: 1, handler: 1 },
+    script,
+    hasPartitions: true
+  })
+  const remediesOf = async (plan: Plan): Promise<ReadonlyArray<string>> => {
+    const { counts, violations } = await play(plan)
+    expect(violations).toEqual([])
+    return counts.filter(({ checker, unit }) => checker === SITUATIONS && unit.startsWith("remedies")).map(({ unit }) =>
+      unit
+    )
+  }
+
+  it("loses nothing by default in a partition that breaks the guarantees with `keepAll`", async () => {
+    const plan = planWith("abcde", [
+      step(1000, "network", { kind: "partition", sides: ["ab", "cde"], isOneWay: false, forMs: 25_000 })
+    ])
+    expect(await remediesOf(plan)).toEqual([])
+    const { violations } = await play({ ...plan, setup: "keepAll" })
+    const kinds = violations.filter((text) => /: (kept|busy)-/.test(text)).map(kindOf)
+    expect(new Set(kinds)).toEqual(new Set(["lost", "stale", "twice", "restarted"]))
+  })
+
+  it("needs no operator after crashes one after another", async () => {
+    expect(await remediesOf(planWith("abcde", [kill("a"), kill("b", 25_000), kill("c", 50_000)]))).toEqual([])
+  })
+
+  describe.each(variants(["forget", "restart"] as const))("recovers by %s", (remedy) => {
+    it.each<[situation: string, nodes: string, killed: string]>([
+      [LOST_SENIOR, "ab", "a"],
+      [LOST_MAJORITY, "abc", "ab"],
+      [LOST_STATE, "abcde", "de"]
+    ])("if %s", async (situation, nodes, killed) => {
+      const plan = planWith(nodes, [...killed].map((node) => kill(node)))
+      expect(await remediesOf({ ...plan, remedy })).toEqual([`remedies by ${remedy}, because ${situation}`])
+    })
   })
 })

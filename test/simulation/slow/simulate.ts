@@ -1,23 +1,29 @@
 /**
- * This workload looks for places where a node takes silence for a response. Its nodes have the timings of `Setup`, no
- * database and no `resolveConflict`, so nothing repairs a loss before a checker sees it. The setup `majority` is gossip
- * with `keepMajority`.
+ * This workload looks for places where a node takes silence for a response. Its nodes have the default options, no
+ * database and no `resolveConflict`, so nothing repairs a loss before a checker sees it.
  *
- * Clients append to lists and read them. About 25 lists have `"eachCall"` snapshots. Some seeds add almost a thousand
- * lists without snapshots, so that a new node has a backlog to merge. `init` and handlers take processor time, and a
- * new node may be throttled.
+ * Clients append to lists and read them. About 25 lists replicate each change, as a state does by default. Some seeds add
+ * almost a thousand lists without snapshots, so that a new node has a backlog to merge. `init` and handlers take processor
+ * time, and a new node may be throttled.
  *
- * Nodes join, leave and restart, and one node at a time is killed. Nodes also stall for up to 3 s, which is too short
- * for a death. Further faults are _aimed_, which means that they wait for a step of a move or of a join (`plan.ts`). An
- * aimed fault stalls or kills a node, resets or cuts its connections, or cuts it from the store of a strict backend for
- * up to 16 s. On gossip, the cuts of a suspected node end before that node is declared dead.
+ * Nodes join, leave and restart, and are killed. Nodes also stall for up to 3 s, which is too short for a death. Further
+ * faults are _aimed_, which means that they wait for a step of a move or of a join (`plan.ts`). An aimed fault stalls or
+ * kills a node, resets or cuts its connections, or cuts it from the store of a strict backend for up to 16 s.
+ *
+ * The setup `gossip` begins with two to seven hosts, and adds network partitions that last from 0.1 s to 15 minutes. They
+ * have two or three sides, may work in one direction, and may follow each other without a pause. Nodes join, leave,
+ * restart and are killed during them. No death is ever proved, as between separate machines. After the last heal, all
+ * lists must respond without an operator, except in three situations (`groundTruth.ts`, `operator.ts`).
+ *
+ * The other setups have no partitions, and kill one node at a time. With `keepAll`, the cuts of a suspected node end
+ * before that node is declared dead.
  *
  * `checkers.ts` says what must hold. A failing seed prints its faults together with Sworm's log, and `knownFailures.ts`
  * says when you can accept a failure.
  *
- * `npm test` runs two seeds, and `npm test -- --suite all` runs 100 seeds of each setup.
+ * `simulate.long.test.ts` runs a few seeds, and `npm test -- --suite all` runs 100 seeds of each setup.
  *
- *   npm run sim -- --slow --setup gossip --seeds 300 --brief   # or majority, etcd, postgres
+ *   npm run sim -- --slow --setup gossip --seeds 300 --brief   # or keepAll, etcd, postgres
  */
 import { type Script, shrink } from "../../support/faultScripts.ts"
 import { kindOf } from "../report.ts"
