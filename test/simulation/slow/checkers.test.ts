@@ -96,6 +96,7 @@ describe("the checkers of the slow cluster", () => {
 
   it.each<[string, ReadonlyArray<Change>, ReadonlyArray<string>]>([
     ["a partition excuses no loss", [cutsOff, partitions(150), endsAs(1)], ["lost"]],
+    ["a call fails needlessly", [(list) => list.needlessFailures.push({ atMs: 300, text: "Timeout" })], ["outage"]],
     ["a silent registrar excuses nothing", [asksRegistrar(1000), starts(4000, true)], ["restarted"]],
     ["a list loses its values with its node and its replica", [losesCopies(200), starts(300, true), endsAs()], []],
     ["a list loses a value from after the loss of its copies", [losesCopies(50), endsAs(1)], ["lost"]],

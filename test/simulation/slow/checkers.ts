@@ -9,6 +9,7 @@
  *   instance of a list without snapshots.
  * - `restarted`: a list that has acknowledged a value never starts from its args again.
  * - `epochs`: on a strict backend, no lower epoch serves after a higher one.
+ * - `outage`: during a partition, a majority that has the state of a list serves that list after a failover.
  * - `down`: after the faults, each list responds.
  *
  * A seed also fails as `stuck` if a node doesn't finish its join or its shutdown, and as `unadvised` if it needs an operator
@@ -167,13 +168,18 @@ const epochs: Checker = {
     })
 }
 
+const outage: Checker = {
+  name: "outage",
+  check: ({ needlessFailures }) => needlessFailures.map(({ atMs, text }) => ({ atMs, text: `fails a call ${text}` }))
+}
+
 const down: Checker = {
   name: "down",
   // A partition has healed long before the audit, so it doesn't excuse this violation.
   check: ({ audit }) => audit === undefined ? [{ atMs: -Infinity, text: "doesn't respond after the faults" }] : []
 }
 
-export const checkers: ReadonlyArray<Checker> = [lost, doubled, stale, twice, restarted, epochs, down]
+export const checkers: ReadonlyArray<Checker> = [lost, doubled, stale, twice, restarted, epochs, outage, down]
 
 /** Returns the time at which a list has started from its args because its previous registrar was silent for too long. */
 const unconfirmedStartMs = ({ registrarQueries, starts }: ListHistory): number =>

@@ -4,6 +4,7 @@ import { hash32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { Dice } from "../../support/faultScripts.ts"
 import type { Cluster } from "./cluster.ts"
+import { FAILOVER_MS } from "./groundTruth.ts"
 import type { Response } from "./history.ts"
 import { namesOf } from "./program.ts"
 
@@ -126,6 +127,13 @@ export class Clients {
       if (response !== undefined) list.responses.push(response)
       if (response?.value !== undefined) cluster.truth.onAcknowledged(name, response.value)
       const request = value === undefined ? `read ${name}` : `append ${value} to ${name}`
+      const isSettled = cluster.plan.hasPartitions && !this.#isStopped && sinceMs > this.#lastChangeMs() + FAILOVER_MS
+      if (response === undefined && isSettled && cluster.truth.canServe(name, node)) {
+        list.needlessFailures.push({
+          atMs: cluster.nowMs,
+          text: `through ${node} at ${Math.round(cluster.nowMs)} ms: ${outcome}`
+        })
+      }
       world.trace.remark(cluster.nowMs, `${node}: ${request}, since ${sinceMs.toFixed(1)} -> ${outcome}`)
       onEnd?.(response)
     }

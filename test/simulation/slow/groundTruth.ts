@@ -4,6 +4,7 @@
  */
 import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { VoterList } from "../../../src/protocol/rules/voterLists.ts"
+import { TIMINGS } from "../../../src/util/time/defaultTimings.ts"
 import type { Boot, Cluster } from "./cluster.ts"
 
 export const LOST_STATE = "a process's node and replicas are all lost"
@@ -19,8 +20,8 @@ export interface Situation {
   readonly missing: ReadonlyArray<string>
 }
 
-/** The time in which an undisturbed majority takes the vote of a dead node away. It is that of two failovers. */
-const OUTVOTE_MS = 20_000
+/** The time in which an undisturbed majority takes the processes and the vote of a dead node. A call must outlast that. */
+export const FAILOVER_MS: number = TIMINGS.callTimeout
 
 /** The default of `redialInterval`. Two sides may miss a shorter gap between two partitions. */
 const REDIAL_MS = 10_000
@@ -185,11 +186,22 @@ export class GroundTruth {
       this.isMajoritySide(cluster.livingBoots.filter(({ node }) => !cluster.wasCut(boot.node, node, cluster.nowMs)))
   }
 
+  /** Whether the nodes that a caller reaches, directly or through others, are a majority and have the state of a list. */
+  canServe(name: string, caller: string): boolean {
+    const cluster = this.#cluster
+    const side = new Set([cluster.boots.get(caller)!])
+    for (const { node } of side) {
+      for (const other of cluster.livingBoots) if (!cluster.wasCut(node, other.node, cluster.nowMs)) side.add(other)
+    }
+    const hasState = !cluster.list(name).hasSnapshots || this.keepersOf(name).some((keeper) => side.has(keeper))
+    return hasState && this.isMajoritySide([...side])
+  }
+
   /** Call it before each fault. If a majority has been undisturbed, then the dead nodes must have lost their votes. */
   recordCalm(sinceMs: number): void {
     const { allBoots, history, livingBoots, nowMs } = this.#cluster
     const calmSinceMs = Math.max(sinceMs, ...history.cuts.map(({ untilMs }) => untilMs))
-    if (nowMs - calmSinceMs < OUTVOTE_MS || !this.isMajoritySide(livingBoots)) return
+    if (nowMs - calmSinceMs < FAILOVER_MS || !this.isMajoritySide(livingBoots)) return
     for (const { end, section } of allBoots) if (end !== undefined && section) this.#outvoted.add(section)
   }
 

@@ -45,6 +45,8 @@ export class ListHistory {
   /** Whether the list has `"eachCall"` snapshots. Other lists survive only moves. */
   readonly hasSnapshots: boolean
   readonly responses: Array<Response> = []
+  /** The calls that have failed, although a majority with the list's state had been undisturbed for a failover. */
+  readonly needlessFailures: Array<LogLine> = []
   readonly turns: Array<Turn> = []
   readonly executions: Array<Execution> = []
   readonly starts: Array<Start> = []
