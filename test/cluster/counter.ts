@@ -1,7 +1,8 @@
 /** The sworm of the nodes in these tests: counters. */
 import { Effect, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
+import process from "node:process"
+import { Placement, Process, Sworm } from "@sworm/sworm"
 
 export const Counter = Process.make("Counter", {
   args: { start: Schema.Int },
@@ -16,7 +17,10 @@ export const Counter = Process.make("Counter", {
   ]
 })
 
-export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
+/** With the flag `--placement keepAll`, both sides of a network partition run the counters. */
+const options = process.argv.includes("keepAll") ? { placement: Placement.keepAll() } : {}
+
+export class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], ...options }) {}
 
 export const CounterLayer = Counters.toLayer(Counter, {
   init: ({ args }) => Effect.succeed(args.start),

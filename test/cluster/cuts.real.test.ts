@@ -84,22 +84,23 @@ const room = Semaphore.makeUnsafe(2)
 
 describe.concurrent("a network partition that heals", () => {
   for (const { cut, title, until } of splits) {
-    needing(onNode).live(`${title}: one instance of each process is left`, () =>
-      Effect.gen(function* () {
-        const { history, network, nodes, stop } = yield* prepare("split")
-        const victim = nodes[2]!
-        const others = nodes.slice(0, 2)
-        // two copies of each may be called now: those of the side that loses are lost
-        history.mayHaveRestarted(history.names.filter((name) => !still.includes(name)))
-        cut(network, victim.id, others.map(({ id }) => id))
-        yield* until(victim, others)
-        yield* waitUntil("calls are answered", moreCalls(history, 100))
-        history.mayHaveRestarted(history.names.filter((name) => !still.includes(name)))
-        network.heal()
-        yield* seeEachOther(nodes)
-        yield* stop
-        yield* settle(nodes, history)
-      }).pipe(room.withPermits(1)), timeout_ms)
+    needing(onNode).live(
+      `${title}: one instance of each process is left, with every acknowledged change`,
+      () =>
+        Effect.gen(function* () {
+          const { history, network, nodes, stop } = yield* prepare("split")
+          const victim = nodes[2]!
+          const others = nodes.slice(0, 2)
+          cut(network, victim.id, others.map(({ id }) => id))
+          yield* until(victim, others)
+          yield* waitUntil("calls are answered", moreCalls(history, 100))
+          network.heal()
+          yield* seeEachOther(nodes)
+          yield* stop
+          yield* settle(nodes, history)
+        }).pipe(room.withPermits(1)),
+      timeout_ms
+    )
   }
 })
 

@@ -62,7 +62,8 @@ const formCluster = (nodes: ReadonlyArray<ListNode>) => seeEachOther(nodes as un
 
 /**
  * The target prepares its instances, but the source can't learn of that without etcd. The source therefore resumes the
- * lists, and acknowledges appends until its lease ends. The prepared instances lack those appends.
+ * lists, and executes appends until its lease ends. The prepared instances lack those appends, so the source must not
+ * acknowledge them unless a failover will find them.
  */
 const cutDuringMove = Effect.fnUntraced(function* (
   cause: "join" | "leave",
@@ -103,12 +104,14 @@ const cutDuringMove = Effect.fnUntraced(function* (
     Effect.map(target.ask("arrivals", undefined), (arrivals) => arrivals.length === names.length)
   )
   link.cut()
-  const cutAt = callers.now()
+  const countAtCut = yield* source.ask("appendCount", undefined)
   yield* target.ask("admitArrivals", undefined)
 
+  yield* waitUntil(
+    "the source executes appends again, without which this run proves nothing",
+    Effect.map(source.ask("appendCount", undefined), (count) => count > countAtCut)
+  )
   yield* allAcknowledge("the remaining nodes run the lists", (id) => id !== source.id)
-  const resumed = names.filter((name) => callers.hostsSince(name, cutAt).includes(source.id))
-  assert.isNotEmpty(resumed, "the source has acknowledged no append after the cut, so this run proves nothing")
   link.heal()
   const remaining = cause === "join" ? [source, other, target] : [other, target]
   if (cause === "leave") yield* source.ended

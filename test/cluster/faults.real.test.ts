@@ -144,8 +144,8 @@ it.live(
   "[R14] one node of two that was declared dead while frozen, and has resumed, runs all processes when the other is killed",
   () =>
     Effect.gen(function* () {
-      const survivor = yield* start(three[2], { id: "last-1" })
-      const other = yield* start(three[1], { id: "last-2", join: [survivor.address()] })
+      const survivor = yield* start(three[2], { id: "last-1", placement: "keepAll" })
+      const other = yield* start(three[1], { id: "last-2", join: [survivor.address()], placement: "keepAll" })
       yield* seeEachOther([survivor, other])
       yield* survivor.ask("register", { names, start: START })
       yield* survivor.freeze

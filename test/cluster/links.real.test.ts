@@ -4,7 +4,7 @@
 import { afterAll, assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { needing, onNode } from "../support/needs.ts"
-import { seeEachOther, start, survivors, type TestNode, three, waitUntil } from "./harness.ts"
+import { type NodeOptions, seeEachOther, start, survivors, type TestNode, three, waitUntil } from "./harness.ts"
 import { named } from "./load.ts"
 import { makeNetwork } from "./proxy.ts"
 
@@ -14,11 +14,11 @@ const AFTER_END_MS = 2000
 const LASTING_MS = 20_000
 
 /** Starts this many nodes, connected through proxies, each with a process of its own. */
-const prepare = Effect.fnUntraced(function* (count: number) {
+const prepare = Effect.fnUntraced(function* (count: number, options: Pick<NodeOptions, "placement"> = {}) {
   const ids = Array.from({ length: count }, (_, index) => `links-${count}-${index + 1}`)
   const network = yield* makeNetwork(ids)
   const startAt = (index: number, join: ReadonlyArray<string>) =>
-    start(three[index % 3]!, { id: ids[index]!, ...network.optionsOf(ids[index]!), join })
+    start(three[index % 3]!, { id: ids[index]!, ...network.optionsOf(ids[index]!), join, ...options })
   const first = yield* startAt(0, [])
   const join = [network.optionsOf(first.id).advertise]
   const rest = yield* Effect.all(ids.slice(1).map((_, index) => startAt(index + 1, join)), { concurrency: "unbounded" })
@@ -116,7 +116,7 @@ needing(onNode).describe(
   () => {
     it.live("between two nodes is replaced by a new connection", () =>
       Effect.gen(function* () {
-        const prepared = yield* prepare(2)
+        const prepared = yield* prepare(2, { placement: "keepAll" })
         const [a, b] = prepared.nodes as [TestNode, TestNode]
         yield* forgets(prepared, [a, b])
         // each side declares the other dead and runs all names, until the network heals

@@ -42,13 +42,17 @@ class Lists extends Sworm.Service<Lists>()("Lists", {
 }) {}
 
 const arrivals: Array<string> = []
+let appendCount = 0
 const admission = Latch.makeUnsafe(!holdsArrivals)
 
 const ListLayer = Lists.toLayer(List, {
   init: ({ name }) => Effect.as(Effect.andThen(Effect.sync(() => arrivals.push(name)), admission.await), []),
   handlers: {
     Append: ({ value }, { node, state }) =>
-      Ref.modify(state, (list) => [{ length: list.length + 1, host: node }, [...list, value]]),
+      Effect.suspend(() => {
+        appendCount++
+        return Ref.modify(state, (list) => [{ length: list.length + 1, host: node }, [...list, value]])
+      }),
     Read: (_, { state }) => Ref.get(state)
   }
 })
@@ -63,6 +67,8 @@ const main = Effect.gen(function* () {
 
     /** Returns the names of the lists whose `init` has begun on this node. */
     arrivals: () => Effect.succeed(arrivals),
+    /** Returns how many appends this node has executed, whether or not it has acknowledged them. */
+    appendCount: () => Effect.succeed(appendCount),
     admitArrivals: () => admission.open,
 
     register: (name: string) => lists.register(name, List, {}),

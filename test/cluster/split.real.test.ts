@@ -20,7 +20,12 @@ const split = Effect.gen(function* () {
   const startAt = (index: number, join: ReadonlyArray<string>) => {
     const { address, via } = wires.hosts[index]!
     const runtime = three[index % 3]!
-    return start(runtime, { id: `host-${index}-${runtime.name}`, listen: `${address}:4100`, join }, { via })
+    return start(runtime, {
+      id: `host-${index}-${runtime.name}`,
+      listen: `${address}:4100`,
+      join,
+      placement: "keepAll"
+    }, { via })
   }
   const first = yield* startAt(0, [])
   const rest = yield* Effect.all([1, 2, 3, 4].map((index) => startAt(index, [`${wires.hosts[0]!.address}:4100`])), {
@@ -60,7 +65,7 @@ const split = Effect.gen(function* () {
   assert.isAtLeast(after.length, before.length)
 })
 
-describe("a partition between nodes in network namespaces", () => {
+describe("a partition between nodes in network namespaces, with `keepAll`,", () => {
   needing(onNode).it(
     "heals to one instance of each process, and processes that weren't called meanwhile keep their state",
     async (context) => {

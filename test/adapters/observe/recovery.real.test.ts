@@ -20,18 +20,18 @@ const LOSS = /"Majority" has lost its majority, and runs no process on "c", whic
 const ADVICE = "Run sworm forget only for a node whose machine you have confirmed as stopped"
 const WARNING = /This side now has a majority, and starts the processes of "Majority"\. .* second instances/
 
-/** Kills two of three nodes, and waits until the third has logged the loss. */
+/** Freezes two of three nodes for good, since a kill on this machine would be proved. Waits until the third logs the loss. */
 const loseMajority = Effect.gen(function* () {
   const [a, b, c] = yield* startCluster(["a", "b", "c"], () => ({ sworm: "Majority" }))
   const name = "book@c"
   yield* c.ask("register", { name })
   yield* c.ask("append", { name, line: "before" })
-  yield* Effect.all([a.kill, b.kill], { concurrency: "unbounded" })
+  yield* Effect.all([a.freeze, b.freeze], { concurrency: "unbounded" })
   assert.include(yield* hasLogged(c, LOSS), ADVICE)
   return { c, hasResumed: Effect.map(c.ask("append", { name, line: "after" }), (n) => assert.strictEqual(n, 2)) }
 })
 
-describe("with two of three nodes killed,", { timeout: timeout_ms }, () => {
+describe("with two of three nodes lost,", { timeout: timeout_ms }, () => {
   it.live("`sworm doctor` names them, and only the eviction that restores the majority warns", () =>
     Effect.gen(function* () {
       const { c, hasResumed } = yield* loseMajority

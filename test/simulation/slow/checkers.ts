@@ -16,7 +16,7 @@
  * whom the log gives no remedy. The checkers excuse these cases:
  *
  * - A list without snapshots loses its values when its node is killed, is cut from its store for more than 3 s, is
- *   declared dead in a partition, or leaves while it reaches no host.
+ *   declared dead in a partition, is stalled when the list starts again after one, or leaves while it reaches no host.
  * - On gossip, a list with snapshots loses its values when its node and its replica have both ended, or have been cut off
  *   for `forgetAfter`.
  * - An execution of `run` overlaps the next one, because its node was stalled when its lease or its majority ended.

@@ -277,11 +277,18 @@ export class Cluster {
     }
   }
 
-  /** A majority that starts a list has lost the list's previous node, if a partition has made that node count as dead. */
+  /**
+   * A list's previous node counts as lost if a partition has made it count as dead. It also does if it had to stop the
+   * list in a partition, and is stalled when the next instance asks for the state.
+   */
   #recordCutOffHolders(name: string, { cutOffPeers }: Boot): void {
+    const { history: { cuts, stalls }, nowMs, plan } = this
     const { holders, nodeLosses } = this.list(name)
-    for (const node of holders.intersection(cutOffPeers)) {
-      nodeLosses.push({ node, sinceMs: this.nowMs, untilMs: this.nowMs })
+    const isStalledAfterCut = (node: string): boolean =>
+      plan.hasPartitions === true && cuts.some(({ from, to }) => from === node || to === node) &&
+      stalls.some((stall) => stall.node === node && stall.untilMs >= nowMs)
+    for (const node of holders) {
+      if (cutOffPeers.has(node) || isStalledAfterCut(node)) nodeLosses.push({ node, sinceMs: nowMs, untilMs: nowMs })
     }
   }
 

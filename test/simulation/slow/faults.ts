@@ -248,6 +248,7 @@ export class Faults {
       network.heal(cut.from, cut.to)
       this.lastChangeMs = cut.untilMs = this.#cluster.nowMs
     }
+    this.#cluster.truth.onHeal()
     // Healing restores both directions of a link, which another cut may still cover.
     const reopened = [...this.#cuts].filter(({ from, to }) => network.isLinked(from, to))
     for (const { from, to } of reopened) network.cut(from, to)

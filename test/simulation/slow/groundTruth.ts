@@ -32,6 +32,8 @@ interface Copies {
   /** For each node with an instance, the node that has last confirmed a snapshot of that instance. */
   readonly replicas: Map<Boot, { readonly boot: Boot; readonly sinceMs: number }>
   keepers: Set<Boot>
+  /** The holder and the replica that it has chosen without a majority. */
+  unconfirmed?: Set<Boot> | undefined
   /** The keepers at the time when the last of them ended, until the list runs again. */
   lostKeepers: ReadonlyArray<Boot>
 }
@@ -106,7 +108,10 @@ export class GroundTruth {
   /** Without a majority, a process can't release its former replica. */
   #releaseFormerKeepers(copies: Copies, holder: Boot): void {
     const replica = copies.replicas.get(holder)
-    if (replica !== undefined && this.#reachesMajority(holder)) copies.keepers = new Set([holder, replica.boot])
+    copies.unconfirmed = undefined
+    if (replica === undefined) return
+    if (this.#reachesMajority(holder)) copies.keepers = new Set([holder, replica.boot])
+    else if (!copies.keepers.has(replica.boot)) copies.unconfirmed = new Set([holder, replica.boot])
   }
 
   onAppend(value: number, boot: Boot): void {
@@ -138,6 +143,19 @@ export class GroundTruth {
 
   onEnded(boot: Boot): void {
     for (const [name, copies] of this.#copies) if (copies.keepers.has(boot)) this.#recordLoss(name, copies)
+  }
+
+  /**
+   * After a heal, the claims of a minority spread. A replica that a process has chosen there replaces the former one,
+   * unless the majority has taken the process over. No other node can know whether that choice was confirmed.
+   */
+  onHeal(): void {
+    for (const [name, copies] of this.#copies) {
+      if (copies.unconfirmed === undefined) continue
+      copies.keepers = copies.unconfirmed
+      copies.unconfirmed = undefined
+      this.#recordLoss(name, copies)
+    }
   }
 
   #recordLoss(name: string, copies: Copies): void {
