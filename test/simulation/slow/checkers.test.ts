@@ -51,7 +51,6 @@ const stalls = (untilMs: number): Change => (_, history) => history.stalls.push(
 const cutsStore: Change = (_, history) => history.storeCuts.push({ node: "a", sinceMs: 1000, untilMs: 9000 })
 const losesCopies = (atMs: number): Change => (list) =>
   list.stateLosses.push({ node: "a,b", sinceMs: atMs, untilMs: atMs })
-const evicts = (atMs: number): Change => (list) => list.evictions.push({ node: "c", sinceMs: atMs, untilMs: atMs })
 const cutsOff: Change = (_, history) => history.cuts.push({ from: "a", to: "b", sinceMs: 1000, untilMs: 9000 })
 const neverResponds: Change = (list) => list.audit = undefined
 
@@ -102,8 +101,6 @@ describe("the checkers of the slow cluster", () => {
     ["a list loses a value from after the loss of its copies", [losesCopies(50), endsAs(1)], ["lost"]],
     ["a list is stale before the loss of its copies", [reads(200, 1), losesCopies(300)], ["stale"]],
     ["a list doesn't respond after the loss of its copies", [losesCopies(200), neverResponds], ["down"]],
-    ["a list loses its values with its evicted nodes", [evicts(300), starts(300, true), endsAs()], []],
-    ["a list loses a value from after an eviction", [evicts(50), endsAs(1)], ["lost"]],
     ["a run overlaps that of a node that is cut off", [cutsOff, runs(4000)], ["twice"]],
     ["a run overlaps that of a stalled node that is cut off", [cutsOff, stalls(4500), runs(4000)], []]
   ])("with a majority, %s", (_, changes, kinds) => {

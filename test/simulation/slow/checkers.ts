@@ -17,14 +17,13 @@
  *
  * - A list without snapshots loses its values when its node is killed, is cut from its store for more than 3 s, is
  *   declared dead in a partition, is stalled when the list starts again after one, or leaves while it reaches no host.
- * - On gossip, a list with snapshots loses its values when its node and its replica have both ended, or have been cut off
- *   for `forgetAfter`.
+ * - On gossip, a list with snapshots loses its values when its node and its replica have both ended.
  * - An execution of `run` overlaps the next one, because its node was stalled when its lease or its majority ended.
  * - Except with the default majority, a list was registered while its previous registrar had been silent for 3 s.
  * - With `keepAll`, gossip has declared a living node dead after all, so the rest of the history is a network partition.
  */
 import { Tally } from "../tally.ts"
-import { EVICTED_STATE, LOST_STATE } from "./groundTruth.ts"
+import { LOST_STATE } from "./groundTruth.ts"
 import type { Execution, History, ListHistory, Period, Response } from "./history.ts"
 
 /** The time for which a registrar waits for the previous registrar of a name. */
@@ -53,8 +52,7 @@ const describe = ({ endedMs, node, values }: Response): string =>
 /** Excuses the loss of what a call has seen, if all nodes that had that state were lost in between. */
 const excuseOfLoss = (list: ListHistory, earlier: Response, missedMs: number): string | undefined => {
   const isBetween = ({ sinceMs, untilMs }: Period): boolean => earlier.sinceMs <= untilMs && sinceMs <= missedMs
-  if (list.stateLosses.some(isBetween)) return LOST_STATE
-  if (list.hasSnapshots) return list.evictions.some(isBetween) ? EVICTED_STATE : undefined
+  if (list.hasSnapshots) return list.stateLosses.some(isBetween) ? LOST_STATE : undefined
   return list.nodeLosses.some(isBetween) ? "no snapshots, and the node was lost" : undefined
 }
 

@@ -11,9 +11,6 @@ export const LOST_STATE = "a process's node and replicas are all lost"
 export const LOST_MAJORITY = "the majority is lost"
 export const LOST_SENIOR = "the senior of two machines is lost"
 
-/** Sworm treats a node that has been unreachable for `forgetAfter` as lost. */
-export const EVICTED_STATE = "a process's node and replicas are cut off beyond forgetAfter"
-
 export interface Situation {
   readonly kind: typeof LOST_STATE | typeof LOST_MAJORITY | typeof LOST_SENIOR
   /** The nodes that have ended, and have not been started again. */
@@ -22,9 +19,6 @@ export interface Situation {
 
 /** The time in which an undisturbed majority takes the processes and the vote of a dead node. A call must outlast that. */
 export const FAILOVER_MS: number = TIMINGS.callTimeout
-
-/** The default of `redialInterval`. Two sides may miss a shorter gap between two partitions. */
-const REDIAL_MS = 10_000
 
 /** The nodes that must keep the acknowledged changes of one list. */
 interface Copies {
@@ -74,25 +68,6 @@ export class GroundTruth {
 
   onInit(name: string, boot: Boot): void {
     this.#copiesOf(name).replicas.delete(boot)
-    const { node } = boot
-    const { nowMs, plan: { forgetAfterMs = Infinity } } = this.#cluster
-    const list = this.#cluster.list(name)
-    const acknowledgedMs = list.responses.findLast(({ value }) => value !== undefined)?.endedMs ?? 0
-    const isEvicted = (keeper: Boot): boolean => this.#longestCutMs(node, keeper.node, acknowledgedMs) >= forgetAfterMs
-    const keepers = this.keepersOf(name)
-    if (keepers.length > 0 && keepers.every(isEvicted)) list.evictions.push({ node, sinceMs: nowMs, untilMs: nowMs })
-  }
-
-  /** Returns the length of the longest separation of two nodes, among those that had not ended at `afterMs`. */
-  #longestCutMs(a: string, b: string, afterMs: number): number {
-    const { history, nowMs } = this.#cluster
-    let [sinceMs, untilMs, longestMs] = [-Infinity, -Infinity, 0]
-    for (const cut of history.cuts.filter(({ from, to }) => (from === a && to === b) || (from === b && to === a))) {
-      if (cut.sinceMs > untilMs + REDIAL_MS) sinceMs = cut.sinceMs
-      untilMs = Math.max(untilMs, Math.min(nowMs, cut.untilMs))
-      if (untilMs >= afterMs) longestMs = Math.max(longestMs, untilMs - sinceMs)
-    }
-    return longestMs
   }
 
   onServing(name: string, boot: Boot): void {

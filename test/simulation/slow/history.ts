@@ -56,8 +56,6 @@ export class ListHistory {
   readonly nodeLosses: Array<Period> = []
   /** The times at which all nodes that had the acknowledged changes of a list with snapshots had ended. */
   readonly stateLosses: Array<Period> = []
-  /** The times at which the list started while each living node with its state had been cut off beyond `forgetAfter`. */
-  readonly evictions: Array<Period> = []
   /** The node of the last turn and the nodes of later starts, except those that have released the list in a move. */
   readonly holders = new Set<string>()
   /** The final call, if it has succeeded. */

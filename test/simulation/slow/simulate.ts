@@ -33,7 +33,7 @@ import { judge, type Violation } from "./checkers.ts"
 import { Clients } from "./clients.ts"
 import { Cluster } from "./cluster.ts"
 import { Faults } from "./faults.ts"
-import { EVICTED_STATE, LOST_STATE } from "./groundTruth.ts"
+import { LOST_STATE } from "./groundTruth.ts"
 import type { History, LogLine } from "./history.ts"
 import { hasKillAndTwoFaults, isLossLogged, type KnownFailure, knownFailures } from "./knownFailures.ts"
 import { Operator } from "./operator.ts"
@@ -82,7 +82,6 @@ const situationsOf = ({ history, plan }: Cluster, { situations }: Operator): Rea
     cutsMs.some((forMs) => forMs > 120_000) && "seeds with a partition of over two minutes",
     cutsMs.some((forMs) => forMs > (plan.forgetAfterMs ?? Infinity)) && "seeds with a partition beyond forgetAfter",
     hasLostState && `seeds in which ${LOST_STATE}`,
-    history.lists.values().some(({ evictions }) => evictions.length > 0) && `seeds in which ${EVICTED_STATE}`,
     situations.length === 0 && "seeds that end without an operator",
     ...situations.map(({ kind }) => `remedies by ${plan.remedy ?? "forget"}, because ${kind}`)
   ]
