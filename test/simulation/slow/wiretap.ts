@@ -54,6 +54,13 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
       responseReaders.set(id, (reply) => {
         if (sending.reply.decode(reply).outcome === "kept") listener.onKept(name, to, holder)
       })
+    } else if (method === Method.keepAll.number) {
+      const sent = Method.keepAll.body.decode(body)
+      responseReaders.set(id, (reply) => {
+        for (const [at, { outcome }] of Method.keepAll.reply.decode(reply).entries()) {
+          if (outcome === "kept") listener.onKept(sent[at]!.name, to, nodeOf(sent[at]!.snapshot.holder))
+        }
+      })
     } else if (method === Method.voters.number) listener.onVoters(Method.voters.body.decode(body).report.list)
     else if (method === Method.rollCall.number) {
       responseReaders.set(id, (reply) => {
