@@ -15,6 +15,7 @@ import { warnOfDroppedFields } from "../../process/messages/droppedFieldWarning.
 import { type Envelope, NO_CHAIN } from "../../process/messages/envelope.ts"
 import { receiveBatch } from "../../process/messages/mailbox.ts"
 import { exitForCaller, wasCallUndelivered, wasShed } from "../../process/messages/notRunErrors.ts"
+import { fixEncodedResponse } from "../../process/messages/waitingResponse.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
 import { CallTable, type MovedCall } from "../../protocol/rules/calls.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -188,7 +189,9 @@ export class CallDelivery {
         if (recorded?.exit === exit) return recorded.call
         const isStream = message.isStream && Exit.isSuccess(exit)
         const outcome = exitForCaller(exit, envelope.refusal)
-        const reply = isStream ? [Frame.STREAM, null] : this.#encodeResponse(process, message, caller, outcome)
+        const reply = isStream
+          ? [Frame.STREAM, null]
+          : fixEncodedResponse(this.#encodeResponse(process, message, caller, outcome))
         recorded = { exit: outcome, call: { caller, seq, deadlineMs: forwarded.deadlineMs, reply } }
         return recorded.call
       },

@@ -4,6 +4,7 @@
  */
 import { Exit, Predicate } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
+import type { EncodedResponse } from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { areSame } from "../../protocol/wire/patches.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
@@ -21,24 +22,25 @@ const pack = (codec: PlainCodec, value: unknown): Uint8Array | undefined => {
   }
 }
 
+/** Copies an encoded response, since even that shares the values of `Schema.Json` and `Schema.Unknown` with the state. */
+export const fixEncodedResponse = ([kind, value]: EncodedResponse): EncodedResponse => [
+  kind,
+  Predicate.isObjectKeyword(value) ? orUndefined(() => msgpack.decode(msgpack.encode(value))) ?? value : value
+]
+
 /**
  * Returns a function that yields the response as it is now, or `undefined` if the response can't change. Unless the
  * response has been mutated, that function yields the original, since messages within a node are passed by reference.
- * `answered`, the entry from which a remote call and its retries get their response, is given a copy.
+ * `isRecorded` says that the caller gets a result from `fixEncodedResponse`.
  */
 export const fixResponse = (
   message: Message,
   exit: HandlerExit,
-  answered: { reply: unknown } | undefined
+  isRecorded: boolean
 ): (() => HandlerExit) | undefined => {
   const isSuccess = exit._tag === "Success"
   const value = isSuccess ? exit.value : exit.cause.reasons.find((reason) => reason._tag === "Fail")?.error
-  if (message.isStream || !Predicate.isObjectKeyword(value)) return undefined
-  if (answered !== undefined) {
-    // Even an encoded response shares the values of `Schema.Json` and `Schema.Unknown` with the state.
-    answered.reply = orUndefined(() => msgpack.decode(msgpack.encode(answered.reply))) ?? answered.reply
-    if (isSuccess) return undefined
-  }
+  if (message.isStream || !Predicate.isObjectKeyword(value) || isRecorded && isSuccess) return undefined
   const codec = isSuccess ? message.success : message.error
   const bytes = pack(codec, value)
   if (bytes === undefined) return undefined

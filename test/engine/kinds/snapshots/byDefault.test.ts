@@ -1,6 +1,6 @@
 // A process with a state and no option replicates each change, with group commit.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Layer, Ref, Result, Schema } from "effect"
+import { Effect, Exit, Fiber, Layer, Ref, Result, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
@@ -106,6 +106,21 @@ describe("a response that waits for its commit", { timeout: TIMEOUT_MS }, () => 
         const failure = Effect.map(Effect.flip(desk.NextAndFail()), (error) => (error as Declined).state)
         const responses = yield* Effect.all([desk.Next(), failure, desk.Next(), desk.Next()], { concurrency: 4 })
         expect(responses).toEqual(expected)
+      })
+  )
+
+  it.each([1, 2, 3])(
+    "is that of its own turn after a failover, with seed %i",
+    (seed) =>
+      TestCluster.run(Live, { seed, database: false }, function* (cluster) {
+        const desk = cluster.client(Desks, "b").ensure(Ticket, "desk@c", {})
+        yield* Effect.andThen(desk.Next(), cluster.advance("1 second"))
+        // The replica stores the first of the turns, but no response reaches the caller.
+        cluster.world.network.cut("a", "c")
+        cluster.world.network.cut("c", "b")
+        const calls = yield* Effect.forkScoped(Effect.forEach(expected, () => desk.Next(), { concurrency: 4 }))
+        yield* Effect.andThen(cluster.advance("20 millis"), cluster.kill("c"))
+        expect((yield* Fiber.join(calls)).toSorted((a, b) => a.count - b.count)).toEqual(expected)
       })
   )
 
