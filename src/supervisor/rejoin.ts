@@ -84,7 +84,10 @@ export const rejoinCluster = (
         : restoreOwnNames(core, exits, own, mode, stoppedSworms)
       if (isLast) preserveNamesOfOthers(core, knownNames, () => true)
       else if (mode === "register") {
-        const unfencedNames = knownNames.filter(({ sworm }) => !stoppedSworms.has(sworm))
+        // Only the hosts of a sworm with voters know whether this side has run it.
+        const isFenced = (sworm: string): boolean =>
+          processes.hosted(sworm) === undefined ? core.quorum.hasVoters(sworm) : stoppedSworms.has(sworm)
+        const unfencedNames = knownNames.filter(({ sworm }) => !isFenced(sworm))
         preserveNamesOfOthers(core, unfencedNames, convergence.isForgotten)
       }
       return restoration

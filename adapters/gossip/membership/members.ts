@@ -73,7 +73,7 @@ export interface GossipMembers extends Members {
 /** Callbacks for changes of members, and for a conflict over this node's id. */
 export interface MembersEvents
   extends
-    Pick<EngineEvents, "hasVote" | "isOutvotedBy" | "mayEvict" | "onChange" | "onForgotten" | "onForgets">,
+    Pick<EngineEvents, "hasVoterElsewhere" | "mayEvict" | "onChange" | "onForgotten" | "onForgets">,
     Pick<Contesting.DuplicateIdGuardParts, "onMayJoin" | "onWithdraw"> {
   /** Runs when this node learns that it was declared dead (rule R14 in protocol.md). */
   readonly onDeclaredDead: () => void
@@ -102,7 +102,7 @@ export const make = Effect.fnUntraced(function* (
     options.swim,
     seededRandom(seed),
     nodesWithData,
-    hooks
+    hooks.hasVoterElsewhere
   )
   const views = new MemberViews(swim.roster.present(), options.joinGraceMs, now)
 

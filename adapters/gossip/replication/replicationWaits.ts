@@ -129,7 +129,11 @@ export class ReplicationWaits {
     for (const waiter of queue.waiters) {
       remainingMs = TIMEOUT_MS - (queue.clockMs - Math.max(waiter.sinceMs, queue.progressAtMs))
       if (remainingMs > 0) break
-      this.#fail(queue, waiter, `no second node stored the change, nor anything else, for ${TIMEOUT_MS} ms`)
+      this.#fail(
+        queue,
+        waiter,
+        `the change was not stored by enough other nodes, nor was anything else, for ${TIMEOUT_MS} ms`
+      )
     }
     // The retry may have completed all waiters, which removes the queue.
     if (queue.waiters.size > 0) {

@@ -29,23 +29,27 @@ const isEvictedLocally = (roster: Roster, update: Update): boolean => {
   return evictedMember?.status === "dead" && hasSameBootAndRejoins(evictedMember, update)
 }
 
+/** The hook of `EngineEvents` with this name. */
+export type HasVoterElsewhere = (otherSide: ReadonlySet<string>) => boolean
+
 /**
  * Whether this node's side of a healed network partition must rejoin the cluster, while the peer's side keeps its data.
  * If this node has seen the peer alive all along, the peer wins, because this node must have been stalled or cut off.
- * The peer also wins if its side has outvoted this one, which has then not run the sworm.
- * Otherwise the larger side wins, and a tie goes to the side with the lowest id. Members that the peer has evicted
- * count for this node's side only if each side has evicted members of the other.
+ * The peer also wins if only its side has evicted members, and this side lacks a voter. Otherwise the larger side wins,
+ * and a tie goes to the side with the lowest id. Members that the peer has evicted count for this node's side only if
+ * each side has evicted members of the other.
  */
 export const mustRejoinAfterPartition = (
   roster: Roster,
   { id }: Update,
   updates: ReadonlyArray<Update>,
   now: number,
-  isOutvotedBy: (otherSide: ReadonlySet<string>) => boolean = () => false
+  hasVoterElsewhere: HasVoterElsewhere
 ): boolean => {
   const theirSide = updates.filter(({ status }) => !isGone(status))
-  if (roster.hasStayedAlive(id, now) || isOutvotedBy(new Set(theirSide.map(({ id }) => id)))) return true
+  if (roster.hasStayedAlive(id, now)) return true
   const isMutual = theirSide.some((update) => isEvictedLocally(roster, update))
+  if (!isMutual && hasVoterElsewhere(new Set(theirSide.map(({ id }) => id)))) return true
   const excludedIds = new Set(isMutual ? [] : disputedEvictions(roster, updates).map(({ id }) => id))
   const ourSide = roster.present().filter(({ id }) => !excludedIds.has(id))
   const comparison = theirSide.length - ourSide.length || compareText(lowestId(ourSide), lowestId(theirSide)) ||

@@ -235,13 +235,13 @@ export class Roster {
    * Drops the members that have been gone for `forgetAfterMs`, and returns whether this has evicted a member. Unless
    * `mayEvict` holds, the time begins again for a member that may still be running.
    */
-  dropExpired(now: number, mayEvict: (member: MemberRecord) => boolean = () => true): boolean {
+  dropExpired(now: number, mayEvict: () => boolean = () => true): boolean {
     this.#hasGoneCache.clear()
     let hasEvicted = false
     for (const [id, goneAtMs] of this.#goneAtMsById) {
       if (now - goneAtMs < this.#forgetAfterMs) continue
       const member = this.#members.get(id)!
-      if (member.status === "dead" && member.confirmedStopped !== true && !mayEvict(member)) {
+      if (member.status === "dead" && member.confirmedStopped !== true && !mayEvict()) {
         this.#goneAtMsById.set(id, now)
         continue
       }

@@ -19,8 +19,6 @@
  *   rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have evicted each
  *   other, `partitionHealing.ts` picks the side that rejoins.
  */
-import type { EngineEvents } from "../../../src/membership/backend.ts"
-import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import {
   type Announcement,
   isGone,
@@ -31,7 +29,12 @@ import {
   type Update
 } from "../../../src/protocol/rules/members.ts"
 import { FailureDetector } from "./failureDetector.ts"
-import { disputedEvictions, hasDataOfEvictedNode, mustRejoinAfterPartition } from "./partitionHealing.ts"
+import {
+  disputedEvictions,
+  hasDataOfEvictedNode,
+  type HasVoterElsewhere,
+  mustRejoinAfterPartition
+} from "./partitionHealing.ts"
 import { Roster } from "./roster.ts"
 import { Rumours } from "./rumours.ts"
 import type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
@@ -40,8 +43,6 @@ export type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
 
 /** The minimum time between two exchanges of full member lists that a node starts, in probe intervals. */
 const MIN_PROBE_INTERVALS_PER_EXCHANGE = 2
-
-type Votes = Pick<EngineEvents, "hasVote" | "isOutvotedBy">
 
 export class Swim {
   readonly roster: Roster
@@ -55,7 +56,7 @@ export class Swim {
   #outputs: Array<SwimOutput> = []
   /** The highest incarnation at which this boot of the node was declared dead. */
   #lastDeathIncarnation = -1
-  readonly #votes: Votes
+  readonly #hasVoterElsewhere: HasVoterElsewhere
 
   /**
    * `nodesWithData` returns the ids of the nodes whose data is replicated on this node.
@@ -65,9 +66,9 @@ export class Swim {
     config: SwimConfig,
     random: () => number,
     nodesWithData: () => Iterable<string> = () => [],
-    votes: Votes = {}
+    hasVoterElsewhere: HasVoterElsewhere = () => false
   ) {
-    this.#votes = votes
+    this.#hasVoterElsewhere = hasVoterElsewhere
     this.roster = new Roster(self, config.forgetAfterMs, nodesWithData)
     this.#config = config
     this.#rumours = new Rumours(config.retransmit)
@@ -101,7 +102,7 @@ export class Swim {
     this.#now = now
     this.#firstTickAtMs = Math.min(this.#firstTickAtMs, now)
     this.#detector.tick(now)
-    if (this.roster.dropExpired(now, ({ boot, id }) => mayEvict() && !this.#votes.hasVote?.(sectionId(id, boot)))) {
+    if (this.roster.dropExpired(now, () => mayEvict() && !this.#hasVoterElsewhere(new Set()))) {
       this.#outputs.push({ _tag: "Evicted" })
     }
     return this.#takeOutputs()
@@ -318,7 +319,7 @@ export class Swim {
     }
     const disputedMembers = disputedEvictions(this.roster, updates)
     const acceptsEvictions = disputedMembers.length > 0 &&
-      mustRejoinAfterPartition(this.roster, senderUpdate, updates, now, this.#votes.isOutvotedBy)
+      mustRejoinAfterPartition(this.roster, senderUpdate, updates, now, this.#hasVoterElsewhere)
     // This function tells whether this node has joined the evicted side of a network partition. That is the case if the
     // peer's side lost a member before this node started, and this node has seen that member alive ever since.
     const joinedEvictedSide = ({ goneMs = 0, id }: Update): boolean =>

@@ -87,15 +87,13 @@ export class Elections {
       [...this.#electorates.values()].some(({ list }) => list.voters.includes(member))
   }
 
-  /** Whether a member that has not certainly ended votes in any sworm, even in one that this node doesn't host. */
-  hasVote(member: SectionId): boolean {
-    return this.#electorates.values().some((electorate) =>
-      setsInForce(electorate.list).flat().includes(member) && electorate.fateOf(member) === "mayRun"
-    )
+  /** Also counts the sworms that this node doesn't host. */
+  hasVoterElsewhere(otherSide: ReadonlySet<string>): boolean {
+    return this.#electorates.values().some((electorate) => electorate.hasVoterElsewhere(otherSide))
   }
 
-  isOutvotedBy(otherSide: ReadonlySet<string>): boolean {
-    return this.#electorates.values().some((electorate) => electorate.isOutvotedBy(otherSide))
+  hasVoters(sworm: string): boolean {
+    return (this.#electorates.get(sworm)?.list.voters.length ?? 0) > 0
   }
 
   #merge(sworm: string, report: VoterReport): void {

@@ -140,15 +140,15 @@ export class Electorate {
   }
 
   /**
-   * Whether the other side of a partition, and not this one, may have run the sworm: it has a voter's id, or at least half
-   * of the voters are dead. A running side takes a dead member's vote within seconds.
+   * Whether a voter is dead but may still run, or has one of these ids. A side that runs the sworm takes a dead member's
+   * vote within seconds, so the sworm may then be running on the other side of a partition.
    */
-  isOutvotedBy(otherSide: ReadonlySet<string>): boolean {
-    const voters = [...new Set(setsInForce(this.#list).flat())]
-    const running = voters.filter((voter) => this.fateOf(voter) === "mayRun")
-    const dead = running.filter((voter) => this.#parts.members.member(nodeOf(voter))?.status === "dead")
-    return voters.some((voter) => otherSide.has(nodeOf(voter)) && this.fateOf(voter) !== "left") ||
-      dead.length > 0 && 2 * dead.length >= running.length
+  hasVoterElsewhere(otherSide: ReadonlySet<string>): boolean {
+    return setsInForce(this.#list).flat().some((voter) => {
+      const [id, fate] = [nodeOf(voter), this.fateOf(voter)]
+      return fate !== "left" && otherSide.has(id) ||
+        fate === "mayRun" && this.#parts.members.member(id)?.status === "dead"
+    })
   }
 
   /** Whether a side may choose the next voters. */

@@ -29,7 +29,7 @@ const rejoins = (roster: Roster, alive: string, evicted = "", voters = "") =>
       ...membersOf(evicted, { status: "dead", forgotten: true })
     ],
     0,
-    ({ id }) => voters.includes(id)
+    (otherSide) => [...voters].some((id) => otherSide.has(id))
   )
 
 it.each([["bc", "a"], ["da", "bc"], ["ab", "ba"]])("both sides agree that %s wins against %s", (winner, loser) => {
@@ -43,8 +43,13 @@ it("a larger side rejoins if it saw the peer alive all along, or if only the pee
 })
 
 it("a larger side rejoins if the other side has one of its voters", () => {
-  expect(rejoins(rosterOf("abd", "x"), "cx", "a", "abd")).toEqual(false)
-  expect(rejoins(rosterOf("abd", "x"), "cx", "a", "ac")).toEqual(true)
+  expect(rejoins(rosterOf("abde"), "c", "a", "abd")).toEqual(false)
+  expect(rejoins(rosterOf("abde"), "c", "a", "ac")).toEqual(true)
+})
+
+it("votes decide nothing if each side has evicted members of the other, since both sides would rejoin", () => {
+  expect([rejoins(rosterOf("ab", "d"), "cd", "b", "ac"), rejoins(rosterOf("cd", "b"), "ab", "d", "ac")])
+    .toEqual([false, true])
 })
 
 it("a new peer has stale data if it lists the evicted boot of a member as alive", () => {

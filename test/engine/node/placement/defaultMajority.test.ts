@@ -185,6 +185,33 @@ describe("after a partition that has outlasted `forgetAfter`,", { timeout: TIMEO
     })
   })
 
+  it("a client that returns from the minority revives no deleted process", () => {
+    const lists = makeLists()
+    const options = { database: false, settings: { ...fast, ...settings } }
+    return TestCluster.run(lists.program, options, function* (cluster) {
+      yield* cluster.add("client", { program: lists.Lists.layerClient })
+      yield* Effect.andThen(lists.append(cluster, "a", "one@c", 1), cluster.advance("2 seconds"))
+      yield* Effect.andThen(cluster.partition(["a", "b"], ["c", "client"]), cluster.advance("10 seconds"))
+      yield* Effect.andThen(cluster.client(lists.Lists, "a").unregister("one@c"), cluster.advance("20 seconds"))
+      yield* Effect.all([cluster.kill("c"), cluster.heal, cluster.advance("20 seconds")])
+      expect(yield* lists.append(cluster, "client", NAME, 1)).toEqual([1])
+      expect(yield* cluster.client(lists.Lists, "a").exists("one@c")).toBe(false)
+    })
+  })
+
+  it("neither side rejoins if each lacks the only voter of a sworm", () => {
+    const lists = makeLists({ placement: Placement.keepAll() })
+    const options = { database: false, nodes: ["e", "f"], settings: { ...fast, ...settings } }
+    return TestCluster.run(lists.program, options, function* (cluster) {
+      for (const node of "ac") yield* cluster.add(node, { program: Sworm.singleton(node, Effect.never) })
+      yield* lists.append(cluster, "e", NAME, 1)
+      yield* Effect.andThen(cluster.partition(["a", "e"], ["c", "f"]), cluster.advance("20 seconds"))
+      yield* Effect.andThen(cluster.heal, cluster.advance("20 seconds"))
+      expect(lists.eventsOf("Returned")).toEqual([])
+      expect(yield* lists.append(cluster, "f", NAME, 2)).toEqual([1, 2])
+    })
+  })
+
   it("a majority that has to rejoin a larger side keeps its processes and their states", () => {
     const lists = makeLists()
     const others = ["w", "x", "y", "z"]
