@@ -1,7 +1,7 @@
 /** Two versions of one program in a cluster: the later one's state has an additional field. */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
+import { type Placement, Process, Sworm } from "@sworm/sworm"
 import { type App, steer } from "./support.ts"
 import { EngineCluster, type EngineClusterOptions } from "./engineCluster.ts"
 
@@ -17,7 +17,7 @@ interface State {
   readonly notes?: string
 }
 
-const version = <S extends State>(state: Schema.Codec<S, unknown>, first: S) => {
+const version = <S extends State>(state: Schema.Codec<S, unknown>, first: S, placement: Placement.Placement) => {
   const User = Process.make("User", { state, protocol, snapshot: false })
   /** The same type, with its state kept elsewhere with each call. */
   const Member = Process.make("Member", { state, protocol, snapshot: "eachCall" })
@@ -25,7 +25,7 @@ const version = <S extends State>(state: Schema.Codec<S, unknown>, first: S) => 
   const Guest = Process.make("Guest", { state, protocol, snapshot: { every: "1 second" } })
   class Users extends Sworm.Service<Users>()("Users", {
     processes: [User, Member, Guest],
-    placement: steer,
+    placement,
     restart: "permanent"
   }) {}
   const implementation = {
@@ -55,8 +55,16 @@ const version = <S extends State>(state: Schema.Codec<S, unknown>, first: S) => 
 }
 
 const notes = Schema.optionalKey(Schema.String)
-export const old = version(Schema.Struct({ visits: Schema.Int, notes }), { visits: 0 })
-const next = version(Schema.Struct({ visits: Schema.Int, notes, plan: Schema.String }), { visits: 0, plan: "free" })
+const versionsOf = (placement: Placement.Placement) => ({
+  old: version(Schema.Struct({ visits: Schema.Int, notes }), { visits: 0 }, placement),
+  next: version(
+    Schema.Struct({ visits: Schema.Int, notes, plan: Schema.String }),
+    { visits: 0, plan: "free" },
+    placement
+  )
+})
+const steered = versionsOf(steer)
+export const { old } = steered
 
 export type Users = Context.Service.Shape<typeof old.service>
 export type Versions = EngineCluster<typeof old.service.Identifier, Users>
@@ -65,17 +73,20 @@ export type Kind = "User" | "Member" | "Guest"
 const bare = { ...old, layer: Layer.succeed(old.service)({} as Users) }
 
 /** Nodes named `new…` run the later version, `bare…` none. */
-export const clusterOf = (options: EngineClusterOptions = {}): Versions =>
-  new EngineCluster(
-    (id: string) => (id.startsWith("new") ? next : id.startsWith("bare") ? bare : old) as typeof old,
+export const clusterOf = (options: EngineClusterOptions = {}, placement?: Placement.Placement): Versions => {
+  const apps = placement === undefined ? steered : versionsOf(placement)
+  return new EngineCluster(
+    (id: string) => (id.startsWith("new") ? apps.next : id.startsWith("bare") ? bare : apps.old) as typeof old,
     options
   )
+}
 
 /** A bare node runs the later version for as long as this holds. */
 export const runWhile = (cluster: Versions, id: string, holds: () => boolean) =>
   cluster.begin(
     id,
-    () => Effect.scoped(Effect.andThen(Layer.build(next.layer), Effect.repeat(Effect.sleep(50), { while: holds })))
+    () =>
+      Effect.scoped(Effect.andThen(Layer.build(steered.next.layer), Effect.repeat(Effect.sleep(50), { while: holds })))
   )
 
 export const register = (cluster: Versions, id: string, name: string, kind: Kind = "User") =>

@@ -5,7 +5,7 @@ import { type Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { EngineCluster } from "../engineCluster.ts"
-import { steer, TIMEOUT_MS } from "../support.ts"
+import { steer, steerOnAllSides, TIMEOUT_MS } from "../support.ts"
 import { clientOf, clusterOf, type Kind, register, runWhile, state, type Versions } from "../versions.ts"
 
 interface Sums {
@@ -205,7 +205,7 @@ describe("[R4] a state that the next node of its process can't read", { timeout:
 
 describe("[R7] two conflicting instances, one of which can't read the other's state", { timeout: TIMEOUT_MS }, () => {
   it("continue with the state that has existed for longer, on a node that can read it", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf({}, steerOnAllSides)
     await cluster.form("old1", "old2")
     const name = await visited(cluster, "User", "ada@new1")
     await cluster.form("new1")

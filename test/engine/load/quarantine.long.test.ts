@@ -180,7 +180,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
 
 it("a timer that computes for longer than the lease goes into quarantine", async () => {
   const plant = await Plant.open("strict")
-  plant.onAdd = (machine) => Effect.andThen(computes(6000)(machine), Effect.sleep(1))
+  plant.onAdd = (machine) => Effect.andThen(computes(11_000)(machine), Effect.sleep(1))
   await plant.get(plan("huge"))
   await plant.until("it is in quarantine", () => plant.log.includes("is in quarantine"), 2 * MINUTE)
 }, TIMEOUT_MS)

@@ -11,7 +11,7 @@ const all = (count: number) => names.map(() => count)
 describe("a state without snapshots on a strict backend", { timeout: TIMEOUT_MS }, () => {
   const addToAll = Effect.forEach(names, addPlain)
 
-  it.each([["abc", 4200], ["abc", 10_000], ["b", 4200]])(
+  it.each([["abc", 8200], ["abc", 20_000], ["b", 8200]])(
     "survives if nodes stall (nodes %s, for %i ms)",
     async (ids, ms) => {
       const plant = await Plant.open("strict")
@@ -42,8 +42,8 @@ describe("a state without snapshots on a strict backend", { timeout: TIMEOUT_MS 
   it("is reported as lost if another instance has run, and never replaces the newer state", async () => {
     const plant = await Plant.open("strict")
     await plant.get(Effect.repeat(addToAll, { times: 2 }))
-    const meanwhile = plant.world.run("a", Effect.delay(addToAll, 8000))!
-    await plant.stall("b", 10_000)
+    const meanwhile = plant.world.run("a", Effect.delay(addToAll, 13_000))!
+    await plant.stall("b", 15_000)
     const counts = Effect.runSync(meanwhile.exit!)
     assert.sameMembers([...new Set(counts)], [1, 4])
     await plant.pass(15_000)

@@ -2,7 +2,7 @@
 // How soon the sides of a partition find each other after it has healed.
 import { assert, describe, it } from "@effect/vitest"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Nodes that look for others by discovery, and at all of them, once an hour only. */
 const clusterOf = (options: EngineClusterOptions = {}): EngineCluster<Things> =>
@@ -76,7 +76,7 @@ describe("after a partition", () => {
   }, TIMEOUT_MS)
 
   it.each([15, 16, 23, 24])("seed %i: duplicate instances are merged before any process is moved", async (seed) => {
-    const cluster = new EngineCluster<Things>(thingsOf(new Stage()), {
+    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { placement: steerOnAllSides }), {
       seed,
       weather: { delay: { minMs: 5, maxMs: 9 } },
       settings: { redistributeAfter: "5 millis" }

@@ -5,10 +5,10 @@ import { Effect, Exit } from "effect"
 import { Discovery, Membership } from "@sworm/sworm"
 import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
 import { EngineCluster, type EngineClusterOptions, sameNames } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steer, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
-  new EngineCluster(thingsOf(stage, { redistribution: "passive" }), options)
+const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage(), placement = steer): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { placement, redistribution: "passive" }), options)
 
 const begun = (stage: Stage): number => stage.lines.filter((line) => line.startsWith("init")).length
 
@@ -32,7 +32,7 @@ describe("a lost node", () => {
   it.each(detection)(
     "[D24] is declared dead by all others within 5 s, and its processes run again within another 2 s (%s)",
     async (_, lose) => {
-      const cluster = clusterOf()
+      const cluster = clusterOf({ isOnLoopback: true })
       await cluster.form("a", "b", "c", "d")
       await fill(cluster, "a", on("c", 100))
       lose(cluster)
@@ -43,6 +43,14 @@ describe("a lost node", () => {
     },
     TIMEOUT_MS
   )
+
+  it("[D24] that crashes without a proof has its processes restarted within 3 s, once it has been silent", async () => {
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c", "d")
+    await fill(cluster, "a", on("c", 100))
+    cluster.world.crash("c")
+    await cluster.until("all runs again", () => cluster.running().length === 100, 3000)
+  }, TIMEOUT_MS)
 
   it("[D24] has its processes restarted on the last node, even right after the loss of another node", async () => {
     const cluster = clusterOf()
@@ -60,7 +68,7 @@ describe("a partition", () => {
   it.each([[["a"], ["b"]], [["a", "b"], ["c", "d"]], [["a"], ["b", "c", "d"]]])(
     "[P80] [D19] [T2] heals by itself, even after the sides have evicted each other (sides: %j and %j)",
     async (one, other) => {
-      const cluster = clusterOf({ settings: { forgetAfter: "30 seconds" } })
+      const cluster = clusterOf({ settings: { forgetAfter: "30 seconds" } }, new Stage(), steerOnAllSides)
       await cluster.form(...one, ...other)
       for (const id of [...one, ...other]) await fill(cluster, id, on(id, 3))
       await cluster.part(one, other)

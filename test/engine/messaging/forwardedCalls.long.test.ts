@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const client = { timeout: "20 seconds" } as const
 
@@ -81,7 +81,9 @@ it(
 
 it("a call that is queued at the loser of a conflict is handled by the surviving instance", async () => {
   const stages = new Map([["a", new Stage()], ["b", new Stage()]])
-  const cluster = new EngineCluster<Things>((id) => thingsOf(stages.get(id)!, { redistribution: "passive" }))
+  const cluster = new EngineCluster<Things>((id) =>
+    thingsOf(stages.get(id)!, { placement: steerOnAllSides, redistribution: "passive" })
+  )
   await cluster.form("a", "b")
   await cluster.part(["a"], ["b"])
   const calls = []
@@ -103,10 +105,13 @@ it("a call that is queued at the loser of a conflict is handled by the surviving
 it.each([1, 2, 3, 4, 5, 6])(
   "calls that are made while a conflict is resolved either succeed or fail with OutcomeUnknown (seed %i)",
   async (seed) => {
-    const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
-      seed,
-      weather: { delay: { minMs: 5, maxMs: 40 } }
-    })
+    const cluster = new EngineCluster<Things>(
+      thingsOf(new Stage(), { placement: steerOnAllSides, redistribution: "passive" }),
+      {
+        seed,
+        weather: { delay: { minMs: 5, maxMs: 40 } }
+      }
+    )
     const ids = ["a", "b", "c"]
     await cluster.form(...ids)
     await cluster.part(["a"], ["b", "c"])

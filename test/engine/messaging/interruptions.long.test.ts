@@ -60,11 +60,15 @@ const clusterOf = async (seed: number, executed: Array<number>): Promise<EngineC
   return cluster
 }
 
-/** Records that each node keeps of calls, casts, streams and requests. */
-const kept = (cluster: EngineCluster<Boxes, Client>): ReadonlyArray<string> =>
+/**
+ * Records that each node keeps of calls, casts, streams and requests. The contact requests of a majority never cease, so
+ * a node may also keep its latest response to each other node.
+ */
+const kept = (cluster: EngineCluster<Boxes, Client>, hasMajority = false): ReadonlyArray<string> =>
   cluster.world.ready.map(({ id }) => {
     const tables = cluster.look(id, Effect.flatMap(Registry.Registry, ({ tables }) => tables), undefined)
-    return `${id}: ${tables?.calls} calls, ${tables?.casts} casts, ${tables?.streams} streams, ${tables?.questions} questions`
+    const questions = Math.max(0, (tables?.questions ?? NaN) - (hasMajority ? ids.length - 1 : 0))
+    return `${id}: ${tables?.calls} calls, ${tables?.casts} casts, ${tables?.streams} streams, ${questions} questions`
   })
 
 /** Creates a random request of a caller, which may stop waiting for it. */
@@ -106,10 +110,10 @@ describe("many interrupted and timed-out calls", () => {
       network.change({ loss: 0, duplication: 0, reordering: 0 })
       await cluster.together()
       const nothing = ids.map((id) => `${id}: 0 calls, 0 casts, 0 streams, 0 questions`)
-      assert.notDeepEqual(kept(cluster), nothing)
+      assert.notDeepEqual(kept(cluster, isKept(seed)), nothing)
       // longer than a copy of the last message can be in flight
       await cluster.pass(150_000)
-      assert.deepStrictEqual(kept(cluster), nothing)
+      assert.deepStrictEqual(kept(cluster, isKept(seed)), nothing)
       if (!isKept(seed)) assert.strictEqual(new Set(executed).size, executed.length, "executed twice")
     },
     TIMEOUT_MS

@@ -4,10 +4,14 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Placement } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage(), snapshot?: false): EngineCluster<Things> =>
   new EngineCluster(thingsOf(stage, { redistribution: "passive", snapshot }), options)
+
+/** For histories in which a minority has to continue. */
+const clusterOnAllSides = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(stage, { placement: steerOnAllSides, redistribution: "passive" }), options)
 
 const seeds = [1, 2, 3, 4, 5, 6] as const
 const FAR = { delay: { minMs: 1, maxMs: 40 } }
@@ -111,7 +115,7 @@ describe("[H10] a process that has just moved", () => {
   it.each([50, 100, 200, 400, 800])(
     "[H10] restarts if its old and new nodes both die %i ms later, and the other nodes know of only one of the instances",
     async (afterMs) => {
-      const cluster = clusterOf({ seed: afterMs, settings: { syncInterval: "1 hour" } })
+      const cluster = clusterOnAllSides({ seed: afterMs, settings: { syncInterval: "1 hour" } })
       await cluster.form("a", "b", "c")
       await cluster.get("c", (things) => things.register("one@a", Thing, { start: 5 }))
       await cluster.until("b knows it", () => cluster.whereis("b", "one@a") === "a")
@@ -131,7 +135,7 @@ describe("[H10] a process that has just moved", () => {
 
 describe("epochs", () => {
   it("[H5] rise after unregistering, after the loss of a node, and after a restart of the whole cluster", async () => {
-    const cluster = clusterOf()
+    const cluster = clusterOf({ isOnLoopback: true })
     await cluster.form("a", "b")
     const register = async () =>
       (await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))).epoch
@@ -191,7 +195,7 @@ describe("a node that was wrongly declared dead", () => {
 
   it("[H13] takes over nothing from another dead node before it has synced", async () => {
     const stage = new Stage()
-    const cluster = clusterOf({}, stage)
+    const cluster = clusterOnAllSides({}, stage)
     await cluster.form("a", "b", "c")
     const names = Array.from({ length: 20 }, (_, i) => `n${i}@b`)
     await cluster.get("b", (things) => Effect.forEach(names, (name) => things.register(name, Thing, { start: 0 })))

@@ -5,10 +5,13 @@ import { Registry } from "@sworm/sworm"
 import { Effect } from "effect"
 import { SLICE_SIZE } from "../../../src/util/pacing/timeSlicing.ts"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steer, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-const clusterOf = (seed: number): EngineCluster<Things> =>
-  new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed, settings: { tombAge: "2 seconds" } })
+const clusterOf = (seed: number, placement = steer): EngineCluster<Things> =>
+  new EngineCluster(thingsOf(new Stage(), { placement, redistribution: "passive" }), {
+    seed,
+    settings: { tombAge: "2 seconds" }
+  })
 
 const NOTHING = {
   sections: 0,
@@ -37,20 +40,27 @@ const ended = async (cluster: EngineCluster<Things>, name: string) => {
 }
 
 describe("the deletion record (tombstone) of a name", () => {
-  it("[D14] is dropped when all nodes have it, and leaves nothing in memory", async () => {
-    const cluster = clusterOf(1)
-    await cluster.form("a", "b", "c")
-    const seen = (): ReadonlyArray<ReturnType<typeof tables>> => ["a", "b", "c"].map((id) => tables(cluster, id))
-    await cluster.pass(5000)
-    await cluster.until("nothing is asked", () => seen().every(({ questions }) => questions === 0))
-    const before = seen()
-    for (let i = 0; i < 50; i++) await ended(cluster, `name ${i}@${"abc"[i % 3]}`)
-    assert.isAtLeast(tombs(cluster), 50)
-    await cluster.until("all tombs are gone", () => tombs(cluster) === 0)
-    await cluster.pass(200_000)
-    await cluster.until("nothing is asked", () => seen().every(({ questions }) => questions === 0))
-    assert.deepStrictEqual(seen(), before)
-  }, TIMEOUT_MS)
+  // The requests of a majority never cease, so a node always remembers its latest response to each other node.
+  it.each([["keepAll", steerOnAllSides, 0], ["a majority", steer, 2]])(
+    "[D14] is dropped when all nodes have it, and leaves nothing in memory (%s)",
+    async (_, placement, maxQuestions) => {
+      const cluster = clusterOf(1, placement)
+      await cluster.form("a", "b", "c")
+      const all = () => ["a", "b", "c"].map((id) => tables(cluster, id))
+      const isQuiet = () => all().every(({ questions }) => questions <= maxQuestions)
+      const seen = () => all().map((one) => ({ ...one, questions: 0 }))
+      await cluster.pass(5000)
+      await cluster.until("nothing is asked", isQuiet)
+      const before = seen()
+      for (let i = 0; i < 50; i++) await ended(cluster, `name ${i}@${"abc"[i % 3]}`)
+      assert.isAtLeast(tombs(cluster), 50)
+      await cluster.until("all tombs are gone", () => tombs(cluster) === 0)
+      await cluster.pass(200_000)
+      await cluster.until("nothing is asked", isQuiet)
+      assert.deepStrictEqual(seen(), before)
+    },
+    TIMEOUT_MS
+  )
 
   it.each([1, 2, 3])(
     "[H25] is kept for a member that the deleting node knows only through other nodes (seed %i)",

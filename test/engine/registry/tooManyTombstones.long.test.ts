@@ -2,8 +2,9 @@
 // PROTOCOL R11: which node is evicted when there are too many tombstones, and what happens when it returns.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
+import type { NodeSettings } from "../engineCluster.ts"
 import { churn, clusterOf, listen, small, tombs } from "../forgetful.ts"
-import { Thing, TIMEOUT_MS } from "../support.ts"
+import { steerOnAllSides, Thing, TIMEOUT_MS } from "../support.ts"
 
 describe("[R11] evicting a node early because deletion records exceed maxTombs", () => {
   it(
@@ -61,9 +62,12 @@ describe("[R11] evicting a node early because deletion records exceed maxTombs",
 })
 
 describe("[R11] [H24] a node that returns from a partition after the others have evicted it because of maxTombs", () => {
+  const onAllSides = (seed: number, settings?: NodeSettings) =>
+    clusterOf(seed, settings, { placement: steerOnAllSides })
+
   /** Two names run on x, which is cut off; the others take them over, and end one. */
   const away = async (onReturn: "register" | "stop", seed: number) => {
-    const cluster = clusterOf(seed, { ...small, onReturn })
+    const cluster = onAllSides(seed, { ...small, onReturn })
     await cluster.form("a", "b", "c", "x")
     for (const name of ["kept@x", "ended@x"]) {
       await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
@@ -102,7 +106,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
     "rejoins even if it first meets a node that has not evicted it (seed %i)",
     async (seed) => {
       // c is cut off later than x, so it is not evicted, and doesn't know that x is
-      const cluster = clusterOf(seed, { ...small, tombAge: "5 seconds", onReturn: "stop" })
+      const cluster = onAllSides(seed, { ...small, tombAge: "5 seconds", onReturn: "stop" })
       await cluster.form("a", "b", "c", "x")
       for (const name of ["one@a", "two@x"]) {
         await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
@@ -133,7 +137,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     "rejoins the cluster, and so does a new node from its side, whichever of them reconnects first (seed %i)",
     async (seed) => {
-      const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
+      const cluster = onAllSides(seed, { ...small, onReturn: "stop" })
       await cluster.form("a", "b", "c", "x")
       await cluster.get("a", (things) => things.register("ended@y", Thing, { start: 1 }))
       const told = listen(cluster, "a")
@@ -154,7 +158,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
   )
 
   it.each([1, 2, 3])("[R2] passes the deletions from its side on to the other nodes (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed)
+    const cluster = onAllSides(seed)
     await cluster.form("a", "b", "c", "x", "y")
     await cluster.get("a", (things) => things.register("one@x", Thing, { start: 1 }))
     await cluster.until("all know", () => ["a", "b", "c", "x", "y"].every((id) => cluster.names(id).length === 1))
@@ -169,7 +173,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
   }, TIMEOUT_MS)
 
   it.each([1, 2, 3])("rejoins if its side was the smaller one, which evicts no node (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed)
+    const cluster = onAllSides(seed)
     const there = ["x", "y", "z"]
     await cluster.form("a", "b", ...there)
     for (const id of there) await cluster.get("a", (things) => things.register(`one@${id}`, Thing, { start: 1 }))
@@ -196,7 +200,7 @@ describe("[R11] [H24] a node that returns from a partition after the others have
   it.each(Array.from({ length: 40 }, (_, at) => at + 1))(
     "is the one that rejoins if both sides are equally large and its side has the later node id (seed %i)",
     async (seed) => {
-      const cluster = clusterOf(seed)
+      const cluster = onAllSides(seed)
       await cluster.form("a", "b", "x", "y")
       for (const id of ["a", "x"]) await cluster.get("a", (things) => things.register(`one@${id}`, Thing, { start: 1 }))
       await cluster.part(["a", "b"], ["x", "y"])

@@ -4,7 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Supervisor } from "@sworm/sworm"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const ids = ["a", "b", "c"]
 const names = ids.map((id) => `one@${id}`)
@@ -12,7 +12,7 @@ const names = ids.map((id) => `one@${id}`)
 /** Returns the names that run in the end, and the nodes that have rejoined. */
 const history = async (seed: number) => {
   const settings = { maxTombs: 1, tombAge: "1 second", onReturn: "stop" } as const
-  const cluster = new EngineCluster<Things>(thingsOf(new Stage()), { seed, settings })
+  const cluster = new EngineCluster<Things>(thingsOf(new Stage(), { placement: steerOnAllSides }), { seed, settings })
   const returned = new Set<string>()
   /** Ends names, whose tombstones make a node evict dead ones. */
   const churn = (id: string) =>

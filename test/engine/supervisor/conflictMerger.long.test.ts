@@ -5,12 +5,12 @@ import { Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Registry, Sworm } from "@sworm/sworm"
 import { EngineCluster, sameNames } from "../engineCluster.ts"
-import { countOf, Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { countOf, Stage, steer, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 type ThingsCluster = EngineCluster<Things>
 
-const clusterOf = (stage: Stage, seed = 1, snapshot?: false): ThingsCluster =>
-  new EngineCluster(thingsOf(stage, { redistribution: "passive", snapshot }), { seed })
+const clusterOf = (stage: Stage, seed = 1, snapshot?: false, placement = steerOnAllSides): ThingsCluster =>
+  new EngineCluster(thingsOf(stage, { placement, redistribution: "passive", snapshot }), { seed })
 
 const once = (cluster: ThingsCluster, names: ReadonlyArray<string>) => (): boolean =>
   cluster.running().map((copy) => copy.split(" on ")[0]).join() === [...names].sort().join() && cluster.isAgreed()
@@ -21,8 +21,8 @@ const valueOf = (cluster: ThingsCluster, name: string, asked = "a"): Promise<num
 const numbered = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i}`)
 
 /** Two clusters of a node each, of which neither knows that there is another. */
-const apart = async (stage: Stage, seed = 1, snapshot?: false): Promise<ThingsCluster> => {
-  const cluster = clusterOf(stage, seed, snapshot)
+const apart = async (stage: Stage, seed = 1, snapshot?: false, placement = steer): Promise<ThingsCluster> => {
+  const cluster = clusterOf(stage, seed, snapshot, placement)
   cluster.world.network.partition(["a"], ["b"])
   cluster.start("a", "b")
   await cluster.until("each is a cluster", () => cluster.isTogether(["a"]) && cluster.isTogether(["b"]))
@@ -69,7 +69,7 @@ describe("two clusters that meet with a process of the same name", () => {
   it(
     "[P54] [P55] keep one instance of a process that both had started, and it survives when its node leaves",
     async () => {
-      const cluster = await apart(new Stage())
+      const cluster = await apart(new Stage(), 1, undefined, steerOnAllSides)
       const want = (id: string) => cluster.get(id, (things) => things.whereisOrRegister("one", Thing, { start: 3 }))
       await Promise.all(["a", "b"].map(want))
       await cluster.heal()

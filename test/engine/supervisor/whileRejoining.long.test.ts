@@ -5,7 +5,7 @@ import { Placement } from "@sworm/sworm"
 import { Effect } from "effect"
 import { churn, clusterOf, listen, small } from "../forgetful.ts"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const slow = { delay: { minMs: 20, maxMs: 40 } } as const
 
@@ -19,10 +19,13 @@ const beginning = async (
   before: (cluster: EngineCluster<Things>) => void = () => {},
   snapshot?: false
 ): Promise<EngineCluster<Things>> => {
-  const cluster = new EngineCluster(thingsOf(stage, { redistribution: "passive", snapshot }), {
-    settings: small,
-    weather: slow
-  })
+  const cluster = new EngineCluster(
+    thingsOf(stage, { placement: steerOnAllSides, redistribution: "passive", snapshot }),
+    {
+      settings: small,
+      weather: slow
+    }
+  )
   await cluster.form("a", "b", "c", "x")
   await cluster.part(["a", "b", "c"], ["x"])
   const told = listen(cluster, "a")
@@ -109,11 +112,14 @@ describe("[R11] while a node rejoins after it was evicted", () => {
 
   it.each([1, 2])("no process is lost that moves between two such nodes (seed %i)", async (seed) => {
     const settings = { forgetAfter: "10 seconds", tombAge: "1 second" } as const
-    const cluster = new EngineCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
-      seed,
-      settings,
-      weather: slow
-    })
+    const cluster = new EngineCluster(
+      thingsOf(new Stage(), { placement: steerOnAllSides, redistribution: "passive" }),
+      {
+        seed,
+        settings,
+        weather: slow
+      }
+    )
     await cluster.form("a", "b", "c", "x", "y")
     await cluster.part(["a", "b", "c"], ["x", "y"])
     const names = namesAt("x", 30)
@@ -136,7 +142,7 @@ describe("[R11] while a node rejoins after it was evicted", () => {
 
 describe("[R11] on the smaller side of a partition that rejoins", () => {
   it.each([0, 2000])("a process whose node has crashed %i ms earlier starts elsewhere", async (ms) => {
-    const cluster = clusterOf(1)
+    const cluster = clusterOf(1, small, { placement: steerOnAllSides })
     await cluster.form("a", "b", "c", "x", "y")
     await cluster.part(["a", "b", "c"], ["x", "y"])
     const told = listen(cluster, "a")
@@ -152,7 +158,10 @@ describe("[R11] on the smaller side of a partition that rejoins", () => {
 
   it("a process that waits for a host gets one", async () => {
     const settings = (id: string) => ({ ...small, labels: { role: id === "x" ? "asker" : "worker" } })
-    const app = thingsOf(new Stage(), { redistribution: "passive", placement: Placement.labels({ role: "worker" }) })
+    const app = thingsOf(new Stage(), {
+      redistribution: "passive",
+      placement: Placement.keepAll(Placement.labels({ role: "worker" }))
+    })
     const cluster = new EngineCluster(app, { settings })
     await cluster.form("a", "b", "c", "x", "y")
     await cluster.part(["a", "b", "c"], ["x", "y"])
@@ -168,7 +177,7 @@ describe("[R11] on the smaller side of a partition that rejoins", () => {
   }, TIMEOUT_MS)
 
   it("the expiry of a name's lease doesn't delete the process if the other side has renewed the lease", async () => {
-    const cluster = clusterOf(1)
+    const cluster = clusterOf(1, small, { placement: steerOnAllSides })
     await cluster.form("a", "b", "c", "x")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: 2000 }))
     const renewals = cluster.begin(

@@ -124,7 +124,8 @@ it("a process counts as deleted only if the store records its deletion, not if i
 })
 
 it("of two instances of a process, the one with the lower epoch can't commit until the other has stopped writing", async () => {
-  const { add, coins, holder, other, pay, split, until, world } = await start()
+  // A call that waits longer would itself outlast the time for which the other instance has to be quiet.
+  const { add, coins, holder, other, pay, split, until, world } = await start({ callTimeout: 5000 })
   await add(holder, 1)
   await split()
   const expected = [1]

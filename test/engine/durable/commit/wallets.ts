@@ -16,6 +16,7 @@ export interface Setup {
   readonly nodes?: ReadonlyArray<string>
   readonly options?: Process.ProcessOptions
   readonly hasLog?: boolean
+  readonly callTimeout?: number
   readonly store?: (shared: SnapshotStore.SnapshotStore, node: string) => SnapshotStore.SnapshotStore
 }
 
@@ -68,11 +69,11 @@ const WRITES = ["commit", "put", "remove", "write"]
 
 /** Starts the nodes, and returns once the wallet is registered. */
 export const start = async (setup: Setup = {}, lease?: number) => {
-  const { nodes = ["a", "b"], store = (shared) => shared } = setup
+  const { callTimeout, nodes = ["a", "b"], store = (shared) => shared } = setup
   const { Wallet, Wallets, handled, layer, tasks } = programOf(setup)
   const nodeOf = (id: string, seeds: ReadonlyArray<string>, stores: Simulation.NodeStores) =>
     layer.pipe(
-      Layer.provideMerge(Memory.layerNode({ id, seeds })),
+      Layer.provideMerge(Memory.layerNode({ id, seeds, callTimeout })),
       Layer.provide(Layer.succeed(SnapshotStore.SnapshotStore)(store(stores.snapshots, id))),
       Layer.provideMerge(stores.layer)
     )

@@ -2,8 +2,9 @@
 // [R7] A failover from a complete snapshot continues the state's lineage, so after a split both copies have the same one.
 // Without `resolveConflict`, a copy that has changed nothing must not replace one that has acknowledged changes.
 import { assert, describe, it } from "@effect/vitest"
+import { Placement } from "@sworm/sworm"
 import { add, clusterOf, get, isSafe, keptBy, type LedgerCluster, Once, register } from "../../ledgers.ts"
-import { steer, TIMEOUT_MS } from "../../support.ts"
+import { steerOnAllSides, TIMEOUT_MS } from "../../support.ts"
 
 const IDS = ["a", "b", "c", "d", "e"]
 
@@ -19,7 +20,7 @@ interface Split {
 
 /** Separates a process that has acknowledged these operations from its replica. */
 const split = async (...before: ReadonlyArray<string>): Promise<Split> => {
-  const cluster = await clusterOf(IDS, {}, { merges: false })
+  const cluster = await clusterOf(IDS, {}, { merges: false, placement: Placement.keepAll() })
   const { node: holder } = await cluster.get("a", register(Once, "one"))
   for (const op of before) await cluster.get("a", add(Once, "one", op))
   await cluster.pass(1000)
@@ -80,7 +81,7 @@ describe("[R7] after a partition, an `eachCall` process without `resolveConflict
   it("keeps the changes of the only side that wrote, even if it has moved within that side since its last write", async () => {
     // "a" has no room for snapshots, so all writes of an instance on "c" fail during the partition.
     const settings = (id: string) => id === "a" ? { snapshotBytes: 1 } : {}
-    const cluster = await clusterOf(["a", "b", "c"], { settings }, { merges: false, placement: steer })
+    const cluster = await clusterOf(["a", "b", "c"], { settings }, { merges: false, placement: steerOnAllSides })
     await cluster.get("a", register(Once, "one"))
     await cluster.get("a", add(Once, "one", "before"))
     await cluster.pass(1000)
@@ -103,7 +104,7 @@ describe("[R7] after a partition, an `eachCall` process without `resolveConflict
   })
 
   it.each([1, 2, 3])("has the changes of the only writing side, if that had its state (seed %i)", async (seed) => {
-    const cluster = await clusterOf(IDS, { seed }, { merges: false })
+    const cluster = await clusterOf(IDS, { seed }, { merges: false, placement: Placement.keepAll() })
     const names = Array.from({ length: 30 }, (_, at) => `n${at}`)
     for (const name of names) {
       await cluster.get("a", register(Once, name))

@@ -142,7 +142,7 @@ it("An ordinary failover sends no spare copies", () =>
   }))
 
 it("The spare copies are dropped when a suspended node continues with its processes", () =>
-  onStreet({ size: 20, placement: Placement.rendezvous }, function* (street) {
+  onStreet({ size: 20, placement: Placement.keepAll() }, function* (street) {
     const { addToAll, cluster, copiesOn, lampsOnA, setOffline } = street
     setOffline(true)
     cluster.world.hold("a", true)

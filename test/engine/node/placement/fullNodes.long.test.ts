@@ -146,6 +146,7 @@ describe("a full node", () => {
     }
     cluster.world.crash("b")
     await cluster.until("it waits", () => cluster.whereis("a", "two@a") === undefined)
+    await cluster.until("b has certainly stopped", () => !cluster.why("a", "two@a").includes("a dead member"), 3000)
     const { status, why } = await explain(cluster, "a", "two@a")
     assert.strictEqual(status, "waiting")
     assert.include(why, "no node that may run it has room")

@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { Placement } from "@sworm/sworm"
 import { EngineCluster, type EngineClusterOptions, failureOf } from "../../engineCluster.ts"
 import { Stage, steer, Thing, type Things, thingsOf, TIMEOUT_MS } from "../../support.ts"
+import { forget } from "../../../support/operator.ts"
 
 const clusterOf = (quorum: number, options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
   new EngineCluster(thingsOf(stage, { placement: Placement.quorum(quorum, steer) }), options)
@@ -24,6 +25,14 @@ describe("a quorum of a fixed size", () => {
       await fill(cluster)
       for (const [id, left] of [["e", 5], ["d", 5], ["c", 0]] as const) {
         cluster.world.crash(id)
+        if (left === 0) {
+          await cluster.untilLasting(
+            "a side without the quorum evicts no node",
+            () => cluster.status("a", id) === "dead",
+            12_000
+          )
+          await cluster.get("a", () => forget(id))
+        }
         await cluster.until(
           "it is forgotten",
           () => cluster.status("a", id) === undefined && cluster.status("b", id) === undefined
