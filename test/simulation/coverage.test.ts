@@ -20,7 +20,7 @@ const NO_MODEL = "No model judges it yet. Tests with fixed scenarios cover it."
 const DEFAULTS = "The simulations run with the defaults, from which their time limits follow."
 const FILTER = "It only filters a result that is simulated."
 const PURE =
-  "Placements are pure functions with tests of their own. One hashed, one sticky and two guarded ones are simulated."
+  "Placements are pure functions with tests of their own. The default, a sticky one and the guarded ones are simulated."
 const WITHOUT_CLUSTER = "`States` reads a store without a cluster."
 
 const namesIn = (exemptions: Exemptions = {}): Array<string> =>
@@ -78,7 +78,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["States", "States", { "stream entries check": WITHOUT_CLUSTER }],
   ["View", "View"],
   ["Placement", "Placement", {
-    "weighted ring boundedLoads random preferLocal where labels deny spread pin make": PURE
+    "rendezvous weighted ring boundedLoads random preferLocal where labels deny spread pin make": PURE
   }]
 ]
 
