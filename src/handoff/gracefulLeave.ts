@@ -231,10 +231,12 @@ export const makeHandOffAll = (
       ? warnOfUnencodableState(core, willingProcesses)
       : withinBudget(() => "replicas to take the states that no other node can decode", () =>
         Effect.forEach(undecodableProcesses, entrust, { concurrency: CONCURRENT_ENTRUSTS, discard: true }))
-    // An encoded copy of each state could exhaust a full heap.
+    // Replicas don't count as a backup, since one may have died unnoticed. An encoded copy of each state could exhaust a
+    // full heap.
     const shouldPark = (process: LocalProcess): boolean =>
       !obstacles.has(process.key) && process.options.handoff && !memory.isFull() &&
-      core.hosts.of(process.sworm).length > 0 && kinds.of(process.hosted).exit.backupOf(process) !== "complete"
+      core.hosts.of(process.sworm).length > 0 &&
+      kinds.of(process.hosted).exit.backupOf(process, undefined, "store") !== "complete"
     // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
     const closed = Effect.andThen(
       closeInOrder(core, kinds.exits, unmovedProcesses, shouldPark),

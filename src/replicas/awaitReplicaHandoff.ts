@@ -34,11 +34,13 @@ export const awaitReplicaHandoff = Effect.fnUntraced(
     // A holder may have crashed before it has listed its replicas, so all holders are asked.
     const holders = remoteHolders(core, table).filter((holder) => !goneBefore.has(holder))
     const sent = new Set<Snapshot>()
+    // A holder that responds may still be unable to replicate, as on the stopped side of a partition.
+    const isReplaced = !isStillNeededAsReplica(core, table)
     const handOverIfGone = (holder: SectionId): Effect.Effect<void> =>
       Effect.flatMap(
         awaitAliveOrGone(core, holder),
         (isAlive) =>
-          isAlive && !core.parts.directory.isGone(holder)
+          isAlive && isReplaced && !core.parts.directory.isGone(holder)
             ? Effect.void
             : handOverSnapshotsWithoutInstance(core, table, sent, holder)
       )
