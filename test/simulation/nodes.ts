@@ -98,7 +98,7 @@ export const typeOf = (id: SwormId): typeof Cell => id !== "Roamers" ? Cell : Ro
 
 export const TOMB_AGE_MS = 50_000
 
-export const nodesOf = (oracle: Oracle, count: number) =>
+export const nodesOf = (oracle: Oracle, quorum: number) =>
 (
   id: string,
   seeds: ReadonlyArray<string>,
@@ -199,7 +199,7 @@ export const nodesOf = (oracle: Oracle, count: number) =>
   const cells = oracle.keepsEachCall
     ? Layer.provide(KeptCells.layer, KeptCells.toLayer(KeptCell, merging))
     : Layer.provide(Cells.layer, Cells.toLayer(Cell, merging))
-  const guards = guarded(quorumOf(count))
+  const guards = guarded(quorum)
   const watched = Layer.provide(guards.layer, guards.toLayer(Cell, implementation))
   const roamers = Layer.provide(Roamers.layer, Roamers.toLayer(Roamer, implementation))
   return Layer.mergeAll(cells, watched, roamers, oracle.forgetful === undefined ? Layer.empty : telling(oracle, id))

@@ -18,7 +18,7 @@ import { checkers } from "./checkers/all.ts"
 import { excuseLost, excuseReturned } from "./checkers/registrations.ts"
 import { ask } from "./client.ts"
 import { extras } from "./extras.ts"
-import { nodesOf, type Services } from "./nodes.ts"
+import { nodesOf, quorumOf, type Services } from "./nodes.ts"
 import { command, type Operation, operation, together } from "./operations.ts"
 import { Oracle } from "./oracle.ts"
 import { Outages, peersOf } from "./outages.ts"
@@ -182,9 +182,12 @@ type When = "quiet" | "rest" | "end" | "closed"
 /** Runs a script to its end. */
 export const simulate = async ({ nodes, script, seed }: Plan, verbose = false): Promise<Result> => {
   const oracle = new Oracle(nodes.length, keepsEachCall(seed), forgetfulOf(seed))
+  // A node without a quorum evicts no other node, so a script of evictions gets a quorum only if it uses that sworm.
+  const isGuarded = oracle.forgetful === undefined ||
+    script.some((step) => "operation" in step && step.operation.sworm === "Guarded")
   const world: World = new Simulation.World<Services, unknown>({
     seed,
-    node: nodesOf(oracle, nodes.length),
+    node: nodesOf(oracle, isGuarded ? quorumOf(nodes.length) : 1),
     silenceTimeoutMs: isWatching(seed) ? SILENCE_MS : undefined,
     promises: false
   })

@@ -76,7 +76,7 @@ const cases: ReadonlyArray<Case> = [
       assert.match(await cluster.read("/doctor"), /can't reach \\"c\\", \\"d\\", \\"e\\".*confirmed as stopped/)
       assert.include(await cluster.read("/metrics"), "\nsworm_dead_voters 3\n")
     },
-    remedy: (cluster) => cluster.get(Effect.forEach(["c", "d"], forget))
+    remedy: (cluster) => cluster.get(Effect.forEach(["c", "d", "e"], forget))
   },
   {
     condition: "StateUnreachable",
@@ -229,7 +229,7 @@ const cases: ReadonlyArray<Case> = [
     condition: "CallsFail",
     by: "calls that time out",
     cause: (cluster) => {
-      cluster.onAdd = () => Effect.sleep(8000)
+      cluster.onAdd = () => Effect.sleep(23_000)
       return cluster.get(addToAll(5))
     }
   }

@@ -134,23 +134,28 @@ describe("[H10] a process that has just moved", () => {
 })
 
 describe("epochs", () => {
-  it("[H5] rise after unregistering, after the loss of a node, and after a restart of the whole cluster", async () => {
-    const cluster = clusterOf({ isOnLoopback: true })
-    await cluster.form("a", "b")
-    const register = async () =>
-      (await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))).epoch
-    const epochs = [await register()]
-    await cluster.get("a", (things) => things.unregister("one@a"))
-    epochs.push(await register())
-    cluster.world.crash("a")
-    await cluster.until("b has it", () => cluster.running("b").length === 1)
-    epochs.push(cluster.epoch("b", "one@a")!)
-    cluster.world.crash("b")
-    await cluster.pass(100)
-    await cluster.form("a", "b")
-    epochs.push(await register())
-    assert.deepStrictEqual(epochs, [...new Set(epochs)].sort((x, y) => x - y))
-  }, TIMEOUT_MS)
+  it.each([false, true])(
+    "[H5] rise after unregistering, after the loss of a node, and after a restart of the whole cluster (majority: %s)",
+    async (hasMajority) => {
+      const cluster = hasMajority ? clusterOf({ isOnLoopback: true }) : clusterOnAllSides()
+      await cluster.form("a", "b")
+      const register = async () =>
+        (await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }))).epoch
+      const epochs = [await register()]
+      await cluster.get("a", (things) => things.unregister("one@a"))
+      epochs.push(await register())
+      cluster.world.crash("a")
+      await cluster.until("b has it", () => cluster.running("b").length === 1)
+      epochs.push(cluster.epoch("b", "one@a")!)
+      cluster.world.crash("b")
+      // With a majority, the failover has put the epoch 100 s ahead of the clock, from which a new cluster takes its epochs.
+      await cluster.pass(hasMajority ? 100_100 : 100)
+      await cluster.form("a", "b")
+      epochs.push(await register())
+      assert.deepStrictEqual(epochs, [...new Set(epochs)].sort((x, y) => x - y))
+    },
+    TIMEOUT_MS
+  )
 
   it(
     "[H8] rise if a node dies and returns with its id before others notice: one instance runs",

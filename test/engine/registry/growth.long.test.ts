@@ -3,7 +3,16 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { EngineCluster, type EngineClusterOptions } from "../engineCluster.ts"
-import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
+import {
+  Stage,
+  steer,
+  steerOnAllSides,
+  Thing,
+  type Things,
+  type ThingsClient,
+  thingsOf,
+  TIMEOUT_MS
+} from "../support.ts"
 import { assertNoGrowth, counting, type Doing, names } from "./growth.ts"
 
 describe("[D14] the registry's data", () => {
@@ -56,8 +65,8 @@ describe("[D15] the registry data that is sent", () => {
   const many = Array.from({ length: 500 }, (_, i) => `m${i}@a`)
   const big = "x".repeat(1000)
 
-  const clientsOn = (options: EngineClusterOptions = {}) => {
-    const app = thingsOf(new Stage(), { redistribution: "passive" })
+  const clientsOn = (options: EngineClusterOptions = {}, placement = steer) => {
+    const app = thingsOf(new Stage(), { placement, redistribution: "passive" })
     return new EngineCluster<Things>((id) => id === "c" ? { ...app, layer: app.service.layerClient } : app, options)
   }
   const fill = (cluster: EngineCluster<Things>) =>
@@ -72,21 +81,26 @@ describe("[D15] the registry data that is sent", () => {
   const knows = (cluster: EngineCluster<Things>, count: number) =>
     cluster.until(`c knows ${count}`, () => cluster.names("c").length === count)
 
-  it("[D15] to a new node is complete, in frames of limited size", async () => {
-    // whether it compares itself with one of them first or with both at once is chance: here with one
-    const cluster = clientsOn({ seed: 2 })
-    cluster.start("a", "b")
-    await cluster.until("a and b are one", () => cluster.isTogether(["a", "b"]))
-    await fill(cluster)
-    const counted = counting(cluster, "c")
-    cluster.start("c")
-    await knows(cluster, many.length)
-    const size = many.length * big.length
-    assert.isAbove(counted.bytes, size)
-    // once, and a frame of its own names that "a" may push meanwhile
-    assert.isBelow(counted.bytes, size * 1.7)
-    assert.isBelow(counted.largest, 300 * 1024)
-  }, TIMEOUT_MS)
+  // With a majority, the new node gets a part of the data from both members.
+  it.each([["keepAll", steerOnAllSides, 1.7], ["a majority", steer, 3]])(
+    "[D15] to a new node is complete, in frames of limited size (%s)",
+    async (_, placement, maxCopies) => {
+      // whether it compares itself with one of them first or with both at once is chance: here with one
+      const cluster = clientsOn({ seed: 2 }, placement)
+      cluster.start("a", "b")
+      await cluster.until("a and b are one", () => cluster.isTogether(["a", "b"]))
+      await fill(cluster)
+      const counted = counting(cluster, "c")
+      cluster.start("c")
+      await knows(cluster, many.length)
+      const size = many.length * big.length
+      assert.isAbove(counted.bytes, size)
+      // once, and a frame of its own names that "a" may push meanwhile
+      assert.isBelow(counted.bytes, size * maxCopies)
+      assert.isBelow(counted.largest, 300 * 1024)
+    },
+    TIMEOUT_MS
+  )
 
   it("[D15] to a returning node has only the changes, and is almost empty without any", async () => {
     const cluster = clientsOn()
