@@ -349,7 +349,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "the smaller part of the members evicts the others",
     rule: "R11",
     edits: edit("adapters/gossip/swim/roster.ts", "this.present().length < deadMembers.length || ", ""),
-    test: ["test/engine/registry/tombstoneLimit.long.test.ts", "[R11] [H20]"]
+    test: ["test/engine/registry/tooManyTombstones.long.test.ts", "the smaller one, which evicts no node"]
   },
   {
     id: "old-news-heeded",

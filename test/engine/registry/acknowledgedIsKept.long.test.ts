@@ -253,36 +253,39 @@ describe("[H13] a node with incomplete registry data", () => {
   )
 })
 
-describe("[H7] a move whose network frames are lost", () => {
-  it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 15])(
-    "[H7] ends with one instance, which has the state (the loss begins after %i ms)",
-    async (afterMs) => {
-      const stage = new Stage()
-      const weather = { delay: { minMs: 1, maxMs: 3 } }
-      const cluster = clusterOf({ seed: 1 + afterMs, settings: { handoffTimeout: "2 seconds" }, weather }, stage)
-      await cluster.form("a", "b", "c")
-      await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
-      await cluster.get("c", (things) => things.client(Thing, "one@a").Add({ by: 7 }))
-      const moving = cluster.moving("one@a", "b", "a")
-      await cluster.pass(afterMs)
-      cluster.world.network.partition(["a"], ["b"])
-      // longer than a move may take
-      await cluster.always("not two serve", () => cluster.running().length <= 1, 4000)
-      cluster.world.network.heal("a", "b")
-      await cluster.until("it has ended, and never two serve", () => {
-        assert.isAtMost(cluster.running().length, 1)
-        return moving.exit !== undefined
-      })
-      await cluster.until(
-        "one copy",
-        () => cluster.isTogether() && cluster.running().length === 1 && cluster.isAgreed()
-      )
-      await cluster.always("one copy, for good", () => cluster.running().length === 1, 3000)
-      for (const id of ["a", "b", "c"]) assert.deepStrictEqual(await valueOf(cluster, id, "one@a"), Exit.succeed(7))
-    },
-    TIMEOUT_MS
-  )
-})
+describe.each([["a majority", clusterOf], ["keepAll", clusterOnAllSides]])(
+  "[H7] with %s, a move whose network frames are lost",
+  (_, open) => {
+    it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 15])(
+      "[H7] ends with one instance, which has the state (the loss begins after %i ms)",
+      async (afterMs) => {
+        const stage = new Stage()
+        const weather = { delay: { minMs: 1, maxMs: 3 } }
+        const cluster = open({ seed: 1 + afterMs, settings: { handoffTimeout: "2 seconds" }, weather }, stage)
+        await cluster.form("a", "b", "c")
+        await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
+        await cluster.get("c", (things) => things.client(Thing, "one@a").Add({ by: 7 }))
+        const moving = cluster.moving("one@a", "b", "a")
+        await cluster.pass(afterMs)
+        cluster.world.network.partition(["a"], ["b"])
+        // longer than a move may take
+        await cluster.always("not two serve", () => cluster.running().length <= 1, 4000)
+        cluster.world.network.heal("a", "b")
+        await cluster.until("it has ended, and never two serve", () => {
+          assert.isAtMost(cluster.running().length, 1)
+          return moving.exit !== undefined
+        })
+        await cluster.until(
+          "one copy",
+          () => cluster.isTogether() && cluster.running().length === 1 && cluster.isAgreed()
+        )
+        await cluster.always("one copy, for good", () => cluster.running().length === 1, 3000)
+        for (const id of ["a", "b", "c"]) assert.deepStrictEqual(await valueOf(cluster, id, "one@a"), Exit.succeed(7))
+      },
+      TIMEOUT_MS
+    )
+  }
+)
 
 it("[H14] exactly one of two concurrent registrations succeeds, even if placement picks different nodes", async () => {
   const init = () => Effect.sleep("100 millis")
