@@ -1,5 +1,6 @@
 import { expect, it } from "@effect/vitest"
-import { nestingOfJson } from "../../src/protocol/wire/depthLimit.ts"
+import { Chunk } from "effect"
+import { nestingOf, nestingOfJson } from "../../src/protocol/wire/depthLimit.ts"
 import { times } from "../support/stubs.ts"
 
 it.each<[string, (inner: unknown) => unknown]>([["arrays", (inner) => [inner]], ["objects", (inner) => ({ inner })], [
@@ -9,4 +10,8 @@ it.each<[string, (inner: unknown) => unknown]>([["arrays", (inner) => [inner]], 
   const deepest = times(500, String).reduce<unknown>(wrap, null)
   expect(nestingOfJson(deepest, 1002)).toEqual(undefined)
   expect(nestingOfJson(wrap(deepest), 1002)).toEqual("is nested more than 500 deep")
+})
+
+it("A cycle adds no depth, so a process accepts a payload with a Chunk", () => {
+  expect(nestingOf({ items: Chunk.make(1) })).toEqual(undefined)
 })
