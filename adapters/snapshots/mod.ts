@@ -8,7 +8,7 @@
  * import * as Snapshots from "@sworm/sworm/snapshots"
  *
  * export const Backend = Setup.layer({
- *   database: "/var/lib/shop/sworm.db",
+ *   database: "shop.db",
  *   importFrom: Snapshots.fromDirectory("/var/lib/shop/snapshots")
  * })
  * ```

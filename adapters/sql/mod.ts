@@ -8,7 +8,7 @@
  * import * as Sql from "@sworm/sworm/sql"
  *
  * export const Backend = Memory.layer.pipe(
- *   Layer.provide(Sql.layerSqlite({ file: "/var/lib/shop/sworm.db" }))
+ *   Layer.provide(Sql.layerSqlite({ file: "sworm.db" }))
  * )
  * ```
  *

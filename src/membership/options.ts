@@ -67,7 +67,8 @@ export interface EngineOptions {
   readonly settleTimeout?: Duration.Input | undefined
   /**
    * How many tombstones of deleted processes the cluster keeps while a node is dead. Tombstones prevent a returning
-   * node from reviving those processes, and each takes about 800 bytes on every node.
+   * node from reviving those processes, and each takes about 800 bytes on every node. The limit doesn't apply without a
+   * majority, or while a process waits for a state that only dead nodes may have.
    *
    * Above this limit, the cluster evicts the node that has been dead the longest, and emits `Forgotten`. Should be the
    * same on all nodes. Default 100,000.
@@ -91,8 +92,8 @@ export interface EngineOptions {
    * How long the losing side of a network partition keeps running after its last contact with enough nodes.
    *
    * Applies to the default majority, and to the placements `quorum`, `keepMajority`, `keepOldest` and `downAll`. A higher
-   * value tolerates longer stalls, and a lower value makes failover faster. Must be the same on all nodes. Default 6
-   * seconds.
+   * value tolerates longer stalls, and a lower value makes failover faster. Must be the same on all nodes. Default: 6
+   * seconds on gossip.
    *
    * Without a proof of its death, the processes of a dead node fail over after 1.25 times this duration. The default is 4
    * probe intervals of the `preset`. On PostgreSQL and etcd, it is 2 seconds.

@@ -3,7 +3,7 @@
  * synced node. If it finds no synced node, it forms a new cluster.
  */
 import { Clock, Effect, Latch } from "effect"
-import { SILENT_PEERS_ADVICE, silentPeersReason } from "../../../src/membership/silentPeers.ts"
+import { SILENT_PEERS_ADVICE, silentPeersReason } from "../../../src/protocol/rules/silentPeers.ts"
 import { compareText } from "../../../src/protocol/rules/ids.ts"
 import { info, warn } from "../../../src/util/log.ts"
 import { monotonicMs } from "../../../src/util/time/clocks.ts"

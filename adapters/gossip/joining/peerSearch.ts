@@ -6,7 +6,7 @@
  * A node of another release shows that a cluster exists, although this node can't join it.
  */
 import { Effect, Latch } from "effect"
-import { silentPeersReason } from "../../../src/membership/silentPeers.ts"
+import { silentPeersReason } from "../../../src/protocol/rules/silentPeers.ts"
 import { otherReleaseReason } from "../../../src/protocol/rules/versions.ts"
 import type { DialRound } from "../membership/dialling.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
