@@ -128,7 +128,9 @@ export class Clients {
       if (response?.value !== undefined) cluster.truth.onAcknowledged(name, response.value)
       const request = value === undefined ? `read ${name}` : `append ${value} to ${name}`
       const isSettled = cluster.plan.hasPartitions && !this.#isStopped && sinceMs > this.#lastChangeMs() + FAILOVER_MS
-      if (response === undefined && isSettled && cluster.truth.canServe(name, node)) {
+      const isOwed = isSettled && cluster.truth.canServe(name, node)
+      if (isOwed && cluster.history.cuts.some(({ untilMs }) => untilMs === Infinity)) cluster.history.owedCallCount++
+      if (isOwed && response === undefined) {
         list.needlessFailures.push({
           atMs: cluster.nowMs,
           text: `through ${node} at ${Math.round(cluster.nowMs)} ms: ${outcome}`

@@ -214,10 +214,10 @@ export class Cluster {
         this.list(name).holders.delete(node)
         this.truth.onServing(name, this.boots.get(peer)!)
       },
-      onKept: (name, peer, holder) => {
+      onKept: (name, peer, isOwn) => {
         this.world.trace.remark(this.nowMs, `${peer} keeps a snapshot of ${name} from ${node}`)
         if (!this.list(name).hasSnapshots) this.list(name).holders.add(peer)
-        this.truth.onKept(name, boot, this.boots.get(peer)!, holder === node)
+        this.truth.onKept(name, boot, this.boots.get(peer)!, isOwn)
       },
       onVoters: (list) => this.truth.onVoters(boot, list),
       onRegistrarQuery: (name) => {

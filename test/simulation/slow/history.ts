@@ -105,6 +105,8 @@ export class History {
   readonly stalls: Array<Period> = []
   readonly storeCuts: Array<Period> = []
   readonly cuts: Array<Cut> = []
+  /** The number of calls during a cut that had to succeed, because a majority with the state had been undisturbed. */
+  owedCallCount = 0
   /** The changes of the cluster and the faults, at their true times. */
   readonly actions: Array<LogLine> = []
   /** What Sworm has logged. */

@@ -81,6 +81,7 @@ const situationsOf = ({ history, plan }: Cluster, { situations }: Operator): Rea
     plan.nodes.includes(CLIENT_NODE) && "seeds with a client-only node",
     cutsMs.some((forMs) => forMs > 120_000) && "seeds with a partition of over two minutes",
     cutsMs.some((forMs) => forMs > (plan.forgetAfterMs ?? Infinity)) && "seeds with a partition beyond forgetAfter",
+    history.owedCallCount > 0 && "seeds in which a majority had to serve during a partition",
     hasLostState && `seeds in which ${LOST_STATE}`,
     situations.length === 0 && "seeds that end without an operator",
     ...situations.map(({ kind }) => `remedies by ${plan.remedy ?? "forget"}, because ${kind}`)

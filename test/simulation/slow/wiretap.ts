@@ -1,6 +1,5 @@
 /** Watches the frames of one node for the steps of moves and joins, the requests between registrars, snapshots and voters. */
 import { Method } from "../../../src/messaging/requests/table.ts"
-import { nodeOf } from "../../../src/protocol/rules/ids.ts"
 import type { VoterList } from "../../../src/protocol/rules/voterLists.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { asArray, Channel } from "../../../src/protocol/wire/wire.ts"
@@ -20,8 +19,8 @@ export interface Listener {
   readonly onRelease: (name: string, peer: string) => void
   /** Reports that this node asks the previous registrar of a name. Returns the function to call with the response. */
   readonly onRegistrarQuery: (name: string) => () => void
-  /** Reports that `peer` has confirmed a snapshot which `holder` has taken, or a parked state. Only gossip reports it. */
-  readonly onKept: (name: string, peer: string, holder: string | undefined) => void
+  /** Reports that `peer` has confirmed a snapshot, which is either this node's own or passed on. Only gossip reports it. */
+  readonly onKept: (name: string, peer: string, isOwn: boolean) => void
   /** Reports a list of voters that this node has sent or received. */
   readonly onVoters: (list: VoterList) => void
 }
@@ -49,16 +48,16 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
     const sending = [Method.keep, Method.patch, Method.patchParts, Method.spare, Method.bequeath]
       .find(({ number }) => number === method)
     if (sending !== undefined) {
-      const { name, snapshot } = sending.body.decode(body)
-      const holder = sending === Method.bequeath ? undefined : nodeOf(snapshot.holder)
+      const { name } = sending.body.decode(body)
+      const isOwn = sending === Method.patch || sending === Method.patchParts
       responseReaders.set(id, (reply) => {
-        if (sending.reply.decode(reply).outcome === "kept") listener.onKept(name, to, holder)
+        if (sending.reply.decode(reply).outcome === "kept") listener.onKept(name, to, isOwn)
       })
     } else if (method === Method.keepAll.number) {
       const sent = Method.keepAll.body.decode(body)
       responseReaders.set(id, (reply) => {
         for (const [at, { outcome }] of Method.keepAll.reply.decode(reply).entries()) {
-          if (outcome === "kept") listener.onKept(sent[at]!.name, to, nodeOf(sent[at]!.snapshot.holder))
+          if (outcome === "kept") listener.onKept(sent[at]!.name, to, true)
         }
       })
     } else if (method === Method.voters.number) listener.onVoters(Method.voters.body.decode(body).report.list)
