@@ -80,12 +80,15 @@ export class GroundTruth {
     this.#releaseFormerKeepers(copies, boot)
   }
 
-  /** Without a majority, a process can't release its former replica. */
+  /**
+   * A process can't release its former replica unless a majority learns of the new one. Through a one-way cut, the
+   * majority does, and can't know that its confirmation has been lost.
+   */
   #releaseFormerKeepers(copies: Copies, holder: Boot): void {
     const replica = copies.replicas.get(holder)
     copies.unconfirmed = undefined
     if (replica === undefined) return
-    if (this.#reachesMajority(holder)) copies.keepers = new Set([holder, replica.boot])
+    if (this.#isHeardByMajority(holder)) copies.keepers = new Set([holder, replica.boot])
     else if (!copies.keepers.has(replica.boot)) copies.unconfirmed = new Set([holder, replica.boot])
   }
 
@@ -173,10 +176,11 @@ export class GroundTruth {
     )
   }
 
-  #reachesMajority(boot: Boot): boolean {
-    const cluster = this.#cluster
-    return cluster.history.cuts.every(({ untilMs }) => untilMs < cluster.nowMs) ||
-      this.isMajoritySide(cluster.livingBoots.filter(({ node }) => !cluster.wasCut(boot.node, node, cluster.nowMs)))
+  #isHeardByMajority({ node: sender }: Boot): boolean {
+    const { history, livingBoots } = this.#cluster
+    const cuts = history.cuts.filter(({ untilMs }) => untilMs === Infinity)
+    const hears = ({ node }: Boot): boolean => !cuts.some(({ from, to }) => from === sender && to === node)
+    return cuts.length === 0 || this.isMajoritySide(livingBoots.filter(hears))
   }
 
   /** Whether the nodes that a caller reaches, directly or through others, are a majority and have the state of a list. */
