@@ -101,6 +101,16 @@ describe("a slow cluster with partitions", () => {
     expect(new Set(kinds)).toEqual(new Set(["lost", "stale", "twice", "restarted"]))
   })
 
+  it.each<[history: string, seed: number]>([
+    ["a process's node and replica are cut off beyond `forgetAfter`", 5],
+    ["both sides register a name as the partition begins", 54],
+    ["a name is released to a node that has left before `forgetAfter`", 104],
+    ["a move that has begun in the minority continues after the heal", 132],
+    ["the running side is the smaller one, and has evicted the other", 227]
+  ])("keeps its guarantees if %s: seed %i", async (_, seed) => {
+    expect((await simulate(planOf(seed, "gossip"))).violations).toEqual([])
+  })
+
   it("needs no operator after crashes one after another", async () => {
     expect(await remediesOf(planWith("abcde", [kill("a"), kill("b", 25_000), kill("c", 50_000)]))).toEqual([])
   })
