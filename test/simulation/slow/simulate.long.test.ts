@@ -106,6 +106,8 @@ describe("a slow cluster with partitions", () => {
     ["both sides register a name as the partition begins", 54],
     ["a name is released to a node that has left before `forgetAfter`", 104],
     ["a move that has begun in the minority continues after the heal", 132],
+    ["a replica leaves a side that has stopped", 171],
+    ["a replica is killed while the process's node leaves", 195],
     ["the running side is the smaller one, and has evicted the other", 227]
   ])("keeps its guarantees if %s: seed %i", async (_, seed) => {
     expect((await simulate(planOf(seed, "gossip"))).violations).toEqual([])
