@@ -45,7 +45,8 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
   let [hasContact, hasRegistry] = [false, false]
 
   const awaitResponse = (to: string, id: unknown, method: unknown, body: unknown): void => {
-    const sending = [Method.keep, Method.patch, Method.patchParts, Method.spare, Method.bequeath]
+    // A spare copy is no replica: no claim lists it, and it is dropped as soon as a listed replica responds.
+    const sending = [Method.keep, Method.patch, Method.patchParts, Method.bequeath]
       .find(({ number }) => number === method)
     if (sending !== undefined) {
       const { name } = sending.body.decode(body)
