@@ -24,6 +24,7 @@ import {
   type Snapshot,
   withMergedStates
 } from "../protocol/rules/snapshots.ts"
+import { isAbandoned } from "./abandonedLineages.ts"
 import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
 import { mergeInstance } from "./mergeInstance.ts"
 import type { SnapshotCollector } from "./snapshotCollector.ts"
@@ -92,7 +93,8 @@ export class SnapshotMerger {
       const ahead = others.filter((other) =>
         snapshots.isIncludedInOtherState(withMergedStates(other.after, [other]), node.section)
       )
-      const undecodable = this.#mergeInto(process, claim, others, ahead)
+      const wanted = others.filter((other) => !isAbandoned(this.#core, sworm, claim, other))
+      const undecodable = this.#mergeInto(process, claim, wanted, ahead)
       if (undecodable !== undefined) return undecodable
       snapshots.ancestry.recordMerge(withMergedStates([], includedStatesOf(others, unmergedStates)), false)
       if (!snapshots.isAtomic) {

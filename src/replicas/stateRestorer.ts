@@ -30,6 +30,7 @@ import { isTransactional } from "../protocol/rules/lives.ts"
 import { keepersOfMissingState } from "../protocol/rules/missingStates.ts"
 import { currentMoment } from "../protocol/rules/responseCache.ts"
 import { lineages, type Snapshot, withMergedStates } from "../protocol/rules/snapshots.ts"
+import { isAbandoned } from "./abandonedLineages.ts"
 import { reportDropped } from "./droppedStates.ts"
 import type { Recalled } from "./replicaRequests.ts"
 import { listedReplicas, type SnapshotCollector } from "./snapshotCollector.ts"
@@ -103,18 +104,17 @@ export class StateRestorer implements Restorer {
       this.#collector.fetchParked(slot, epoch),
       (parked) =>
         Effect.flatMap(gather(), ({ found, silent }) => {
-          const snapshots = this.#withMovedState(
-            [...found, ...isFenced ? withoutRivals(parked, found, held) : parked],
-            request,
-            held
-          )
+          const candidates = [...found, ...isFenced ? withoutRivals(parked, found, held) : parked]
+            .filter((snapshot) => !isAbandoned(this.#core, slot.sworm, held[0]?.claim, snapshot))
+          const snapshots = this.#withMovedState(candidates, request, held)
+          // A prepared state doesn't count here, since its source may have resumed with the same replicas.
+          const keepers = isFenced ? keepersOfMissingState(slot.view, snapshots) : []
           if (prepared !== undefined) snapshots.unshift(prepared)
           const isPreparedNewest = prepared !== undefined && lineages(snapshots).every((newest) => newest === prepared)
           const describe = (lostNodes: ReadonlyArray<SectionId>): FoundState => {
             const state = isPreparedNewest ? undefined : this.#merge(snapshots, request, held)
             return this.#describe(request, state, silent, lostNodes)
           }
-          const keepers = isFenced ? keepersOfMissingState(slot.view, snapshots) : []
           if (keepers.length === 0 || request.discards !== undefined) return Exit.succeed(describe(keepers))
           const responded = asked.filter((keeper) => !silent.includes(keeper))
           return Effect.map(this.#waitForKeepers(keepers, responded), (wait) => wait ?? describe(keepers))

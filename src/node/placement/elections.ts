@@ -15,7 +15,6 @@ import { bootOf, compareText, nodeOf, type SectionId } from "../../protocol/rule
 import {
   compareVersions,
   nextVersion,
-  setsInForce,
   stampOf,
   supports,
   type VoterList,
