@@ -108,7 +108,9 @@ describe("a slow cluster with partitions", () => {
     ["a move that has begun in the minority continues after the heal", 132],
     ["a replica leaves a side that has stopped", 171],
     ["a replica is killed while the process's node leaves", 195],
-    ["the running side is the smaller one, and has evicted the other", 227]
+    ["the running side is the smaller one, and has evicted the other", 227],
+    ["the source of a failed move is killed, and its replica is cut off", 342],
+    ["a state that was given up as lost returns", 357]
   ])("keeps its guarantees if %s: seed %i", async (_, seed) => {
     expect((await simulate(planOf(seed, "gossip"))).violations).toEqual([])
   })
