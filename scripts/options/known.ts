@@ -75,10 +75,13 @@ const sources: Readonly<Record<string, string>> = {
 }
 
 const SLEEPING_NAMES = { sleepingNames: { removed: "Leave it out: idle durable processes always sleep" } }
+const CLIENT_MIDDLEWARE = { clientMiddleware: { removed: "Leave it out: a provided client middleware always runs" } }
 /** The options that have been removed from each set. They are part of the sets, so that a page doesn't load their messages. */
 const REMOVED: Readonly<Record<string, OptionShape>> = {
   sworm: { names: { removed: 'Replace names: "durable" by durable: true and names: "memory" by durable: false' } },
   world: { transactions: { removed: "Leave it out: every store has transactions" } },
+  call: CLIENT_MIDDLEWARE,
+  register: CLIENT_MIDDLEWARE,
   backend: SLEEPING_NAMES,
   memory: SLEEPING_NAMES,
   postgres: SLEEPING_NAMES,

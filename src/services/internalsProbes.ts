@@ -51,7 +51,7 @@ export const NODE_RELIANCES: Readonly<Record<string, Reliance>> = {
   },
   "client middleware": {
     probe: clientMiddlewareProbe,
-    consequence: "Calls with the option clientMiddleware fail, and web clients send calls without their middleware"
+    consequence: "Calls of messages with a middleware fail, and web clients send calls without their middleware"
   },
   "step counter": { probe: stepCounterProbe, consequence: "Calls are slower, and long loops yield less often" },
   "effect iterator": { probe: effectIteratorProbe, consequence: "Calls and lookups are slower" },

@@ -40,7 +40,6 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/postgres/driverInternals.ts reportedNames",
     "adapters/web/logDefects.ts loggedRequests",
     "adapters/workflow/internalsProbes.ts loggedWarnings",
-    "src/messaging/calls/clientMiddleware.ts warnedMessages",
     "src/services/internalsProbes.ts reportedNames"
   ],
   "Only a node's engine uses it, and one copy builds the whole engine.": [

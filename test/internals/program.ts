@@ -54,7 +54,7 @@ const callProcess = Effect.gen(function* () {
   const counter = counters.ensure(Counter, "a", {})
   yield* counter.Add()
   const sign = Effect.provide(
-    counters.client(Counter, "a", { clientMiddleware: true }).Sign(),
+    counters.client(Counter, "a").Sign(),
     RpcMiddleware.layerClient(Signed, ({ next, request }) => next(request))
   )
   return { count: yield* counter.Add(), signed: yield* Effect.catch(sign, ({ _tag }) => Effect.succeed(_tag)) }

@@ -2,14 +2,13 @@
 import { Effect, Exit, Layer, Scope } from "effect"
 import { RpcClient, RpcMessage, RpcMiddleware } from "effect/rpc"
 import type { CallOptions } from "../../Dispatch.ts"
-import { labelOf, type Message } from "../../model/hosted/hostedSworm.ts"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { errorForCaller } from "../../process/messages/notRunErrors.ts"
 import { asMayHaveRun } from "../../protocol/rules/mayHaveRun.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { clientMiddlewareOf, type SendRequest } from "../../util/effect/effectInternals.ts"
 import { Probe } from "../../util/effect/internalsProbe.ts"
-import { warn } from "../../util/log.ts"
 
 type CallFunction = (payload: unknown) => Effect.Effect<unknown, unknown>
 
@@ -21,18 +20,11 @@ export const clientMiddlewareProbe: Probe = /* @__PURE__ */ new Probe(() => {
   return typeof clientMiddlewareOf(services, Probed) === "function"
 })
 
-const warnedMessages = new WeakSet<Message>()
-
-const warnOnce = (message: Message, why: string): Effect.Effect<void> => {
-  if (warnedMessages.has(message)) return Effect.void
-  warnedMessages.add(message)
-  return warn(
-    `"${labelOf(message)}" of "${message.type}" is sent without the client side of its middleware: ${why}`
-  )
-}
-
-const MISSING_OPTION_ADVICE = "give the call the option clientMiddleware: true, or false if it sets the headers itself"
-const MISSING_LAYER_ADVICE = "provide its RpcMiddleware.layerClient to the call"
+/**
+ * Marks the options of a call that a web server makes for a page. The client middleware has already run in the page, and
+ * must not replace the page's headers with the server's.
+ */
+export const FORWARDED: unique symbol = /* @__PURE__ */ Symbol.for("sworm/forwarded")
 
 export const withClientMiddleware = (
   message: Message,
@@ -41,23 +33,16 @@ export const withClientMiddleware = (
   call: CallFunction
 ): CallFunction => {
   const { middleware, rpc, tag } = message
-  if (middleware === undefined || options?.clientMiddleware === false) return call
-  if (options?.clientMiddleware === true && !clientMiddlewareProbe.passes) {
+  if (middleware === undefined || options !== undefined && FORWARDED in options) return call
+  if (!clientMiddlewareProbe.passes) {
     // The middleware may add credentials or encrypt the payload, so the call is not sent without it.
     const detail = "Sworm can't find client middleware in this version of Effect: upgrade Sworm"
     return () => Effect.fail(new CallError({ name, code: "Crashed", detail }))
   }
   return (payload) =>
     Effect.withFiber((fiber) => {
-      const found = middleware.map((service) => clientMiddlewareOf(fiber.context, service))
-      const clientSides = found.filter((clientSide) => clientSide !== undefined)
-      const isMissing = middleware.some(({ requiredForClient }, index) =>
-        requiredForClient && found[index] === undefined
-      )
-      if (clientSides.length === 0 && !isMissing) return call(payload)
-      if (options?.clientMiddleware !== true) {
-        return Effect.andThen(warnOnce(message, MISSING_OPTION_ADVICE), call(payload))
-      }
+      const clientSides = middleware.flatMap((service) => clientMiddlewareOf(fiber.context, service) ?? [])
+      if (clientSides.length === 0) return call(payload)
       const callErrors = new Set<unknown>()
       let attempts = 0
       const send = clientSides.reduce<SendRequest>(
@@ -74,14 +59,11 @@ export const withClientMiddleware = (
       )
       // An error of the middleware that the message doesn't declare becomes a `CallError`, because the client's types
       // include only the declared errors.
-      const withDeclaredErrors = Effect.mapError(callThroughMiddleware, (error) => {
+      return Effect.mapError(callThroughMiddleware, (error) => {
         if (callErrors.has(error)) return attempts > 1 ? asMayHaveRun(error) : error
         if (message.error.encode(error)._tag === "Success") return errorForCaller(error)
         const detail = `the client side of its middleware failed: ${describe(Exit.fail(error))}`
         return new CallError({ name, code: "Crashed", detail })
       })
-      return isMissing
-        ? Effect.andThen(warnOnce(message, MISSING_LAYER_ADVICE), withDeclaredErrors)
-        : withDeclaredErrors
     })
 }

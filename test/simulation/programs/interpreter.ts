@@ -306,8 +306,8 @@ export class Interpreter {
       // The final checks register the names that have ended, without a lease that could end them again.
       if (history.isCalm) return client.ensure(Actor, target, {})
       return history.program.options.ensure
-        ? client.ensure(Actor, target, {}, { ...registrationOf(target), timeout, clientMiddleware: false })
-        : client.client(Actor, target, { timeout, clientMiddleware: false })
+        ? client.ensure(Actor, target, {}, { ...registrationOf(target), timeout })
+        : client.client(Actor, target, { timeout })
     }
     const receive = (shown: Shown) =>
       Effect.sync(() => step.received.push({ ...shown, marks: [...shown.marks], tick: ++history.ticks }))

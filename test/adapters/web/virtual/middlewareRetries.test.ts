@@ -33,7 +33,7 @@ const callThrough = Effect.fnUntraced(function* (client: string, around: (send: 
     ({ next, request }) => around(next(request), doors.unregister("a")) as ReturnType<typeof next>
   )
   const remote = yield* Effect.provide(Remote.connect(DoorApi, wire.options("http")), side)
-  const call: Step = (client === "web" ? remote("a") : doors.client(Door, "a", { clientMiddleware: true })).Open()
+  const call: Step = (client === "web" ? remote("a") : doors.client(Door, "a")).Open()
   const error = yield* call.pipe(SwormError.retrySafely(), Effect.flip, Effect.provide(side))
   const { code, mayHaveRun } = error as SwormError.CallError
   return { code, mayHaveRun, runs }
