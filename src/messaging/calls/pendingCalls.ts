@@ -185,6 +185,12 @@ export class PendingCalls {
     return sent > 1 && rejectedCount < sent
   }
 
+  /** Whether every frame of the call's current attempt has got the response "not here". */
+  isRejected(seq: number): boolean {
+    const call = this.#calls.get(seq)
+    return call !== undefined && call.rejectedFrames >= call.sentFrames
+  }
+
   /** Returns the set of nodes that may have received a call. `Caller` adds the node of each attempt to this set. */
   holders(seq: number): Set<SectionId> {
     if (!this.#possibleHolders.has(seq)) this.#possibleHolders.set(seq, new Set())
