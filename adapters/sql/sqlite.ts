@@ -36,7 +36,7 @@ type ThreadRequest =
   | { readonly open: { readonly file: string; readonly setup: ReadonlyArray<string> } }
   | { readonly read: PackedStatements }
   | { readonly write: PackedStatements & { readonly isFlushed: boolean } }
-  | { readonly announceNode: { readonly lockFile: string; readonly isStandalone: boolean } }
+  | { readonly lockForNode: { readonly lockFile: string; readonly isStandalone: boolean } }
   | { readonly close: true }
 
 type ThreadResponse =
@@ -47,14 +47,14 @@ export const LOCK_FILE_SUFFIX = "-lock"
 
 export interface SqliteDatabase extends Database {
   /**
-   * Shows other programs that a node uses this file, until the file closes. Returns `true` if another node uses the
-   * file, and one of the two is standalone. Call this function at most once.
+   * Shows other programs that a node uses this file, until the file closes. Returns `false`, and takes no lock, if
+   * another node uses the file and one of the two is standalone.
    *
    * Each node locks an empty database beside the store, the _lock file_. The operating system releases that lock however
    * the program ends, so the result depends on neither process ids nor clocks. Readers of the store, such as a backup,
    * don't open the lock file. The lock file is never deleted, because a starting node may have just opened it.
    */
-  readonly announceNode: (isStandalone: boolean) => Effect.Effect<boolean, SnapshotStoreError>
+  readonly lockForNode: (isStandalone: boolean) => Effect.Effect<boolean, SnapshotStoreError>
 }
 
 /** Opens the file, and creates it if it is missing. The file closes with the scope, after all pending requests. */
@@ -92,10 +92,10 @@ export const openExisting = (
           ReadonlyArray<SqlRows>,
           SnapshotStoreError
         >,
-      announceNode: Effect.fnUntraced(function* (isStandalone: boolean) {
+      lockForNode: Effect.fnUntraced(function* (isStandalone: boolean) {
         const lockFile = (yield* tryOnFile(file, (file) => realpath(file))) + LOCK_FILE_SUFFIX
         yield* tryOnFile(lockFile, createIfMissing)
-        const response = thread.request({ announceNode: { lockFile, isStandalone } })
+        const response = thread.request({ lockForNode: { lockFile, isStandalone } })
         return (yield* Effect.mapError(response, (failure) => storeError(lockFile, failure))) === true
       })
     }

@@ -4,8 +4,6 @@ import { SQLITE_BUSY } from "./errors.ts"
 
 /** How long a SQLite transaction waits while another program has locked the file. */
 const LOCKED_MS_MAX = 5_000
-/** A lock on the lock file counts as a running node after this time. A starting node's check holds its lock briefly. */
-const CHECK_MS_MAX = 250
 
 /**
  * Statements in the form that is sent to the thread. All byte parameters share one buffer, because cloning a separate
@@ -41,7 +39,7 @@ export const packStatements = (input: ReadonlyArray<Statement>): PackedStatement
  * separate file. The runtimes' SQLite modules are synchronous, so in the main thread each disk flush would block
  * everything, including heartbeats.
  *
- * A request is `{ id, open | read | write | announceNode | close }`, and a response is `{ id, value }` or
+ * A request is `{ id, open | read | write | lockForNode | close }`, and a response is `{ id, value }` or
  * `{ id, error: { code, message } }`.
  */
 export const program = `
@@ -96,16 +94,6 @@ import("node:worker_threads").then(({ parentPort }) => {
     return times === undefined ? statement.all(...params) : repeat(statement, params, times)
   }
 
-  const tryLock = (sql) => {
-    try {
-      retryWhileBusy(() => lockConnection.exec(sql), ${CHECK_MS_MAX})
-      return true
-    } catch (error) {
-      if (!isBusy(error)) throw error
-      return false
-    }
-  }
-
   const operations = {
     open: async ({ file, setup }) => {
       const module = await import(isBun ? "bun:sqlite" : "node:sqlite")
@@ -129,19 +117,20 @@ import("node:worker_threads").then(({ parentPort }) => {
         throw error
       }
     },
-    // A standalone node holds the write lock, or a read lock if the write lock is taken. The nodes of a cluster hold
-    // read locks. EXCLUSIVE conflicts with both kinds, and IMMEDIATE only with the write lock.
-    announceNode: ({ lockFile, isStandalone }) => {
-      lockConnection = new Connection(lockFile)
+    // A standalone node holds the exclusive lock, and the nodes of a cluster hold read locks.
+    lockForNode: ({ lockFile, isStandalone }) => {
+      lockConnection ??= new Connection(lockFile)
       lockConnection.exec("PRAGMA busy_timeout = 0")
-      // Without this setting, the write lock would create a journal file.
-      tryLock("PRAGMA journal_mode = MEMORY")
-      const wasFree = tryLock(isStandalone ? "BEGIN EXCLUSIVE" : "BEGIN IMMEDIATE")
-      if (wasFree) lockConnection.exec("ROLLBACK")
-      if (isStandalone && tryLock("BEGIN IMMEDIATE")) return !wasFree
-      lockConnection.exec("BEGIN")
-      tryLock("SELECT 1 FROM sqlite_master")
-      return isStandalone || !wasFree
+      try {
+        // Without this setting, the exclusive lock would create a journal file.
+        lockConnection.exec("PRAGMA journal_mode = MEMORY")
+        lockConnection.exec(isStandalone ? "BEGIN EXCLUSIVE" : "BEGIN; SELECT 1 FROM sqlite_master")
+        return true
+      } catch (error) {
+        if (!isBusy(error)) throw error
+        try { lockConnection.exec("ROLLBACK") } catch {}
+        return false
+      }
     },
     close: () => {
       lockConnection?.close()

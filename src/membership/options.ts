@@ -1,6 +1,7 @@
 /** The options of the engine, with their defaults. Values may differ between nodes unless noted otherwise. */
 import { Duration } from "effect"
 import { atLeast, interval, type Rules, time, timer } from "../util/options/numericOptions.ts"
+import { TIMINGS } from "../util/time/defaultTimings.ts"
 
 /** Options that every backend has. */
 export interface EngineOptions {
@@ -175,7 +176,7 @@ export const millis = (input: Duration.Input | undefined, fallback: Duration.Inp
   Duration.toMillis(Duration.fromInputUnsafe(input ?? fallback))
 
 export const resolveOptions = (options: EngineOptions, maxFrameBytes: number): ResolvedOptions => ({
-  shutdownTimeoutMs: millis(options.shutdownTimeout, "20 seconds"),
+  shutdownTimeoutMs: millis(options.shutdownTimeout, TIMINGS.shutdownTimeout),
   standstillMs: millis(options.shutdownTimeout, "10 seconds"),
   handoffTimeoutMs: millis(options.handoffTimeout, "10 seconds"),
   concurrentMoves: options.concurrentMoves ?? 64,

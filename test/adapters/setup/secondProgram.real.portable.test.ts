@@ -1,10 +1,10 @@
 // Nightly only.
 // Two programs that run nodes on one SQLite file without forming a cluster.
-import { expect, it } from "@effect/vitest"
+import { expect } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { appendFileSync, mkdirSync, readdirSync, symlinkSync } from "node:fs"
+import { appendFileSync, readdirSync, symlinkSync } from "node:fs"
 import { dirname } from "node:path"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
@@ -18,11 +18,9 @@ import { Account, Bank, Live } from "./bank.ts"
 import { loggingTo, newFile } from "./support.ts"
 
 const PROGRAM = new URL("depositor.ts", import.meta.url)
-const WARNING = /Another program already runs a node on .*listen and peers/
-const IN_CLUSTER = { listen: "127.0.0.1:0", peers: [] }
 const { live } = needing(onLinux)
 
-/** Starts another program, and waits for its first deposit. */
+/** Starts another program, and waits for its first deposit, or until it waits for the file. */
 const startProgram = Effect.fnUntraced(
   function* (file: string, script: string = fileURLToPath(PROGRAM), flags: ReadonlyArray<string> = []) {
     const { argsFor, command } = findRuntime(currentRuntimeName)!
@@ -38,9 +36,9 @@ const startProgram = Effect.fnUntraced(
     yield* Effect.addFinalizer(() => kill(isDenoWatcher ? "SIGKILL" : "SIGTERM"))
     let output = ""
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => output += data)
-    const outputUpTo = (text: string) =>
-      Effect.promise(() => until(text, () => output.includes(text), () => output).then(() => output))
-    return { kill, outputUpTo, output: yield* outputUpTo("balance") }
+    const outputUpTo = (text: RegExp) =>
+      Effect.promise(() => until(text.source, () => text.test(output), () => output).then(() => output))
+    return { kill, outputUpTo, output: yield* outputUpTo(/balance|waits up to/) }
   }
 )
 
@@ -53,20 +51,23 @@ const startNode = Effect.fnUntraced(function* (database: string, options: Setup.
   return { deposit: Effect.provide(deposit, services), log: () => lines.join("\n") }
 })
 
-live("a second program on a file warns and works, and the first one's next write fails", () =>
-  Effect.gen(function* () {
-    const file = yield* newFile
-    const server = yield* startNode(file)
-    yield* server.deposit
-    yield* Sql.backup({ file, copy: `${file}.copy` })
-    symlinkSync(file, `${file}.link`)
-    const { output } = yield* Effect.scoped(startProgram(`${file}.link`))
-    expect(output).toMatch(WARNING)
-    expect(output).toContain("balance 2")
-    expect((yield* Effect.flip(server.deposit)).message).toMatch(/OutcomeUnknown.*another program that uses the same/)
-    expect(server.log()).toContain("Another program has used the same database")
-    expect(server.log()).not.toMatch(WARNING)
-  }))
+live(
+  "a second program waits until the first one has stopped, and continues from its state",
+  () =>
+    Effect.gen(function* () {
+      const file = yield* newFile
+      const server = yield* startProgram(file)
+      yield* Sql.backup({ file, copy: `${file}.copy` })
+      symlinkSync(file, `${file}.link`)
+      const successor = yield* startProgram(`${file}.link`)
+      expect(successor.output).not.toContain("balance")
+      yield* server.kill("SIGTERM")
+      yield* successor.outputUpTo(/balance 2/)
+      expect((yield* Effect.flip(startNode(file, { shutdownTimeout: 200 }))).message).toContain(
+        "another program runs a node"
+      )
+    })
+)
 
 live("no second program is reported after a kill or close, or beside a store's reader", () =>
   Effect.gen(function* () {
@@ -78,7 +79,7 @@ live("no second program is reported after a kill or close, or beside a store's r
     expect((yield* startNode(database)).log()).not.toContain("nother program")
   }))
 
-live("a restart by --watch doesn't warn of a second program", () =>
+live("a restart by --watch gets the file", () =>
   Effect.gen(function* () {
     const file = yield* newFile
     const script = `${yield* newFile}.mjs`
@@ -86,38 +87,5 @@ live("a restart by --watch doesn't warn of a second program", () =>
     const config = currentRuntimeName === "deno" ? ["--config", `${root}/deno.json`] : []
     const { outputUpTo } = yield* startProgram(file, script, ["--watch", ...config])
     appendFileSync(script, "// changed\n")
-    expect(yield* outputUpTo("balance 2")).not.toContain("nother program")
-  }))
-
-live("a third program warns of the second after the first has stopped", () =>
-  Effect.gen(function* () {
-    const file = yield* newFile
-    const first = yield* startProgram(file)
-    yield* startNode(file)
-    yield* first.kill("SIGTERM")
-    expect((yield* startProgram(file)).output).toMatch(WARNING)
-  }))
-
-for (
-  const [title, first, second, isWarned] of [
-    ["a node with peers warns beside a standalone node", {}, IN_CLUSTER, true],
-    ["a standalone node warns beside a node with peers", IN_CLUSTER, {}, true],
-    ["two nodes with peers on one file don't warn of a second program", IN_CLUSTER, IN_CLUSTER, false]
-  ] as const
-) {
-  it.live(title, () =>
-    Effect.gen(function* () {
-      const file = yield* newFile
-      yield* startNode(file, first)
-      expect(WARNING.test((yield* startNode(file, second)).log())).toBe(isWarned)
-    }))
-}
-
-it.live("a node that can't open the lock file says so, and works", () =>
-  Effect.gen(function* () {
-    const file = yield* newFile
-    mkdirSync(`${file}-lock`)
-    const { deposit, log } = yield* startNode(file)
-    expect(log()).toMatch(/can't check whether another program.*bank\.db-lock/)
-    expect(yield* deposit).toBe(1)
+    expect(yield* outputUpTo(/balance 2/)).not.toContain("has not stopped")
   }))
