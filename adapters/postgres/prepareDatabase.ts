@@ -10,6 +10,7 @@ import {
   NEEDS_USAGE,
   rightsParam
 } from "../sql/privileges.ts"
+import { revokeWebGrants, webGrantsSql } from "../sql/webRoles.ts"
 import type { PgRow, ServerConnection } from "./connections.ts"
 import { numberColumn } from "./encoding.ts"
 import { PostgresError } from "./PostgresError.ts"
@@ -64,15 +65,38 @@ const withMissingPrivilege = (privilege: string | undefined) => (error: Postgres
     ? new PostgresError({ reason: error.reason, operation, detail: `${error.detail}: ${privilege}` })
     : error
 
-/** Checks the server and the user's privileges, and creates or upgrades the tables. */
+type Run = (sql: string, params?: ReadonlyArray<string>) => Effect.Effect<ReadonlyArray<PgRow>, PostgresError>
+
+/** Checks the server and the user's privileges, creates or upgrades the tables, and closes them to web roles. */
 export const prepare = (
   connection: ServerConnection,
   tables: StoreTables,
   rights: NeededRights
+): Effect.Effect<void, PostgresError> => {
+  const run: Run = (sql, params = []) =>
+    connection.run({ operation, sql, params, limitMs: PREPARE_MS_MAX, isRepeatable: true })
+  return Effect.andThen(createOrUpgrade(run, tables, rights), closeToWebRoles(run, tables))
+}
+
+const closeToWebRoles = (run: Run, { changes, entries, fenced, leases, revision, state }: StoreTables) => {
+  const findGrants = Effect.catchIf(
+    run(webGrantsSql("$1"), [JSON.stringify([state, revision, entries, changes, leases, fenced])]),
+    // This role may not be allowed to read the catalog. The check is then skipped.
+    ({ reason }) => reason === "PermissionDenied",
+    () => Effect.succeed([])
+  )
+  return Effect.flatMap(
+    revokeWebGrants(findGrants, run),
+    (detail) => detail === undefined ? Effect.void : failWith("Invalid", detail)
+  )
+}
+
+const createOrUpgrade = (
+  run: Run,
+  tables: StoreTables,
+  rights: NeededRights
 ): Effect.Effect<void, PostgresError> =>
   Effect.gen(function* () {
-    const run = (sql: string, params: ReadonlyArray<string> = []) =>
-      connection.run({ operation, sql, params, limitMs: PREPARE_MS_MAX, isRepeatable: true })
     const [serverInfo] = yield* run(
       `select ${SETTINGS_COLUMNS}, to_regclass($1::text) is not null as there`,
       [tables.state]

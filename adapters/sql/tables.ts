@@ -17,6 +17,7 @@ import {
   READ_WRITE,
   rightsParam
 } from "./privileges.ts"
+import { revokeWebGrants, webGrantsSql } from "./webRoles.ts"
 
 /** The tables of the versions 1 and 2 are the same, but the nodes that need one or the other can't share them. */
 export const VERSION = 2
@@ -94,8 +95,11 @@ export interface PreparedTables {
   readonly neededVersion: number
 }
 
-/** Creates the tables if they are missing. Several nodes may do this at the same time. */
+/** Creates the tables if they are missing, and closes them to web roles. Several nodes may do this at the same time. */
 export const prepareTables = (database: Database, tables: Tables): Effect.Effect<PreparedTables, SnapshotStoreError> =>
+  Effect.tap(findOrCreateTables(database, tables), () => closeToWebRoles(database, tables))
+
+const findOrCreateTables = (database: Database, tables: Tables): Effect.Effect<PreparedTables, SnapshotStoreError> =>
   Effect.gen(function* () {
     const { about } = tables
     const { dialect } = database
@@ -178,6 +182,20 @@ const failIfRowsAreHidden = Effect.fnUntraced(function* (
   return yield* new SnapshotStoreError({
     detail: `row-level security hides stored data from this role. As the tables' owner, run: ${policies}`
   })
+})
+
+const closeToWebRoles = Effect.fnUntraced(function* (
+  database: Database,
+  { about, keys, names, snapshots }: Tables
+): Effect.fn.Return<void, SnapshotStoreError> {
+  if (database.dialect === "sqlite" || (yield* MustExist)) return
+  const read = database.read({ sql: webGrantsSql("?"), params: [JSON.stringify([about, names, keys, snapshots])] })
+  const detail = yield* revokeWebGrants(
+    // This role may not be allowed to read the catalog. The check is then skipped.
+    Effect.catchIf(read, isDenied, () => Effect.succeed([])),
+    (statement) => database.write([withoutParams(statement)])
+  )
+  if (detail !== undefined) return yield* new SnapshotStoreError({ detail })
 })
 
 const aboutMapOf = (rows: SqlRows): ReadonlyMap<unknown, unknown> => new Map(rows.map(({ key, value }) => [key, value]))

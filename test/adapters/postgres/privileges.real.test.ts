@@ -156,25 +156,64 @@ needing(withPostgres).describe("a role in PostgreSQL", () => {
       yield* useAll(client)
     }))
 
+  /** A database that grants its new tables to web roles, and the number of Sworm's tables that those roles reach. */
+  const hosted = Effect.gen(function* () {
+    const database = yield* hardened
+    const { administer } = database
+    for (const role of ["anon", "authenticated"]) yield* Effect.ignore(administer(`create role ${role} login`))
+    yield* administer("alter default privileges in schema public grant all on tables to anon, authenticated, public")
+    const reached = Effect.map(
+      administer(`select distinct relname from pg_class, unnest(array['anon', 'authenticated']) role where relkind = 'r'
+        and relnamespace = 'public'::regnamespace and has_any_column_privilege(role, oid, 'select, insert, update')`),
+      (tables) => tables.map(({ relname }) => relname)
+    )
+    return { ...database, reached }
+  })
+
   logging(
-    "of a host's web API reaches no table in a schema of Sworm's own, or after the guide's REVOKE",
-    () =>
+    "of a host's web API loses its privileges on Sworm's tables at each start, and keeps all others",
+    (logged) =>
       Effect.gen(function* () {
-        const { administer, url } = yield* aDatabase()
-        yield* administer("create role anon")
-        yield* administer("create role authenticated")
-        yield* administer("alter default privileges in schema public grant all on tables to anon, authenticated")
-        const reached = Effect.map(
-          administer(`select from pg_class where relkind = 'r' and relname like 'sworm%'
-          and has_table_privilege('anon', oid, 'select, insert, update, delete')`),
-          (tables) => tables.length
-        )
-        yield* useAll(clientAt(url), { schema: "sworm" })
-        assert.strictEqual(yield* reached, 0)
-        yield* useAll(clientAt(url))
-        assert.strictEqual(yield* reached, 10)
-        yield* administer(/^REVOKE [^;]*/m.exec(guide)![0])
-        assert.strictEqual(yield* reached, 0)
+        const { administer, reached, url } = yield* hosted
+        yield* administer("create table orders (id int)")
+        yield* Effect.all([useAll(clientAt(url)), useAll(clientAt(url))], { concurrency: 2 })
+        assert.deepStrictEqual(yield* reached, ["orders"])
+        yield* administer("grant select (data) on sworm_snapshots to anon")
+        logged.length = 0
+        yield* Effect.andThen(useAll(clientAt(url)), useAll(clientAt(url)))
+        assert.deepStrictEqual(yield* reached, ["orders"])
+        assert.lengthOf(logged, 1)
+        assert.include(logged[0], "REVOKE ALL ON sworm_snapshots FROM anon;")
       })
   )
+
+  logging(
+    "that doesn't own tables which are open to the web is told the statements that close them",
+    () =>
+      Effect.gen(function* () {
+        const { administer, client, grantAll, reached, roleUrl, url } = yield* hosted
+        yield* Effect.all([
+          useAll(clientAt(url)),
+          grantAll,
+          administer("grant all on all tables in schema public to public")
+        ])
+        // A reader changes nothing, and is not refused.
+        yield* Layer.build(Setup.layerStore({ database: roleUrl }))
+        const messages = yield* openAll(client)
+        for (const message of messages) assert.include(message, "a web role can access Sworm's tables")
+        for (const statement of messages.join().match(/REVOKE .*?;/g)!) yield* administer(statement)
+        assert.deepStrictEqual(yield* reached, [])
+        yield* useAll(client)
+      })
+  )
+
+  logging("that is itself a web role is refused, and keeps its access", () =>
+    Effect.gen(function* () {
+      const { administer, reached, url } = yield* hosted
+      yield* administer("grant all on schema public to authenticated")
+      for (const message of yield* openAll(clientAt(url.replace("postgres@", "authenticated@")))) {
+        assert.match(message, /Give the nodes a role with its own privileges.* FROM authenticated;/)
+      }
+      assert.lengthOf(yield* reached, 10)
+    }))
 })
