@@ -208,7 +208,7 @@ export type CallCode =
   | "Reentrant"
   /** The payload, the response or the error does not match its schema. */
   | "Encoding"
-  /** The idempotency key was already used with a different payload, which `Process.SamePayload` forbids. */
+  /** The idempotency key was already used with a different payload. */
   | "KeyReused"
   /** The process type has no such message. */
   | "UnknownMessage"

@@ -199,7 +199,7 @@ export const from = <
     caller: (self) => Effect.flatMap(ConnectionSecret, (token) => onHost((host) => host.caller(self as never, token))),
     kick: (self, id) => onHost((host) => host.kick(self as never, id))
   }
-  const protocol = type.protocol.map((rpc) => withMemberCheck(rpc as Rpc.AnyWithProps, settings.join, room.caller))
+  const protocol = type.protocol.map((rpc) => withMemberCheck(rpc as Rpc.AnyWithProps, settings, room.caller))
   declaredRooms().set(type.views, declaredRoom)
   return { ...type, protocol: [...protocol, ...declaredRoom.messages.hidden], ...room } as never
 }

@@ -1,9 +1,10 @@
 /** The middleware that ties a message to the connection from which it was sent. */
 import { Context, Effect, Layer } from "effect"
 import { type Rpc, RpcMiddleware } from "effect/rpc"
-import { SwormError } from "../../mod.ts"
-import { Precondition } from "../../src/services/extensionPoints.ts"
+import { Process, SwormError } from "../../mod.ts"
+import { lacksKeyScope, Precondition } from "../../src/services/extensionPoints.ts"
 import { NotConnected } from "./errors.ts"
+import type { RoomSettings } from "./options.ts"
 import { CONNECTION_HEADER } from "./protocol.ts"
 
 const ConnectionSecretBase: Context.ServiceClass<ConnectionSecret, "sworm/room/ConnectionSecret", string> = Context
@@ -75,10 +76,11 @@ const hasMiddleware = ({ middlewares }: Rpc.AnyWithProps, { key }: { readonly ke
 /**
  * Makes `findCaller` the precondition of a message that has `Member`. The middleware can't run that check itself: `owner`
  * needs the services of all other middleware, and a retry with an idempotency key must get its response even after a kick.
+ * The message's idempotency keys belong to the room's `owner`, unless the message says otherwise.
  */
 export const withMemberCheck = (
   rpc: Rpc.AnyWithProps,
-  join: Rpc.AnyWithProps,
+  { join, owner }: Pick<RoomSettings, "join" | "owner">,
   findCaller: (self: never) => Effect.Effect<unknown, NotConnected, ConnectionSecret>
 ): Rpc.Any => {
   if (!hasMiddleware(rpc, Member)) return rpc
@@ -87,5 +89,6 @@ export const withMemberCheck = (
     const detail = `Room.Member needs the middleware of join. Add "${middleware.key}"`
     throw new SwormError.InvalidInput({ what: `message "${rpc._tag}"`, detail })
   }
-  return (rpc as Rpc.Any as Rpc.Rpc<string>).annotate(Precondition, findCaller as never)
+  const checked = (rpc as Rpc.Any as Rpc.Rpc<string>).annotate(Precondition, findCaller as never)
+  return owner !== undefined && lacksKeyScope(rpc) ? checked.annotate(Process.KeyPerCaller, owner) : checked
 }

@@ -4,6 +4,7 @@ import type { Rpc } from "effect/rpc"
 import { dispatchOf, rejectsConnection } from "../../src/messaging/calls/client.ts"
 import { Node } from "../../src/Node.ts"
 import type * as Process from "../../src/Process.ts"
+import { describeMissingKeyScope, lacksKeyScope } from "../../src/process/definition/annotations.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { type CallError, InvalidInput } from "../../src/SwormError.ts"
 import { forkInScope } from "../../src/util/effect/forkInScope.ts"
@@ -104,7 +105,16 @@ export const served = <
   if (create === undefined && typeof exposed.create === "object") {
     rejectOption("create", "it is missing, and has to make the args from the fields in Remote.expose")
   }
+  requireKeyScopes(exposed)
   return { sworm, exposed, options: options as Served<Self>["options"] }
+}
+
+/** Throws `InvalidInput` if web clients would share the idempotency keys of a message that doesn't say so. */
+const requireKeyScopes = ({ tags, type }: AnyExposed): void => {
+  const protocol = type.protocol as ReadonlyArray<Rpc.AnyWithProps>
+  const rpc = protocol.find((rpc) => tags.includes(rpc._tag) && lacksKeyScope(rpc))
+  if (rpc === undefined) return
+  throw new InvalidInput({ what: `message "${rpc._tag}" of "${type.name}"`, detail: describeMissingKeyScope(rpc) })
 }
 
 /** Throws `InvalidInput` if the option `allow` is missing, with which every call would be refused. */

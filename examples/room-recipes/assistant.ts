@@ -46,7 +46,7 @@ const Ask = Rpc.make("Ask", {
   payload: { id: Schema.String, prompt: Schema.String },
   primaryKey: ({ id }) => id,
   error: Schema.Literal("Busy")
-}).middleware(Room.Member)
+}).middleware(Room.Member).annotate(Process.KeyPerCaller, false) // the tabs of one conversation share their ids
 
 export const Assistant = Room.from(
   Process.make("Assistant", {

@@ -12,8 +12,9 @@ export const Line = Schema.Struct({ ...said, who, at: Schema.Number })
 export type Line = typeof Line.Type
 export const append = (lines: ReadonlyArray<Line>, line: Line): ReadonlyArray<Line> => [...lines, line].slice(-100)
 
-// The page chooses the id, so a line that the page sends again is said once.
+// The page chooses a random id, so a line that the page sends again is said once. Without logins, all pages share the ids.
 const Say = Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id }).middleware(Room.Member)
+  .annotate(Process.KeyPerCaller, false)
 
 export const Chat = Room.from(Process.make("Chat", { state: Schema.Array(Line), protocol: [Say] }), {
   join: Rpc.make("Join", { payload: { who }, success: Schema.Array(Line) }),

@@ -38,6 +38,7 @@ export { type ErrorClass, TaggedError } from "../util/effect/taggedError.ts"
 
 // ---- for rooms and Yjs documents
 
+export { lacksKeyScope } from "../process/definition/annotations.ts"
 export { describeCollectionAs } from "../model/hosted/declaredCollections.ts"
 export {
   Hidden,

@@ -51,10 +51,22 @@ export const isKeyed = (rpc: Rpc.AnyWithProps): boolean =>
 /** Returns the effect that identifies the caller, if the message has the annotation `Process.KeyPerCaller`. */
 export const callerIdentityEffect = (
   { annotations }: Rpc.AnyWithProps
-): Effect.Effect<string, never, unknown> | undefined => Context.get(annotations, KeyPerCaller)
+): Effect.Effect<string, never, unknown> | undefined => Context.get(annotations, KeyPerCaller) || undefined
+
+/** Whether the message has idempotency keys, and doesn't say whether its callers share them. */
+export const lacksKeyScope = (rpc: Rpc.AnyWithProps): boolean =>
+  isKeyed(rpc) && Context.get(rpc.annotations, KeyPerCaller) === undefined
+
+/** Says what to do about a message that `lacksKeyScope`, and that several users may call. */
+export const describeMissingKeyScope = ({ middlewares }: Rpc.AnyWithProps): string =>
+  "it has a primaryKey, so a user who sends another user's key would get that user's response. To give each caller its " +
+  `own keys, ${middlewares.size === 0 ? "give it a middleware that identifies the caller, and " : ""}` +
+  "add .annotate(Process.KeyPerCaller, effect), where the effect returns the caller's id. " +
+  "If all callers may share the keys, add .annotate(Process.KeyPerCaller, false)"
 
 /** Whether an idempotency key may be reused only with the same payload (`Process.SamePayload`). */
-export const needsSamePayload = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, SamePayload)
+export const needsSamePayload = (rpc: Rpc.AnyWithProps): boolean =>
+  isKeyed(rpc) && Context.get(rpc.annotations, SamePayload)
 
 /** Returns the check of the annotation `Precondition`, if the message has one. */
 export const preconditionOf = ({ annotations }: Rpc.AnyWithProps): PreconditionCheck | undefined =>
@@ -75,16 +87,23 @@ const describeAnnotations = (rpc: Rpc.AnyWithProps, annotations: ClusterAnnotati
   )
 
 /** Describes the guarantees that a declaration asks for, and that Sworm doesn't give. */
-export const unmetGuarantees = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
+const unmetGuarantees = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
   ...describeAnnotations(rpc, rejectedAnnotations),
   ...hasPrimaryKey(rpc) && RpcSchema.isStreamSchema(rpc.successSchema)
     ? ["its primaryKey has no effect, since its response is a stream: each call is executed"]
     : []
 ]
 
+/** Describes the mistakes for which a message is refused, each with its remedy. */
+export const mistakesOfMessage = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
+  ...unmetGuarantees(rpc).map((text) => `${text}. Leave it out`),
+  ...rpc.middlewares.size > 0 && lacksKeyScope(rpc) ? [describeMissingKeyScope(rpc)] : []
+]
+
 /** Describes the parts of a declaration that have no effect and do no harm, one line each. */
 export const ineffectiveDeclarations = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
   ...describeAnnotations(rpc, ignoredAnnotations),
-  ...callerIdentityEffect(rpc) !== undefined && !isKeyed(rpc) ? [`its annotation KeyPerCaller ${NEEDS_KEY}`] : [],
-  ...needsSamePayload(rpc) && !isKeyed(rpc) ? [`its annotation SamePayload ${NEEDS_KEY}`] : []
+  ...Object.entries({ KeyPerCaller, SamePayload })
+    .filter(([, { key }]) => rpc.annotations.mapUnsafe.has(key) && !isKeyed(rpc))
+    .map(([name]) => `its annotation ${name} ${NEEDS_KEY}`)
 ]

@@ -2,8 +2,8 @@
  * Runs each message with an idempotency key (the `primaryKey` of an Rpc) once. A retry gets the first response.
  *
  * - The check runs inside the middleware, so that a rejected message neither reads nor records a response.
- * - With `Process.KeyPerCaller` each caller has its own keys. With `Process.SamePayload` a response has the fingerprint
- *   of its payload, and the key is rejected with any other.
+ * - With `Process.KeyPerCaller` each caller has its own keys. A response has the fingerprint of its payload, and
+ *   the key is rejected with any other, unless `Process.SamePayload` is `false`.
  * - A response is remembered if the handler has succeeded, or has failed with an error that the message declares. A
  *   crash or an interruption rolls the turn back (`processImage.ts`), and the next message with the key runs the
  *   handler again.

@@ -111,6 +111,25 @@ itVirtual(
     })
 )
 
+itVirtual("An idempotency key belongs to the room's owner, and outlives the connection", () =>
+  Effect.gen(function* () {
+    const { client, handled, login } = yield* serveShow
+    for (const user of ["ada", "bob", "ada"]) {
+      login.authorization = user
+      yield* Effect.scoped(Effect.flatMap(client.join("r"), ({ call }) => call.Vote({ key: "same" })))
+    }
+    assert.deepStrictEqual(handled, ["same", "same"])
+  }))
+
+it("A room without an owner must say whose the keys of a message with Room.Member are", () => {
+  const Vote = Rpc.make("Vote", { payload: {}, primaryKey: () => "key" }).middleware(Room.Member)
+  const Poll = Room.from(Process.make("Poll", { state: Schema.Int, protocol: [Vote] }), {
+    join: Rpc.make("Join"),
+    event: Schema.Int
+  })
+  assert.throws(() => Sworm.Service()("Polls", { processes: [Poll], durable: true }), "KeyPerCaller")
+})
+
 itVirtual("Room.Member admits nobody to a process that is not a room", () =>
   Effect.gen(function* () {
     const { handled, shows } = yield* serveShow

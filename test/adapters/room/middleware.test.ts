@@ -18,7 +18,11 @@ const messageWith = (middlewares: ReadonlyArray<RpcMiddleware.AnyService>) =>
 
 const preconditionOf = (...middlewares: ReadonlyArray<RpcMiddleware.AnyService>) =>
   Context.get(
-    withMemberCheck(messageWith(middlewares), messageWith([Login, Tenant, Audit]), findCaller).annotations,
+    withMemberCheck(
+      messageWith(middlewares),
+      { join: messageWith([Login, Tenant, Audit]), owner: undefined },
+      findCaller
+    ).annotations,
     Precondition
   )
 

@@ -19,21 +19,21 @@ export const Room = Process.make("Room", {
   protocol: [
     Rpc.make("Say", { payload: { text: Schema.String }, success: Schema.Int, error: Rude }),
     Rpc.make("Wait", { payload: { ms: Schema.Int }, success: Schema.String }),
-    Rpc.make("Once", { payload: { id: Schema.String.check(Schema.isNonEmpty()) }, primaryKey: ({ id }) => id }),
+    Rpc.make("Once", { payload: { id: Schema.String.check(Schema.isNonEmpty()) }, primaryKey: ({ id }) => id })
+      .annotate(Process.KeyPerCaller, false),
     // returns how many have been executed
     Rpc.make("Pay", {
       payload: { id: Schema.String, ms: Schema.Int },
       success: Schema.Int,
       primaryKey: ({ id }) => id
-    }),
+    }).annotate(Process.KeyPerCaller, false),
     Rpc.make("Post", {
       payload: { id: Schema.String, text: Schema.String },
       success: Schema.Int,
       primaryKey: ({ id }) => id
     })
       .middleware(Auth)
-      .annotate(Process.KeyPerCaller, User)
-      .annotate(Process.SamePayload, true),
+      .annotate(Process.KeyPerCaller, User),
     Rpc.make("Lines", { success: Schema.Array(Schema.String) }).annotate(Process.Reads, true),
     Rpc.make("Listen", { payload: { from: Schema.Int }, success: Schema.String, stream: true }),
     Rpc.make("Who", { success: Schema.Struct({ user: Schema.String, address: Schema.String }) }).middleware(Auth),

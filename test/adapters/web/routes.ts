@@ -18,7 +18,7 @@ export const Feed = Process.make("Feed", {
     Rpc.make("Clear"),
     Rpc.make("Post", { payload: { text: Schema.String }, success: Schema.Int, error: Closed }),
     Rpc.make("Pay", { payload: { id: Schema.String, cents: Schema.Int }, primaryKey: ({ id }) => id })
-      .annotate(Process.SamePayload, true),
+      .annotate(Process.KeyPerCaller, false),
     Rpc.make("Break"),
     Rpc.make("Forward", { error: SwormError.CallError }),
     Rpc.make("Deny", { error: Remote.NotAllowed }),

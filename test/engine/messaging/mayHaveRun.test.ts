@@ -12,7 +12,7 @@ const Relay = Process.make("Relay", {
   state: Schema.Int,
   mailboxCapacity: 1,
   protocol: [
-    Rpc.make("Pay", { payload: { cents: Schema.Int }, primaryKey: () => "key" }).annotate(Process.SamePayload, true),
+    Rpc.make("Pay", { payload: { cents: Schema.Int }, primaryKey: () => "key" }),
     Rpc.make("PassRefusal", { error }),
     Rpc.make("PassRepeatable", { error }),
     Rpc.make("PassInStream", { error, stream: true }),

@@ -35,7 +35,7 @@ const protocol = [
     ...message,
     payload: { step: Schema.Int, key: Schema.Int },
     primaryKey: ({ key }) => `${key}`
-  }),
+  }).annotate(Process.SamePayload, false),
   Rpc.make("read", message).annotate(Process.Reads, true),
   Rpc.make("stream", { ...message, stream: true })
 ] as const

@@ -17,7 +17,8 @@ export const Desk = Process.make("Desk", {
   protocol: [
     // these return at once what they have written, or after `ms`
     Rpc.make("Note", { payload: note, success: Schema.String }),
-    Rpc.make("Pay", { payload: note, success: Schema.String, primaryKey: ({ text }) => text }).middleware(Auth),
+    Rpc.make("Pay", { payload: note, success: Schema.String, primaryKey: ({ text }) => text }).middleware(Auth)
+      .annotate(Process.KeyPerCaller, false),
     Rpc.make("Notes", { success: Texts }).annotate(Process.Reads, true),
     Rpc.make("Ticks", { payload: { ms: Schema.Int }, success: Schema.String, stream: true }),
     Rpc.make("Bid", { payload: { cents: Schema.Int.check(Schema.isGreaterThan(0)) } })

@@ -25,7 +25,7 @@ const protocol = [
   Rpc.make("Run", coded),
   Rpc.make("Look", coded).annotate(Process.Reads, true),
   Rpc.make("Count", keyed),
-  Rpc.make("Pay", keyed).annotate(Process.SamePayload, true).annotate(
+  Rpc.make("Pay", keyed).annotate(
     Process.KeyPerCaller,
     Effect.sync(() => login.user)
   )

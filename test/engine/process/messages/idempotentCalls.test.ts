@@ -22,7 +22,7 @@ const Account = Process.make("Account", {
   protocol: [
     Rpc.make("Pay", { ...payment, success: Schema.Int }),
     Rpc.make("Draw", { ...payment, error: NoMoney }),
-    Rpc.make("Guarded", { ...payment, success: Schema.Int }).middleware(Auth),
+    Rpc.make("Guarded", { ...payment, success: Schema.Int }).middleware(Auth).annotate(Process.KeyPerCaller, false),
     /** Waits at the door "work", and adds what was paid before that. */
     Rpc.make("Work", { ...payment, success: Schema.Int }),
     /** Crashes once, after it has changed the state. */
@@ -104,7 +104,7 @@ describe("a message with an idempotency key", () => {
       const { here, there } = yield* start()
       for (const client of [here, there, here]) assert.strictEqual(yield* client.Pay(ONE), 10)
       assert.strictEqual(yield* there.Pay({ id: "two", cents: 5 }), 15)
-      assert.strictEqual(yield* there.Pay({ id: "one", cents: 77 }), 10)
+      assert.propertyVal(yield* Effect.flip(there.Pay({ id: "one", cents: 77 })), "code", "KeyReused")
       assert.strictEqual(yield* here.Total(), 15)
       // another message with the same key is another one
       yield* here.Draw({ id: "one", cents: 15 })
@@ -223,7 +223,7 @@ describe("a message with an idempotency key", () => {
         for (const client of [here, there]) {
           const refused = yield* Effect.flip(print(client, "page 4", 1))
           assert.propertyVal(refused, "code", "Overloaded")
-          assert.match(refused.message, /it remembers 5 answers to messages with a key \(12 KB\)/)
+          assert.match(refused.message, /it remembers 5 answers to messages with a key \(13 KB\)/)
         }
         yield* a.handoff.move(Accounts.key, "ada@a", "b")
         assert.lengthOf(yield* print(here, "page 0", 3000), 3000)

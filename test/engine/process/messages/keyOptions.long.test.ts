@@ -31,11 +31,12 @@ const others = [
 const options = { state, snapshot: "eachCall", idleTimeout: "1 second" } as const
 const Account = Process.make("Account", {
   ...options,
-  protocol: [Pay.annotate(Process.KeyPerCaller, User).annotate(Process.SamePayload, true), ...others],
+  protocol: [Pay.annotate(Process.KeyPerCaller, User), ...others],
   rememberKeys: "1 hour"
 })
-/** The same type in a program that has chosen nothing. */
-const Earlier = Process.make("Account", { ...options, protocol: [Pay, ...others] })
+/** The same type in a program that shares its keys, and compares no payloads. */
+const SharedPay = Pay.annotate(Process.KeyPerCaller, false).annotate(Process.SamePayload, false)
+const Earlier = Process.make("Account", { ...options, protocol: [SharedPay, ...others] })
 
 const serviceOf = (type: typeof Account, durable: boolean) =>
   Sworm.Service<Books>()("Books", { processes: [type], placement: steer, redistribution: "passive", durable })
