@@ -37,6 +37,7 @@ export class Journal {
   readonly #onStored: (keys: ReadonlyArray<string>) => void
   readonly #writeLock = Semaphore.makeUnsafe(1)
   readonly #pendingEntries = new Map<string, NewEntries[number]>()
+  #requestedKeys: Set<string> | undefined
   #state: ExecutionState | undefined
   #ownershipConfirmedAtMs = -Infinity
 
@@ -54,7 +55,13 @@ export class Journal {
   }
 
   get(key: string): string | undefined {
+    this.#requestedKeys?.add(key)
     return this.#storedEntries.texts.get(key)
+  }
+
+  /** Returns a set that collects the keys which are passed to `get`, until this method is called again. */
+  trackRequests(): ReadonlySet<string> {
+    return this.#requestedKeys = new Set()
   }
 
   get stored(): Readonly<StoredEntries> {

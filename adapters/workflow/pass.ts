@@ -12,6 +12,7 @@ import type { ExecutionOutcome, Parent } from "./execution.ts"
 import { ALREADY_COMPENSATED, nameError, PassFailures } from "./failures.ts"
 import { deferredNameOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./journalEntries.ts"
 import type { ParkedPass } from "./parkedPass.ts"
+import { RepeatedSteps } from "./repeatedSteps.ts"
 import { secretsOfResult } from "./secrets.ts"
 import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
@@ -107,6 +108,7 @@ export class Pass implements CallingPass {
    */
   readonly children: Map<string, Parent> = new Map()
   readonly timeouts: Timeouts
+  readonly repeats: RepeatedSteps
   /** The number of times that this pass has suspended its waiting branches. */
   suspensions = 0
   startMs = 0
@@ -171,6 +173,7 @@ export class Pass implements CallingPass {
       sleep: (fiber, ms, timer) => this.timeouts.sleep(fiber, ms, timer)
     })
     this.timeouts = new Timeouts(this)
+    this.repeats = new RepeatedSteps(journal)
     self.held.awaitedKeys = () => this.branches.awaitedKeys
   }
 
@@ -368,10 +371,14 @@ export class Pass implements CallingPass {
       this.observe(fiber)
       // The main fiber of the workflow's body gets a stored result immediately. That fiber is not part of a race, so
       // the order of delivery doesn't matter.
-      if (fiber === this.#bodyFiber && this.journal.get(key) !== undefined) return Effect.succeed(true)
+      if (fiber === this.#bodyFiber && this.journal.get(key) !== undefined) {
+        this.repeats.noteDelivery(key)
+        return Effect.succeed(true)
+      }
       const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
       return Effect.flatMap(Effect.flatMap(this.#checkSource(key), wait), (outcome) => {
         if (outcome === "again") return this.awaitResult(key)
+        this.repeats.noteDelivery(key)
         this.#isPastReplay ||= (this.journal.stored.indexes.get(key) ?? -1) >= this.#replayedEntryCount
         if (outcome === "missed") {
           this.missedResults.set(key, Context.getUnsafe(fiber.context, WorkflowEngine.WorkflowInstance))

@@ -2,8 +2,8 @@
  * The steps of a workflow. Each step returns its result from the journal, or else produces a result and stores it
  * first.
  */
-import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
-import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
+import { Cause, Clock, type Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
+import { Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
 import { beforeNewStep } from "./compensationGuard.ts"
 import { delaySuspension } from "./delaySuspension.ts"
 import { clockStartEntryOf } from "./durableClocks.ts"
@@ -22,6 +22,7 @@ import {
   stepStartKey
 } from "./journalEntries.ts"
 import { type Instance, type Pass, whySuspended } from "./pass.ts"
+import { describeRepeat, EnclosingActivity } from "./repeatedSteps.ts"
 import { CurrentPass } from "./retry.ts"
 import { secretsOfResult, withoutSecrets } from "./secrets.ts"
 import { append, hasRoom } from "./stateChanges.ts"
@@ -37,7 +38,7 @@ import {
 } from "./valueCodecs.ts"
 import { annotateWith, warn } from "./warn.ts"
 
-const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
+const isInActivity = Effect.map(EnclosingActivity, (call) => call !== undefined)
 
 /** Only a `Pass` sets `CurrentPass`. That pass may belong to another copy of Sworm, so its class isn't tested. */
 export const currentPass: Context.Reference<Pass | undefined> = CurrentPass as Context.Reference<Pass | undefined>
@@ -176,7 +177,7 @@ const runActivity = (
     )
     const exit = yield* restore(Workflow.intoResult(execute)).pipe(
       Effect.provideService(WorkflowEngine.WorkflowInstance, activityInstance),
-      Effect.provideService(IsInActivity, true),
+      Effect.provideService(EnclosingActivity, { key }),
       Effect.exit
     )
     pass.self.held.running.delete(key)
@@ -221,7 +222,7 @@ const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCal
   if (pass.isStopping && (isClock || isNew || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
   if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stopAsStuck(JOURNAL_FULL)
   const run = runActivity(pass, call, yield* WorkflowEngine.WorkflowInstance)
-  if (yield* IsInActivity) return yield* run
+  if (yield* isInActivity) return yield* run
   if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
   // A short clock is an activity that only sleeps, so a leaving node doesn't wait for it.
   return yield* isClock ? run : activities.count(run, () => pass.isAbandoned)
@@ -241,13 +242,30 @@ const withConcurrencySlot = <R>(pass: Pass, slots: Semaphore.Semaphore, begin: E
   )
 }
 
+/**
+ * Makes the execution stuck if it has reached a step with this `id` before. If the execution has been interrupted, returns
+ * `true` instead, so that its compensations can run.
+ */
+const stopsAtRepeat = Effect.fnUntraced(function* (pass: Pass, key: string, id: string = key) {
+  if (!(yield* pass.repeats.reach(id))) return false
+  // The later steps may belong to other branches, which reach them first.
+  if (pass.repeats.hasLaterStep) yield* pass.untilReplayed
+  if (pass.repeats.hasLaterStep) return false
+  return pass.isStopping || (yield* pass.stopAsStuck(describeRepeat(key)))
+})
+
 export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activity, attempt) =>
   inPass(
     activityKey(activity.name, attempt),
     Effect.fnUntraced(function* (pass, key) {
       const { branches, journal, registered: { slots } } = pass
       const caller = yield* Effect.fiber
-      const isCompensation = pass.isCompensating && !(yield* IsInActivity)
+      const isCompensation = pass.isCompensating && !(yield* isInActivity)
+      if (yield* stopsAtRepeat(pass, key)) {
+        // No entry has this key, so the branch suspends once the other branches are idle.
+        yield* pass.awaitResult(stepStartKey(key))
+        return new Workflow.Suspended({})
+      }
       if (journal.get(key) !== undefined) {
         if (isSuccess(journal.get(key))) branches.undeliveredResults.markUndelivered(caller)
         const { exitSchemaPartial } = activity as unknown as Activity.Activity
@@ -260,7 +278,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
       if (!isOnBodyFiber) yield* pass.untilReplayed
       if (pass.isAbandoned) return yield* Effect.interrupt
-      const needsNoSlot = slots === undefined || (yield* IsInActivity) ||
+      const needsNoSlot = slots === undefined || (yield* isInActivity) ||
         [CLOCK_PREFIX, RETRY_PREFIX].some((prefix) => activity.name.startsWith(prefix))
       const work = Effect.andThen(beforeNewStep(pass), needsNoSlot ? begin : withConcurrencySlot(pass, slots, begin))
       const result = yield* branches.step(work, key)
@@ -269,7 +287,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       }
       if (result._tag === "Complete") pass.failures.noteStepExit(key, result.exit, isCompensation)
       return result
-    })
+    }, (step, pass, key) => Effect.onInterrupt(step, () => Effect.sync(() => pass.repeats.noteInterruption(key))))
   )
 
 export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferred) =>
@@ -300,8 +318,10 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
 export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock): Effect.Effect<void> =>
   inPass(
     stepStartKey(deferredKey(deferred.name)),
-    Effect.fnUntraced(function* ({ branches, journal, self }) {
+    Effect.fnUntraced(function* (pass) {
+      const { branches, journal, self } = pass
       const key = deferredKey(deferred.name)
+      yield* stopsAtRepeat(pass, key, `${yield* Activity.CurrentAttempt}/${key}`)
       const { clocks } = journal.state
       if (journal.get(key) !== undefined || clocks.some((clock) => clock.key === key) || !Duration.isFinite(duration)) {
         return
