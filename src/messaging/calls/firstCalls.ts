@@ -4,6 +4,7 @@
  */
 import { Effect, Fiber } from "effect"
 import { isTraced } from "../../process/load/tracing.ts"
+import { checkName } from "../../node/retries.ts"
 import { notRun } from "../../process/messages/notRunErrors.ts"
 import { onExitOfBegun } from "../../util/effect/effectInternals.ts"
 import type { CallEffect, OutgoingCall } from "./localCall.ts"
@@ -69,7 +70,8 @@ export class FirstCalls {
   }
 
   #callIfRegistered(call: OutgoingCall, timeoutMs: number, isRegistered: boolean): CallEffect {
-    return isRegistered ? this.#calls.begin(call, timeoutMs) : Effect.fail(notRun(call.name, "NotRegistered", ""))
+    if (isRegistered) return this.#calls.begin(call, timeoutMs)
+    return Effect.fail(notRun(call.name, "NotRegistered", checkName("name", call.name)?.message ?? ""))
   }
 
   /**
