@@ -21,6 +21,8 @@ export interface TimerState {
   readonly ended: ReadonlyArray<string>
   /** Whether a turn has called `stop`, so that the process is deleted on whichever node it starts next. */
   readonly isStopping: boolean
+  /** The ids of the one-shot timers that `init` has set, and that a later `init` therefore skips. */
+  readonly setByInit?: ReadonlyArray<string> | undefined
 }
 
 /** The data of a process other than its state. This data moves with the process even if the process has no state. */

@@ -5,7 +5,7 @@
 import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { mergedTimers } from "../../protocol/rules/timers.ts"
+import { mergedTimers, withIdsOfInit } from "../../protocol/rules/timers.ts"
 import type { ConflictSide } from "../../Process.ts"
 import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { ResponseCache } from "../../protocol/rules/responseCache.ts"
@@ -45,7 +45,7 @@ export const winsByDefault = (theirs: Lineage, mine: Lineage, isBehind: boolean)
 const mergeTimerStates = (mine: TimerState | undefined, theirs: TimerState | undefined): TimerState | undefined =>
   mine === undefined || theirs === undefined
     ? mine ?? theirs
-    : { ...mergedTimers(mine, theirs), isStopping: mine.isStopping }
+    : { ...mine, ...mergedTimers(mine, theirs), setByInit: withIdsOfInit(mine.setByInit, theirs.setByInit ?? []) }
 
 const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined): StateForm | undefined => {
   if (mine === undefined || theirs === undefined) return mine ?? theirs

@@ -80,6 +80,8 @@ export class ProcessCode {
   #resources: Resources | undefined
   /** This `Deferred` completes when the most recent `stop` hook and finalizers have finished. */
   #resourcesReleased: Deferred.Deferred<void> | undefined
+  /** The ids of the one-shot timers that the running `init` has set, and may therefore replace. */
+  timersOfThisInit: Set<string> | undefined
 
   constructor(process: StartingProcess) {
     this.#process = process
@@ -143,6 +145,7 @@ export class ProcessCode {
     handoff: InheritedState | undefined
   ): Effect.Effect<void, StartFailed> {
     const process = this.#process
+    this.timersOfThisInit = undefined
     if (exit._tag === "Failure") {
       // Releasing the resources is uninterruptible, so that the process's name stays locked until they are released,
       // even if the caller stops waiting.
@@ -169,6 +172,10 @@ export class ProcessCode {
     const process = this.#process
     const { epoch, name, sworm, timers } = process
     this.#isResident = true
+    // The one-shot timers of `init` belong to the state, so a process that has lost its state sets them again.
+    if (handoff === undefined && process.type.hasState && process.image.parts.timerState?.setByInit !== undefined) {
+      process.image.setTimerState({ setByInit: undefined })
+    }
     const snapshotAge = handoff?.ageMs === undefined ? undefined : Duration.millis(handoff.ageMs)
     const context = { args, sworm, name, epoch, handoff: handoff?.state, snapshotAge, timers, held: undefined }
     this.#isSelfIncomplete = acquire !== undefined || this.#isFirstStart

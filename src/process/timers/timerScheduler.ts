@@ -52,6 +52,7 @@ export interface TimedProcess<P> extends ProcessBase {
   readonly owner: Pick<OwnerOf<P>, "armTimers" | "checkTimers" | "listTimers" | "timerFailed" | "timerFired">
   readonly probation: Probation | undefined
   readonly awaitsShutdown: boolean
+  readonly code: { timersOfThisInit: Set<string> | undefined }
   readonly existing: { readonly incomingMove: IncomingMove | undefined }
 }
 
@@ -143,8 +144,9 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
 
   set(writer: Writer | undefined, timer: Timer): void {
     const process = this.process
-    const { currentEnvelope, image, status } = process
-    const isSetByInit = status === "starting" || status === "restarting" || status === "waking"
+    const { currentEnvelope, image } = process
+    const isSetByInit = this.#isInInit
+    if (isSetByInit && !List.isRepeated(timer) && !this.#admitsOneShotOfInit(writer, timer.id)) return
     const wallMs = process.wallMs()
     // The retry delay is not reset if the timer's own handler sets the timer, since that handler may still die. Nor is
     // it reset if the same timer is set again, as `run` does after each crash.
@@ -168,7 +170,36 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
     })
   }
 
+  get #isInInit(): boolean {
+    const { status } = this.process
+    return status === "starting" || status === "restarting" || status === "waking"
+  }
+
+  /**
+   * Records that `init` sets a one-shot timer, and returns whether that takes effect. `init` runs at each start, so it would
+   * otherwise postpone a pending timer, and repeat one that has fired.
+   */
+  #admitsOneShotOfInit(writer: Writer | undefined, id: string): boolean {
+    const { code, image } = this.process
+    const known = image.parts.timerState?.setByInit
+    if (code.timersOfThisInit?.has(id) === true) return true
+    if (known?.includes(id) === true) return false
+    const isPending = List.hasOneShotTimer(image.timers, id)
+    this.#writeIdsOfInit(writer, id, List.withIdsOfInit(known, [id]))
+    if (!isPending) (code.timersOfThisInit ??= new Set()).add(id)
+    return !isPending
+  }
+
+  #writeIdsOfInit(writer: Writer | undefined, id: string, setByInit: ReadonlyArray<string> | undefined): void {
+    const { image } = this.process
+    image.write(writer, `timer ${id}`, () => image.setTimerState({ setByInit }))
+    this.changed()
+  }
+
+  /** If `init` cancels a one-shot timer, it can set that timer again. */
   cancel(writer: Writer | undefined, id: string): void {
+    const known = this.process.image.parts.timerState?.setByInit
+    if (this.#isInInit && known?.includes(id)) this.#writeIdsOfInit(writer, id, known.filter((other) => other !== id))
     this.#write(writer, id, (timers) => List.withoutTimer(timers, id))
   }
 

@@ -106,6 +106,19 @@ export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number)
   return withTimer(timers, timer, (before) => before.atMs <= wallMs && !isRescheduled(before))
 }
 
+/** The most ids of one-shot timers that a process remembers for `init`. Only computed ids can reach this limit. */
+const MAX_IDS_OF_INIT = 256
+
+/** Adds ids to those of the one-shot timers that `init` has set. Returns `undefined` instead of an empty list. */
+export const withIdsOfInit = (
+  known: ReadonlyArray<string> = [],
+  added: ReadonlyArray<string>
+): ReadonlyArray<string> | undefined =>
+  known.length + added.length === 0 ? undefined : [...new Set([...known, ...added])].slice(-MAX_IDS_OF_INIT)
+
+export const hasOneShotTimer = (timers: TimerList, id: string): boolean =>
+  timers.some((timer) => timer.id === id && !isRepeated(timer))
+
 export const withoutTimer = (timers: TimerList, id: string): TimerList =>
   timers.some((timer) => userTimerId(timer) === id) ? timers.filter((timer) => userTimerId(timer) !== id) : timers
 

@@ -28,6 +28,16 @@ export interface Environment {
   inflict(step: Step): void
 }
 
+/**
+ * Whether a start may skip a one-shot timer, because earlier code has set the same id. The model assumes that each timer
+ * which is set takes effect, so a start leaves such a timer out.
+ */
+const mayBeSetOnce = ({ key, kind }: Operation, run: Run, history: History): boolean =>
+  kind === "after" && isOneOf(run.place, ["acquire", "init"]) &&
+  history.steps.values().some((step) =>
+    step.operation.kind === "after" && step.operation.key === key && step.target === run.name
+  )
+
 /** The code in which an operation runs. The generator gives each place only the operations for which it has the means. */
 export interface Frame {
   readonly run: Run
@@ -139,6 +149,7 @@ export class Interpreter {
     return Effect.withFiber(({ context }) => {
       // The finalizers of endless code run during the final checks, and would spoil their evidence.
       if (frame.run.id < history.calmTick && history.isCalm) return Effect.void
+      if (mayBeSetOnce(operation, frame.run, history)) return Effect.void
       noteServices(frame.run, context)
       const step = history.beginStep(operation, frame.run, frame.isFinalizer === true)
       const recorded = <E>(effect: Effect.Effect<unknown, E>) =>
