@@ -5,6 +5,7 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
+import { longestKeyMs } from "../../process/definition/options.ts"
 import { withoutLapsedCalls } from "../../process/image/dedupTable.ts"
 import { withoutAnswers } from "../../process/image/formats.ts"
 import { withoutExpired } from "../collections/rules.ts"
@@ -30,8 +31,9 @@ export const dropExpiredResponses = (
     if ((parts.directory.ref(sworm, name)?.node ?? parts.node.id) !== parts.node.id) return false
     const row = yield* orMissing(rows.read(process))
     if (row === undefined || isEmptyRow(row)) return true
-    const rememberMs = parts.processes.hosted(sworm)?.types.get(row.type)?.options.rememberKeysMs
-    if (rememberMs === undefined) return false
+    const type = parts.processes.hosted(sworm)?.types.get(row.type)
+    if (type === undefined) return false
+    const rememberMs = longestKeyMs(type.options)
     const state = yield* orMissing(
       rows.requests.decoded(`the answers of "${name}"`, () => withoutAnswers(row.state), { sworm, name })
     )

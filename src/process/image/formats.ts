@@ -101,12 +101,17 @@ const encodeEntry = <Part extends object>(id: string, part: Part, encode: (part:
 }
 
 const encodeTimerState = (
-  { ended, isStopping, timers }: TimerState
-): unknown => [timers.map(encodeTimer), isStopping, ended]
+  { ended, isStopping, setByInit, timers }: TimerState
+): unknown => [timers.map(encodeTimer), isStopping, ended, ...setByInit === undefined ? [] : [setByInit]]
 
 const decodeTimerState = (u: unknown): TimerState => {
-  const [timers, isStopping, ended] = asArray(u)
-  return { timers: ownTimers(asArray(timers).map(decodeTimer)), ended: asTexts(ended), isStopping: asFlag(isStopping) }
+  const [timers, isStopping, ended, setByInit] = asArray(u)
+  return {
+    timers: ownTimers(asArray(timers).map(decodeTimer)),
+    ended: asTexts(ended),
+    isStopping: asFlag(isStopping),
+    ...setByInit !== undefined && { setByInit: asTexts(setByInit) }
+  }
 }
 
 /**
@@ -157,7 +162,8 @@ export const decodeAttachments = (
   }
   const timerState = takeEntry(TIMER_STATE_ID, decodeTimerState)
   const ledger = takeEntry(LEDGER_ID, ledgerFormat.decode)
-  return { timerState, ledger, answers: ResponseCache.decode(rest, now, type?.options.rememberKeysMs) }
+  const answers = ResponseCache.decode(rest, now, type?.options.rememberKeysMs, type?.options.latestKeysExtraMs)
+  return { timerState, ledger, answers }
 }
 
 // ---- snapshots

@@ -399,7 +399,9 @@ export abstract class ProcessImage {
 
   /** Returns the remembered responses, to which a turn adds its response. The table is created on first use. */
   openResponses(): ResponseCache {
-    if (this.#parts.answers === undefined) this.set({ answers: new ResponseCache() })
+    if (this.#parts.answers === undefined) {
+      this.set({ answers: new ResponseCache(this.process.type.options.latestKeysExtraMs) })
+    }
     return this.#parts.answers!
   }
 

@@ -22,6 +22,9 @@ import { hash32 } from "./hash.ts"
 
 /** How long a response is remembered, unless its process type chooses another time. */
 export const RESPONSE_RETENTION_MS = 10 * 60_000
+/** Unless its type chooses a time, a durable process remembers this many of its latest responses for `LATEST_RETENTION_MS`. */
+const LATEST_COUNT = 1000
+export const LATEST_RETENTION_MS = 24 * 3_600_000
 /**
  * The most responses that a process remembers. At the limit, the process rejects messages with new keys until the
  * oldest responses expire.
@@ -74,7 +77,7 @@ export const scopedId = (id: string, caller: string | undefined): string =>
 interface RememberedResponse {
   readonly id: string
   readonly origin: Origin | undefined
-  /** When the response expires, by the monotonic clock of this node. */
+  /** When the response expires unless it is among the latest, by the monotonic clock of this node. */
   readonly untilMs: number
   /** The encoded response, followed by its encoded `origin` if it has one. */
   readonly encoded: Uint8Array
@@ -119,8 +122,16 @@ export class ResponseCache {
   #recentResponses: Array<RememberedResponse> = []
   #recentBytes = 0
   #blockBytes = 0
+  /** The encoded size of `#responses`. The blocks may also have expired responses. */
+  #liveBytes = 0
   /** The idempotency keys, as `scopedId` returns them, of the messages that are being handled for the first time. */
   readonly running: Set<string> = new Set()
+  readonly #extraMs: number
+
+  /** The latest responses are remembered for `extraMs` longer than the others, as long as there is room. */
+  constructor(extraMs: number = 0) {
+    this.#extraMs = extraMs
+  }
 
   get size(): number {
     return this.#responses.size
@@ -156,9 +167,9 @@ export class ResponseCache {
    */
   #find(id: string, nowMs: number, caller: string | undefined): RememberedResponse | undefined {
     const callerResponse = this.#responses.get(scopedId(id, caller))
-    if (callerResponse !== undefined && callerResponse.untilMs > nowMs) return callerResponse
+    if (callerResponse !== undefined && callerResponse.untilMs + this.#extraMs > nowMs) return callerResponse
     const sharedResponse = caller === undefined ? this.#latestOfAnyCaller?.get(id) : this.#responses.get(id)
-    return sharedResponse !== undefined && sharedResponse.untilMs > nowMs ? sharedResponse : undefined
+    return sharedResponse !== undefined && sharedResponse.untilMs + this.#extraMs > nowMs ? sharedResponse : undefined
   }
 
   /** Remembers the response for an idempotency key. Throws if the response's value can't be encoded. */
@@ -176,8 +187,9 @@ export class ResponseCache {
   #append(response: RememberedResponse): void {
     // Deleting first moves the id to the end of the map if an expired response still has that id.
     const key = scopedIdOf(response)
-    this.#responses.delete(key)
+    this.#remove(key)
     this.#responses.set(key, response)
+    this.#liveBytes += response.encoded.byteLength
     if (response.origin?.caller !== undefined) (this.#latestOfAnyCaller ??= new Map()).set(response.id, response)
     this.#recentResponses.push(response)
     this.#recentBytes += response.encoded.byteLength
@@ -186,6 +198,11 @@ export class ResponseCache {
     this.#blockBytes += this.#recentBytes
     this.#recentResponses = []
     this.#recentBytes = 0
+  }
+
+  #remove(key: string): void {
+    this.#liveBytes -= this.#responses.get(key)?.encoded.byteLength ?? 0
+    this.#responses.delete(key)
   }
 
   /** The encoded responses that are not in a block yet, newest first. In a snapshot, `blocks` follow them. */
@@ -222,7 +239,8 @@ export class ResponseCache {
   /** Whether there is no room for another response. */
   isFull(nowMs: number, maxBytes: number): boolean {
     if (this.size < MAX_ANSWERS && this.bytes < maxBytes) return false
-    this.expire(nowMs, 0)
+    // Only as many of the latest responses as fit into half of the room are spared.
+    this.expire(nowMs, 0, maxBytes / 2)
     return this.size >= MAX_ANSWERS || this.bytes >= maxBytes
   }
 
@@ -230,16 +248,23 @@ export class ResponseCache {
    * Removes expired responses. Their encoded bytes are dropped in larger batches, so that successive snapshots differ
    * little.
    */
-  expire(nowMs: number, droppedShare: number = DROPPED_SHARE): void {
+  expire(nowMs: number, droppedShare: number = DROPPED_SHARE, maxLatestBytes: number = Infinity): void {
+    // The encoded responses that expire by this time are no longer needed.
+    let expiredMs = nowMs
     for (const [key, response] of this.#responses) {
       if (response.untilMs > nowMs) break
-      this.#responses.delete(key)
+      const isLatest = this.size <= LATEST_COUNT && this.#liveBytes <= maxLatestBytes
+      if (isLatest && response.untilMs + this.#extraMs > nowMs) {
+        expiredMs = response.untilMs - 1
+        break
+      }
+      this.#remove(key)
       if (this.#latestOfAnyCaller?.get(response.id) === response) this.#latestOfAnyCaller.delete(response.id)
     }
-    this.#dropExpiredBlocks(nowMs, droppedShare)
+    this.#dropExpiredBlocks(expiredMs, droppedShare)
     const middle = this.#recentResponses[this.#recentResponses.length >> 1]
-    if (middle === undefined || middle.untilMs > nowMs) return
-    this.#recentResponses = this.#recentResponses.filter(({ untilMs }) => untilMs > nowMs)
+    if (middle === undefined || middle.untilMs > expiredMs) return
+    this.#recentResponses = this.#recentResponses.filter(({ untilMs }) => untilMs > expiredMs)
     this.#recentBytes = this.#recentResponses.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
   }
 
@@ -253,7 +278,12 @@ export class ResponseCache {
   }
 
   /** Decodes responses that another node or an earlier instance has encoded. */
-  static decode(bytes: Uint8Array, { nowMs, wallMs }: ClockReading, rememberMs = RESPONSE_RETENTION_MS): ResponseCache {
+  static decode(
+    bytes: Uint8Array,
+    { nowMs, wallMs }: ClockReading,
+    rememberMs = RESPONSE_RETENTION_MS,
+    extraMs = 0
+  ): ResponseCache {
     const decoded: Array<RememberedResponse> = []
     let previousResponse: { readonly at: number; readonly sinceMs: unknown } | undefined
     for (let at = 0; at < bytes.byteLength;) {
@@ -275,7 +305,9 @@ export class ResponseCache {
       previousResponse = id === ORIGIN_ID ? undefined : { at, sinceMs }
       at = end
     }
-    return ResponseCache.#fromResponses(decoded.reverse(), nowMs)
+    const isRemembered = ({ untilMs }: RememberedResponse, newerCount: number): boolean =>
+      untilMs + (newerCount < LATEST_COUNT ? extraMs : 0) > nowMs
+    return ResponseCache.#fromResponses(decoded.filter(isRemembered).reverse(), extraMs)
   }
 
   /** Merges the responses of two instances of a process. */
@@ -284,12 +316,15 @@ export class ResponseCache {
     // If both instances have a response to one message, this instance's response is added last, and wins.
     const all = [...theirs.#responses.values(), ...mine.#responses.values()]
     const recentResponses = new Map(all.map((response) => [scopedIdOf(response), response]))
-    return ResponseCache.#fromResponses([...recentResponses.values()].sort((a, b) => a.untilMs - b.untilMs), -Infinity)
+    return ResponseCache.#fromResponses(
+      [...recentResponses.values()].sort((a, b) => a.untilMs - b.untilMs),
+      mine.#extraMs
+    )
   }
 
-  static #fromResponses(all: ReadonlyArray<RememberedResponse>, nowMs: number): ResponseCache {
-    const table = new ResponseCache()
-    for (const response of all) if (response.untilMs > nowMs) table.#append(response)
+  static #fromResponses(all: ReadonlyArray<RememberedResponse>, extraMs: number): ResponseCache {
+    const table = new ResponseCache(extraMs)
+    for (const response of all) table.#append(response)
     return table
   }
 }
