@@ -100,9 +100,10 @@ export class Journal {
   #applyCommit(entries: ReadonlyArray<string>, state: ExecutionState, nowMs: number): ExecutionState {
     const { held } = this.#self
     const keys: Array<string> = []
-    for (const { atMs, key, text } of entries.map(decodeEntry)) {
+    for (const { atMs, key, parent, text } of entries.map(decodeEntry)) {
       if (this.#storedEntries.texts.has(key)) continue
       this.#storedEntries.indexes.set(key, this.#storedEntries.texts.size)
+      if (parent !== undefined) this.#storedEntries.parents.set(key, parent)
       this.#storedEntries.lastMs = atMs
       this.#storedEntries.texts.set(key, text)
       for (const clock of clocksInEntries([[key, text]])) this.#storedEntries.clocks.add(clock)

@@ -1,11 +1,13 @@
 /** The stored format of journal entries: a line with a key, a time and notes, followed by a value as JSON. */
 import type { SecretPaths } from "./secrets.ts"
 
-/** The optional details of a journal entry, which only the dashboard's timeline needs. */
+/** The optional details of a journal entry. All but `parent` serve only the dashboard's timeline. */
 export interface EntryNotes {
   readonly secrets?: SecretPaths | undefined
   readonly startMs?: number | undefined
   readonly isCompensation?: boolean | undefined
+  /** The key of the activity or race in which the step has run. */
+  readonly parent?: string | undefined
 }
 
 /** A decoded entry of a workflow's journal. `text` is the entry's value as JSON. */
@@ -98,26 +100,28 @@ type EntryHead = [
   atMs: number,
   secrets?: SecretPaths | null,
   tookMs?: number | null,
-  compensates?: 1 | null
+  compensates?: 1 | null,
+  parent?: string | null
 ]
 
-export const encodeEntry = ({ atMs, isCompensation, key, secrets, startMs, text }: JournalEntry): string => {
+export const encodeEntry = ({ atMs, isCompensation, key, parent, secrets, startMs, text }: JournalEntry): string => {
   const tookMs = startMs === undefined ? null : Math.max(0, Math.round(atMs - startMs))
-  const head: EntryHead = [key, atMs, secrets ?? null, tookMs, isCompensation === true ? 1 : null]
+  const head: EntryHead = [key, atMs, secrets ?? null, tookMs, isCompensation === true ? 1 : null, parent ?? null]
   while (head.at(-1) === null) head.pop()
   return `${JSON.stringify(head)}\n${text}`
 }
 
 export const decodeEntry = (entry: string): JournalEntry => {
   const end = entry.indexOf("\n")
-  const [key, atMs, secrets, tookMs, compensates] = JSON.parse(entry.slice(0, end)) as EntryHead
+  const [key, atMs, secrets, tookMs, compensates, parent] = JSON.parse(entry.slice(0, end)) as EntryHead
   return {
     key,
     atMs,
     text: entry.slice(end + 1),
     secrets: secrets ?? undefined,
     startMs: typeof tookMs === "number" ? atMs - tookMs : undefined,
-    isCompensation: compensates === 1
+    isCompensation: compensates === 1,
+    ...typeof parent === "string" && { parent }
   }
 }
 

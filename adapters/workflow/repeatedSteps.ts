@@ -25,8 +25,12 @@ const currentPlace: Effect.Effect<Place> = Effect.withFiber((fiber) => {
   return Effect.succeed({ activity: fiber.getRef(EnclosingActivity), rerun: isRerun ? metadata : undefined })
 })
 
+/** Whether two keys are those of one step, in any attempts. */
+const isSameStep = (first: string | undefined, second: string | undefined): boolean =>
+  first !== undefined && second !== undefined && stepOf(first).name === stepOf(second).name
+
 const isRerunOf = (first: Place, second: Place): boolean =>
-  first.activity !== undefined && first.activity.key === second.activity?.key &&
+  isSameStep(first.activity?.key, second.activity?.key) &&
   (first.activity !== second.activity || first.rerun !== second.rerun)
 
 export const describeRepeat = (key: string): string => {
@@ -38,6 +42,7 @@ export const describeRepeat = (key: string): string => {
 /** The activities and clocks that one pass has reached. */
 export class RepeatedSteps {
   readonly #indexes: ReadonlyMap<string, number>
+  readonly #parents: ReadonlyMap<string, string>
   /** The keys of the steps that earlier passes have stored, in order. */
   readonly #storedSteps: ReadonlyArray<string>
   readonly #requestedKeys: ReadonlySet<string>
@@ -46,6 +51,7 @@ export class RepeatedSteps {
 
   constructor(journal: Journal) {
     this.#indexes = journal.stored.indexes
+    this.#parents = journal.stored.parents
     this.#storedSteps = this.#indexes.keys().filter((key) => key !== PAYLOAD_KEY && !isReceived(key)).toArray()
     this.#requestedKeys = journal.trackRequests()
   }
@@ -71,6 +77,16 @@ export class RepeatedSteps {
       this.#places.set(id, place)
       return first !== undefined && !isRerunOf(first, place)
     })
+  }
+
+  /**
+   * Whether the entry with this key belongs to a step that this pass has skipped, because it has replayed the activity or
+   * race around that step.
+   */
+  wasSkipped(key: string, parent: string | undefined): boolean {
+    const first = this.#parents.get(key)
+    return first !== undefined && !isSameStep(first, parent) && this.#requestedKeys.has(first) &&
+      this.#indexes.has(first)
   }
 
   /** Forgets an activity that was interrupted before it had a result, since its next call runs it again. */

@@ -23,6 +23,8 @@ export class StoredEntries {
   readonly texts: Map<string, string> = new Map()
   /** The position of each key in the journal. */
   readonly indexes: Map<string, number> = new Map()
+  /** The `parent` of each step that has one. */
+  readonly parents: Map<string, string> = new Map()
   readonly clocks: ClockQueue = new ClockQueue((key) => this.texts.has(key))
   /** When the last entry was stored. */
   lastMs = 0

@@ -18,6 +18,7 @@ import {
   JOURNAL_FULL,
   RACE_PREFIX,
   RETRY_PREFIX,
+  startedStepKeyOf,
   stepOf,
   stepStartKey
 } from "./journalEntries.ts"
@@ -104,6 +105,7 @@ interface ActivityCall {
   readonly key: string
   readonly activity: Activity.Any
   readonly caller: BranchFiber
+  readonly parent: string | undefined
 }
 
 /**
@@ -154,7 +156,7 @@ const warnOfFailure = (
 
 const runActivity = (
   pass: Pass,
-  { activity, caller, key }: ActivityCall,
+  { activity, caller, key, parent }: ActivityCall,
   branchInstance: Instance,
   activityInstance: Instance = WorkflowEngine.WorkflowInstance.initial(
     branchInstance.workflow,
@@ -167,7 +169,8 @@ const runActivity = (
     const notes = {
       secrets: secretsOfResult(activity as unknown as Activity.AnyWithProps),
       startMs: yield* Clock.currentTimeMillis,
-      isCompensation: pass.isRollingBack
+      isCompensation: pass.isRollingBack,
+      parent
     }
     pass.self.held.running.set(key, notes)
     let failure: Cause.Cause<unknown> | undefined
@@ -242,17 +245,23 @@ const withConcurrencySlot = <R>(pass: Pass, slots: Semaphore.Semaphore, begin: E
   )
 }
 
+/** Returns the key of the activity or race in which the current step runs. */
+const parentIn = (pass: Pass): Effect.Effect<string | undefined> =>
+  Effect.withFiber((fiber) => Effect.succeed((fiber.getRef(EnclosingActivity) ?? pass.timeouts.raceAround(fiber))?.key))
+
 /**
  * Makes the execution stuck if it has reached a step with this `id` before. If the execution has been interrupted, returns
  * `true` instead, so that its compensations can run.
  */
-const stopsAtRepeat = Effect.fnUntraced(function* (pass: Pass, key: string, id: string = key) {
-  if (!(yield* pass.repeats.reach(id))) return false
-  // The later steps may belong to other branches, which reach them first.
-  if (pass.repeats.hasLaterStep) yield* pass.untilReplayed
-  if (pass.repeats.hasLaterStep) return false
-  return pass.isStopping || (yield* pass.stopAsStuck(describeRepeat(key)))
-})
+const stopsAtRepeat = Effect.fnUntraced(
+  function* (pass: Pass, key: string, parent: string | undefined, id: string = key) {
+    if (!(yield* pass.repeats.reach(id)) && !pass.repeats.wasSkipped(key, parent)) return false
+    // The later steps may belong to other branches, which reach them first.
+    if (pass.repeats.hasLaterStep) yield* pass.untilReplayed
+    if (pass.repeats.hasLaterStep) return false
+    return pass.isStopping || (yield* pass.stopAsStuck(describeRepeat(startedStepKeyOf(key) ?? key)))
+  }
+)
 
 export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activity, attempt) =>
   inPass(
@@ -261,7 +270,8 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       const { branches, journal, registered: { slots } } = pass
       const caller = yield* Effect.fiber
       const isCompensation = pass.isCompensating && !(yield* isInActivity)
-      if (yield* stopsAtRepeat(pass, key)) {
+      const parent = yield* parentIn(pass)
+      if (yield* stopsAtRepeat(pass, key, parent)) {
         // No entry has this key, so the branch suspends once the other branches are idle.
         yield* pass.awaitResult(stepStartKey(key))
         return new Workflow.Suspended({})
@@ -275,7 +285,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
         return new Workflow.Complete({ exit })
       }
       const isOnBodyFiber = pass.isOnBodyFiber
-      const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
+      const begin = beginActivity(pass, { key, activity, caller, parent }, pass.isPastReplay)
       if (!isOnBodyFiber) yield* pass.untilReplayed
       if (pass.isAbandoned) return yield* Effect.interrupt
       const needsNoSlot = slots === undefined || (yield* isInActivity) ||
@@ -321,14 +331,15 @@ export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock)
     Effect.fnUntraced(function* (pass) {
       const { branches, journal, self } = pass
       const key = deferredKey(deferred.name)
-      yield* stopsAtRepeat(pass, key, `${yield* Activity.CurrentAttempt}/${key}`)
+      const parent = yield* parentIn(pass)
+      yield* stopsAtRepeat(pass, stepStartKey(key), parent, `${yield* Activity.CurrentAttempt}/${key}`)
       const { clocks } = journal.state
       if (journal.get(key) !== undefined || clocks.some((clock) => clock.key === key) || !Duration.isFinite(duration)) {
         return
       }
       if (journal.get(stepStartKey(key)) === undefined) {
         const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
-        yield* delaySuspension(branches.step(journal.record(...clockStartEntryOf({ key, atMs }))))
+        yield* delaySuspension(branches.step(journal.record(...clockStartEntryOf({ key, atMs }), { parent })))
       } else if (needsRefill(clocks)) {
         // Appending no entries refills the state's clocks from the journal.
         yield* delaySuspension(branches.step(journal.commit(append(self, []))))

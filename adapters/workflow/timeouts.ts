@@ -95,11 +95,21 @@ export class Timeouts {
     })
   )
 
+  /** Returns the innermost race around a branch, among those that store their winner and have none yet. */
+  raceAround(fiber: BranchFiber): { readonly key: string } | undefined {
+    return this.#pass.isBody(fiber) ? undefined : this.#raceAmong(this.#pass.branches.fibers.ancestryOf(fiber))
+  }
+
+  #raceAmong(ancestry: ReadonlyArray<BranchFiber>): StepCall | undefined {
+    const { branches: { fibers }, journal } = this.#pass
+    return ancestry.map((ancestor) => this.#races.get(fibers.parentOf(ancestor)!))
+      .find((race) => race !== undefined && journal.get(race.key) === undefined)
+  }
+
   #callOf(fiber: BranchFiber, key: string): StepCall {
     const { branches: { fibers }, journal } = this.#pass
     const ancestry = fibers.ancestryOf(fiber)
-    const race = ancestry.map((ancestor) => this.#races.get(fibers.parentOf(ancestor)!))
-      .find((race) => race !== undefined && journal.get(race.key) === undefined)
+    const race = this.#raceAmong(ancestry)
     const name = race === undefined ? key : `${race.key}/${key}`
     const count = this.#callCounts.get(name) ?? 0
     this.#callCounts.set(name, count + 1)

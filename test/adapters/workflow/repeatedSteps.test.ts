@@ -20,6 +20,10 @@ const approve = Effect.flatMap(
 const twice = (step: Body, between: Body = Effect.void): Body => Effect.all([step, between, step])
 const pause = (minutes: number): Body => DurableClock.sleep({ name: "pause", duration: `${minutes} minutes` })
 
+/** Runs two rounds with a suspension between them, after which a replay skips the steps inside the first one. */
+const inRounds = (round: (number: number) => Body): Body =>
+  Effect.all([round(1), DurableClock.sleep({ name: "between", duration: "61 seconds" }), round(2)])
+
 /** Runs a body for 150 seconds. `deploy` replaces the body for the next replay. */
 const start = async (bodyOf: (notes: Notes) => Body) => {
   const notes = new Notes()
@@ -63,6 +67,21 @@ describe("an execution gets stuck, also after a resume,", () => {
       'activity "charge"',
       (notes) => twice(notes.step("charge"), Child.execute(KEY, { discard: true }))
     ],
+    [
+      "inside two activities",
+      'activity "charge"',
+      (notes) => inRounds((round) => notes.step(`bill ${round}`, notes.step("charge")))
+    ],
+    [
+      "inside two races",
+      'activity "charge"',
+      (notes) => inRounds((round) => Activity.raceAll(`race ${round}`, [notes.step("charge")]))
+    ],
+    [
+      "at a long clock inside two activities",
+      'clock "pause"',
+      (notes) => inRounds((round) => notes.step(`wait ${round}`, Effect.as(Effect.orDie(pause(1.1)), "")))
+    ],
     ["at a short clock", 'clock "pause"', () => twice(pause(1))],
     ["at a long clock", 'clock "pause"', () => twice(pause(2))]
   ])("%s", async (_, step, bodyOf) => {
@@ -88,6 +107,21 @@ describe("no repeat is", () => {
         Activity.retry(notes.step("card", failsOnce(notes, "card", Effect.fail("no"))), {
           schedule: Schedule.spaced(10)
         })
+    ],
+    [
+      "a retried step inside such an attempt",
+      ["outer", "inner", "outer"],
+      (notes) =>
+        Activity.retry(
+          notes.step(
+            "outer",
+            Effect.andThen(
+              Activity.retry(notes.step("inner"), { times: 1 }),
+              failsOnce(notes, "outer", Effect.fail("no"))
+            )
+          ),
+          { times: 1 }
+        )
     ],
     [
       "a clock in such an attempt",
