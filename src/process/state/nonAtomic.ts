@@ -82,6 +82,8 @@ export class NonAtomicTimerScheduler<P extends TimedProcess<P>> extends TimerSch
     const dropped = List.isRepeated(firing) ? "this run is dropped" : "is dropped"
     const advice = "only types with a state that store or replicate each change try again."
     this.report(firing, `has crashed its process, and ${dropped}: ${advice} ${detail}`, true)
+    // The timer has not done its work, which may have been to set the next one.
+    this.releaseIdOfInit(undefined, List.userTimerId(firing))
     return true
   }
 }

@@ -196,10 +196,14 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
     this.changed()
   }
 
-  /** If `init` cancels a one-shot timer, it can set that timer again. */
-  cancel(writer: Writer | undefined, id: string): void {
+  /** Lets `init` set a one-shot timer again. */
+  protected releaseIdOfInit(writer: Writer | undefined, id: string): void {
     const known = this.process.image.parts.timerState?.setByInit
-    if (this.#isInInit && known?.includes(id)) this.#writeIdsOfInit(writer, id, known.filter((other) => other !== id))
+    if (known?.includes(id)) this.#writeIdsOfInit(writer, id, known.filter((other) => other !== id))
+  }
+
+  cancel(writer: Writer | undefined, id: string): void {
+    if (this.#isInInit) this.releaseIdOfInit(writer, id)
     this.#write(writer, id, (timers) => List.withoutTimer(timers, id))
   }
 

@@ -83,6 +83,20 @@ it.each<[string, Init, ReadonlyArray<string>]>([
   })
 })
 
+it("a process without a state sets a timer again that has crashed it", () => {
+  const Poller = Process.make("Poller", { protocol: [Rpc.make("Poll")] })
+  class Pollers extends Sworm.Service<Pollers>()("Pollers", { processes: [Poller], durable: false }) {}
+  let polls = 0
+  const PollerLayer = Pollers.toLayer(Poller, {
+    init: ({ timers }) => timers.after("Poll", "1 second"),
+    handlers: { Poll: (_, { timers }) => ++polls === 2 ? Effect.die("boom") : timers.after("Poll", "1 second") }
+  })
+  return TestCluster.run(Layer.provide(Pollers.layer, PollerLayer), { nodes: ["a"] }, function* (cluster) {
+    yield* Effect.andThen(cluster.client(Pollers).register("one", Poller, {}), cluster.advance(5500))
+    expect(polls).toBe(5)
+  })
+})
+
 it("a process that restarts from its args sets its timer again", () => {
   const { alarmIn, programOf } = alarmsOf({ durable: false, snapshot: false })
   return TestCluster.run(programOf((timers) => ring(timers, "load", 0)), { nodes: ["a"] }, function* (cluster) {
