@@ -73,7 +73,11 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "move-is-no-attempt",
     what: "a call that has moved with its process is repeated as if it had never been sent",
     rule: "H21",
-    edits: edit("src/messaging/calls/caller.ts", "Ms, { name, sentTo })", "Ms, { name, sentTo: undefined })"),
+    edits: edit(
+      "src/messaging/calls/caller.ts",
+      "deadlineMs, earlierAttempts)))",
+      "deadlineMs, { name, sentTo: undefined })))"
+    ),
     test: ["test/engine/messaging/deadlyCalls.test.ts", "process kills at most two nodes"]
   },
   {

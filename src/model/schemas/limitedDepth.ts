@@ -23,6 +23,6 @@ export const withLimitedDepth = (codec: PlainCodec, subject: string): PlainCodec
     ...codec,
     encode: (value) => {
       const problem = nestingOf(value)
-      return problem === undefined ? codec.encode(value) : Exit.fail(`${subject} refers to itself, or ${problem}`)
+      return problem === undefined ? codec.encode(value) : Exit.fail(`${subject} ${problem}`)
     }
   }

@@ -163,13 +163,14 @@ export class ResponseCache {
 
   /**
    * Finds the response for a caller. While a rollout changes whether a message scopes its keys by caller, either the
-   * first call or its retry has no caller. The two must still match, or the message would be executed twice.
+   * first call or its retry has no caller. The two must still match, or the message would be executed twice. Such
+   * a match may give a caller another's response, so it doesn't last for the extra time of the latest responses.
    */
   #find(id: string, nowMs: number, caller: string | undefined): RememberedResponse | undefined {
     const callerResponse = this.#responses.get(scopedId(id, caller))
     if (callerResponse !== undefined && callerResponse.untilMs + this.#extraMs > nowMs) return callerResponse
     const sharedResponse = caller === undefined ? this.#latestOfAnyCaller?.get(id) : this.#responses.get(id)
-    return sharedResponse !== undefined && sharedResponse.untilMs + this.#extraMs > nowMs ? sharedResponse : undefined
+    return sharedResponse !== undefined && sharedResponse.untilMs > nowMs ? sharedResponse : undefined
   }
 
   /** Remembers the response for an idempotency key. Throws if the response's value can't be encoded. */

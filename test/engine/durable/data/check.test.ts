@@ -126,6 +126,6 @@ it("States.check reads remembered responses wherever they are stored, until they
     await depot.run(Shelves.use((all) => Effect.forEach(keys, (key) => all.ensure(Till, name, OLD).Echo({ key }))))
   }
   same(await depot.run(failuresOf("answer")), Object.keys(keysOf).map((name) => `${name}: a remembered answer`))
-  depot.world.nodes.get("a")!.machine.jump(600_000)
+  depot.world.nodes.get("a")!.machine.jump(24 * 3_600_000)
   same(await depot.run(failuresOf("answer")), [])
 })

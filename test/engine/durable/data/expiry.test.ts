@@ -9,11 +9,13 @@ import { GROUPED, itemKeys, ONE, openDepot, plainProgram, upTo } from "./shelves
 const same = assert.deepStrictEqual
 const HOUR_MS = 3_600_000
 
+const TEN_MINUTES = { ...GROUPED, rememberKeys: "10 minutes" } as const
+
 const storedRow = SnapshotStore.SnapshotStore.use((store) => Effect.map(store.get("Shelves", ONE), (row) => row!))
 
 /** A name with answers in its row, in blocks and in entries. The node's first sweep, ten seconds after its start, is yet to come. */
 const openAnswered = async (options?: Process.TypeOptions) => {
-  const program = plainProgram({ ...GROUPED, ...options })
+  const program = plainProgram({ ...TEN_MINUTES, ...options })
   const depot = await openDepot(program, ["a"], { maxStateBytes: 65_536 })
   const count = Effect.flatMap(
     program.client(),
@@ -45,6 +47,14 @@ describe("remembered responses whose idempotency keys have expired", () => {
     same([row.includes("KEY"), row.includes("agenda")], [false, true])
     await sweepAfter(1)
     same([await depot.run(get()), await depot.run(turn(page))], [40, { k: "kept", timer: "fired" }])
+  })
+
+  it("are removed after a day by default", async () => {
+    const { items, sweepAfter } = await openAnswered({ rememberKeys: undefined })
+    await sweepAfter(23)
+    assert.isAbove((await items())[0]!, 0)
+    await sweepAfter(9)
+    same(await items(), [0, 0, 0])
   })
 
   it("are kept if a later deploy has raised rememberKeys", async () => {

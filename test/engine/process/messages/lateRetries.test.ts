@@ -59,6 +59,13 @@ it("The stored responses don't grow beyond the latest ones", () => {
   expect(cacheOf(20_000).bytes).toBeLessThan(2 * cacheOf(1000).bytes)
 })
 
+it("A response without a caller matches a caller only for the ordinary period", () => {
+  const found = [RESPONSE_RETENTION_MS - 1, RESPONSE_RETENTION_MS].map((nowMs) =>
+    cacheOf(1).get("Meter\n0", nowMs, "bob")
+  )
+  expect(found).toEqual([[0, null], undefined])
+})
+
 it("Large old responses make room for new ones", () => {
   const cache = cacheOf(100, "x".repeat(10_000))
   expect(cache.isFull(DAY_MS / 2, 500_000)).toBe(false)
