@@ -6,6 +6,7 @@ import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { millisOfOption } from "../../src/util/time/durations.ts"
 import { CallTurns } from "./callOrder.ts"
 import { type ClientChannel, type HandshakeListener, makeChannels } from "./channels.ts"
+import { KNOWS_USER_PARAMETER } from "./frames.ts"
 import { makeHttpTransport } from "./http.ts"
 import { ClientLogins } from "./logins.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
@@ -34,6 +35,11 @@ export interface ConnectOptions {
    * first result.
    */
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
+  /**
+   * The id of the user whom the page's cookies identify, or `""` for a visitor. Without this option, the server ignores the
+   * cookies of the client's WebSocket. Report later logins and logouts with `Remote.setUser`.
+   */
+  readonly user?: string | undefined
   /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */
   readonly connectTimeout?: Duration.Input | undefined
   /** Opens a WebSocket. Default: the runtime's own. */
@@ -89,7 +95,7 @@ const resolveUrl = (url: string): string | undefined => {
 
 /** Creates a client's connection to the server, which stays open until the scope closes. */
 export const makeLink = (
-  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...otherOptions }: LinkSettings
+  { connectTimeout = "20 seconds", headers = {}, protocol, url, user, webSocket, ...otherOptions }: LinkSettings
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
     checkedOptions("the client", Known.connect, { protocol, ...otherOptions })
@@ -111,7 +117,8 @@ export const makeLink = (
       return platform.isPage() ? shareStreams(send) : { send, run: Effect.never }
     }
     const socketSettings = httpUrl !== undefined && protocol !== "http" && {
-      url: httpUrl.replace("http", "ws"),
+      url: httpUrl.replace("http", "ws") +
+        (user === undefined ? "" : `${httpUrl.includes("?") ? "&" : "?"}${KNOWS_USER_PARAMETER}`),
       connectMs,
       nowMs,
       platform,
@@ -124,11 +131,15 @@ export const makeLink = (
       : makeHttpChannel
     const channels = makeChannels(makeChannel, services, nowMs, connectMs, /\?./.test(httpUrl ?? ""))
     yield* Effect.addFinalizer(() => channels.close)
+    const pageLogin = user === undefined ? undefined : platform.pageLogin?.()
+    const logins = new ClientLogins(channels, nowMs, platform.isPage(), () => pageLogin?.user ?? user)
+    const unfollow = pageLogin?.follow(user!, () => logins.change())
+    yield* Effect.addFinalizer(() => Effect.sync(() => unfollow?.()))
     return {
       transport: channels.send,
       connectMs,
       nowMs,
-      logins: new ClientLogins(channels, nowMs, platform.isPage()),
+      logins,
       headers: Effect.isEffect(headers)
         ? retryWhileSlow(headers, Math.max(connectMs, MIN_HEADERS_RETRY_MS))
         : Effect.succeed(headers),

@@ -5,6 +5,7 @@
 import { Cause, type Duration, Effect, Exit } from "effect"
 import type { Headers } from "effect/http"
 import { encodedRejection, LOGIN_CHECK_FAILED } from "../remote/frames.ts"
+import { IGNORED_COOKIES_HEADER } from "./httpHelpers.ts"
 
 /** A remote client's call, which `allow` receives. */
 export interface RemoteCall {
@@ -36,6 +37,13 @@ const ALLOW_TIMEOUT_MS = 30_000
 const TIMED_OUT = Symbol("late")
 const allowTimeout = { duration: ALLOW_TIMEOUT_MS, orElse: () => Effect.succeed(TIMED_OUT) }
 
+const IGNORED_COOKIES_WARNING =
+  "allow has denied a call without seeing the cookies of its WebSocket, since the client was " +
+  "not told its user. If your login uses a cookie, give Remote.client the option user"
+
+const mayNeedCookies = ({ headers }: RemoteCall): boolean =>
+  headers[IGNORED_COOKIES_HEADER] !== undefined && headers["authorization"] === undefined
+
 /** Returns the decision of `allow`, or `undefined` if it has failed. Fails with an encoded error if `allow` times out. */
 const decide = ({ allow, warnOfAllow }: AllowRules, call: RemoteCall): Effect.Effect<boolean | undefined, object> => {
   const { name, tag } = call
@@ -48,11 +56,13 @@ const decide = ({ allow, warnOfAllow }: AllowRules, call: RemoteCall): Effect.Ef
     Effect.sync(() => warnOfAllow(name, `allow failed for "${tag}" to "${name}", so it is refused: ${reason}`))
   return Effect.matchCauseEffect(decision, {
     onFailure: (cause) => Effect.as(warnOfFailure(Cause.pretty(cause)), undefined),
-    onSuccess: (result) =>
-      result !== TIMED_OUT ? Effect.succeed(Boolean(result)) : Effect.andThen(
+    onSuccess: (result) => {
+      if (!result && mayNeedCookies(call)) warnOfAllow(name, IGNORED_COOKIES_WARNING)
+      return result !== TIMED_OUT ? Effect.succeed(Boolean(result)) : Effect.andThen(
         warnOfFailure(`no answer within ${ALLOW_TIMEOUT_MS} ms`),
         Effect.fail(encodedRejection(name, "MailboxFull", "the server could not check the caller's rights in time"))
       )
+    }
   })
 }
 

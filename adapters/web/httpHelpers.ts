@@ -1,6 +1,7 @@
 /** Selects the HTTP headers that processes receive, and builds the responses that reject a request. */
 import type { Stream } from "effect"
 import { HttpBody, type HttpServerRequest, HttpServerResponse } from "effect/http"
+import { KNOWS_USER_PARAMETER } from "../remote/frames.ts"
 
 /** A request to the web server. */
 export type HttpRequest = HttpServerRequest.HttpServerRequest
@@ -20,6 +21,21 @@ export const callerHeaders = (headers: RequestHeaders): Record<string, string> =
       entry[1] !== undefined && !TRANSPORT_HEADERS.test(entry[0])
     )
   )
+
+/** The header that takes the place of the ignored cookies of a WebSocket, so that a denial can name its likely cause. */
+export const IGNORED_COOKIES_HEADER = "sworm-ignored-cookies"
+
+/**
+ * Returns the `callerHeaders` of a WebSocket. A socket keeps the cookies of its handshake after the next user has logged in,
+ * so they count only if the client follows its user.
+ */
+export const socketHeaders = ({ headers, url }: HttpRequest): Record<string, string> => {
+  const { cookie, ...others } = callerHeaders(headers)
+  if (cookie === undefined) return others
+  return new URLSearchParams(url.split("?")[1]).has(KNOWS_USER_PARAMETER)
+    ? { ...others, cookie }
+    : { ...others, [IGNORED_COOKIES_HEADER]: "true" }
+}
 
 /** Whether the body is declared as JSON, which a page of another origin can't do without a preflight request. */
 export const isJson = (headers: RequestHeaders): boolean =>

@@ -3,6 +3,7 @@ import type { Awareness } from "y-protocols/awareness"
 import type * as Y from "yjs"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import { checkedOptions } from "../../src/services/extensionPoints.ts"
+import { userOf } from "../remote/clients.ts"
 import type * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import { shareAwareness } from "./awareness.ts"
@@ -18,8 +19,8 @@ export interface BindOptions {
   /**
    * The user whose edits the `Y.Doc` has, as the document's `owner` names that user.
    *
-   * If the server sees another user, the binding ends with `UserChanged`, and uploads nothing. Default: the user who is
-   * logged in when the document first loads.
+   * If the server sees another user, the binding ends with `UserChanged`, and uploads nothing. Default: the `user` of the
+   * client, or else the user who is logged in when the document first loads.
    */
   readonly user?: string | undefined
 }
@@ -100,12 +101,18 @@ class DocumentBinding {
   #wake: (() => void) | undefined
   #skipPause: (() => void) | undefined
 
-  constructor(room: DocumentStore<unknown>, name: string, doc: Y.Doc, { awareness, user }: BindOptions) {
+  constructor(
+    room: DocumentStore<unknown>,
+    name: string,
+    doc: Y.Doc,
+    { awareness, user }: BindOptions,
+    userOfClient?: string
+  ) {
     this.#name = name
     this.#doc = doc
     this.#room = room
     this.#edits = new UnsavedEdits(doc)
-    this.#downloads = new Downloads(name, doc, this.store, user)
+    this.#downloads = new Downloads(name, doc, this.store, user, userOfClient)
     this.#readOnlyError = new ReadOnly({ name })
     this.#snapshot = this.#currentSnapshot()
     doc.on("update", this.#onUpdate)
@@ -308,7 +315,7 @@ class DocumentBinding {
 /**
  * Keeps a `Y.Doc` in sync with the stored document of this name, which must exist. The `Y.Doc` may already have content,
  * for example from IndexedDB. The binding uploads all content that the server lacks as the current user. If the document has a
- * login, pass `user`, so that one user's content is never uploaded as another user.
+ * login, give the client its `user`, so that one user's content is never uploaded as another user.
  *
  * @example
  * ```ts
@@ -332,5 +339,5 @@ export const bind = <E>(
 ): Binding<E | DocumentFailure> => {
   checkedOptions("Yjs.bind", { awareness: {}, user: {} }, options)
   const room = client.join(name, newJoinPayload())
-  return new DocumentBinding(room, name, doc, options).store as Binding<E | DocumentFailure>
+  return new DocumentBinding(room, name, doc, options, userOf(client)).store as Binding<E | DocumentFailure>
 }

@@ -24,16 +24,18 @@ export class Downloads {
   readonly #origin: object
   /** The events that arrive during a load. They wait, because they would look like unsaved edits next to the load's snapshot. */
   #heldEvents: Array<Uint8Array> | undefined
-  /** The user to whom the document belongs. Without the option `user`, the first load decides. */
+  /** The user to whom the document belongs. Without a `user` of the binding or its client, the first load decides. */
   #user: string | undefined
+  readonly #userOfClient: string | undefined
   /** This function is set while an event is applied. */
   #hasReleasedEdits: (() => boolean) | undefined
 
-  constructor(name: string, doc: Y.Doc, origin: object, user: string | undefined) {
+  constructor(name: string, doc: Y.Doc, origin: object, user: string | undefined, userOfClient?: string) {
     this.#name = name
     this.#doc = doc
     this.#origin = origin
     this.#user = user
+    this.#userOfClient = userOfClient
   }
 
   /**
@@ -63,7 +65,8 @@ export class Downloads {
       }
       signal.throwIfAborted()
       const [header, ...parts] = elements as [LoadHeader, ...Array<Uint8Array>]
-      if (header.user !== (this.#user ??= header.user)) throw new UserChanged({ name: this.#name })
+      this.#user ??= (header.hasOwner ? this.#userOfClient : undefined) ?? header.user
+      if (header.user !== this.#user) throw new UserChanged({ name: this.#name })
       const bytes = joinParts(parts)
       this.#apply(bytes.subarray(header.snapshotBytes), header)
       this.header = header

@@ -22,14 +22,14 @@ const PAGE = `
   import * as Remote from "@sworm/sworm/remote"
 
   const OpenOrders = Remote.query("OpenOrders", Schema.Array(Schema.Struct({ name: Schema.String })))
-  const api = Remote.client({ orders: OpenOrders }, { url: "/api" })
+  const api = Remote.client({ orders: OpenOrders }, { url: "/api", user: "ada" })
   const List = ({ seller }) => {
     const { connection, value } = useView(api.orders.view(OpenOrders.view, seller))
     return createElement("p", { id: seller }, [connection, ...value?.map(({ name }) => name) ?? []].join(" "))
   }
   window.logIn = (user) => {
     document.cookie = "user=" + user
-    Remote.reconnect(api)
+    Remote.setUser(user)
   }
   document.cookie = "user=ada"
   createRoot(document.body.firstChild).render(["ada", "bo"].map((seller) => createElement(List, { key: seller, seller })))`

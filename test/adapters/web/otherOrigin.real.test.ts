@@ -22,7 +22,7 @@ const script = (url: string): string =>
     const post = { method: "POST", headers: { "content-type": "application/json" }, body }
     const typed = await fetch("${url}", { ...post, credentials: "include" })
     const refused = await fetch("${url}/private/Clear", post)
-    const socket = new WebSocket("${url.replace("http", "ws")}")
+    const socket = new WebSocket("${url.replace("http", "ws")}?sworm-knows-user")
     socket.onopen = () => socket.send(body)
     await new Promise((done) => socket.onmessage = ({ data }) => data.includes("Exit") && done())
     const read = (path) => new Promise((done) => {

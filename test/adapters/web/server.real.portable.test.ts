@@ -104,7 +104,7 @@ it.live("The WebSocket of a page that only the origin * admits has no cookies, f
     const { url } = yield* serve(yield* node, options, {}, middleware)
     for (const origin of ["https://any.example", "https://chat.example"]) {
       const webSocket = (url: string) => new WebSocket(url, { headers: { origin, cookie: "ada" } }) as never
-      yield* (yield* Remote.connect(RoomApi, { url, webSocket }))("kitchen").Lines()
+      yield* (yield* Remote.connect(RoomApi, { url, user: "ada", webSocket }))("kitchen").Lines()
     }
     assert.deepStrictEqual(cookies, [undefined, undefined, "ada", "ada"])
   }))

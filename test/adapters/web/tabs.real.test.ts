@@ -1,5 +1,5 @@
 // Nightly only.
-// The recipe of docs/logins.md in several tabs of Chromium. A cookie stays valid after a logout, as a signed one does.
+// The page of docs/logins.md in several tabs of Chromium. A cookie stays valid after a logout, as a signed one does.
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
@@ -90,7 +90,7 @@ const changeUsers = async (browser: Browser, origin: string): Promise<void> => {
 }
 
 needing(onNode, withChromium).live(
-  "with the manual's recipe, all tabs follow each login and logout, by a redirect or within a page",
+  "with the manual's page, all tabs follow each login and logout, by a redirect or within a page",
   Effect.fnUntraced(function* () {
     const [script, port] = [yield* Effect.promise(bundlePage), yield* freePort]
     yield* Layer.build(

@@ -18,7 +18,7 @@ const pausesOf = (timesMs: ReadonlyArray<number>) => timesMs.slice(1).map((atMs,
 const bind = (respond: () => Promise<boolean>, connection = "live") => {
   const [savesMs, loadsMs, rejoinsMs] = [[] as Array<number>, [] as Array<number>, [] as Array<number>]
   const snapshot = Y.encodeSnapshot(Y.emptySnapshot)
-  const header = { user: "ada", isReadOnly: false, snapshotBytes: snapshot.length }
+  const header = { user: "ada", hasOwner: true, isReadOnly: false, snapshotBytes: snapshot.length }
   let onSnapshot: () => void
   const room = {
     call: {

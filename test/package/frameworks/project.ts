@@ -57,7 +57,6 @@ const compilerOptions = {
 }
 
 const otherFiles: Readonly<Record<string, string>> = {
-  "tabs.ts": /^\/\/ file: tabs\.ts.*?(?=^```)/ms.exec(textOf("logins"))![0],
   "hono-deno.js": honoOn("Deno"),
   "hono-bun.js": honoOn("Bun"),
   // `create-next-app` generates these two files. With this `include`, `next build` checks the types of all examples.
@@ -107,7 +106,6 @@ const pathOf = (name: string): string => /^(src\/|server\.js$)/.test(name) ? `ki
 const kitFiles: Readonly<Record<string, string>> = {
   "src/lib/api.ts": manualFiles["api.ts"]!,
   "src/lib/chats.ts": manualFiles["chats.ts"]!,
-  "src/lib/tabs.ts": otherFiles["tabs.ts"]!,
   "src/app.html":
     '<!doctype html><head><link rel="icon" href="data:,">%sveltekit.head%</head><div>%sveltekit.body%</div>',
   "kit/package.json": JSON.stringify({ type: "module", dependencies: { "@sworm/sworm": "*", effect: "*" } }),

@@ -5,9 +5,11 @@ import { Socket } from "effect/socket"
 import type { WebSocketLike } from "../../../adapters/remote/webSocket.ts"
 import type { DirectWriter } from "../../../adapters/web/sockets.ts"
 import { upgradable } from "../../adapters/web/virtual/upgradable.ts"
+import { KNOWS_USER_PARAMETER } from "../../../adapters/remote/frames.ts"
 import { Wire, type WireEnds } from "./wire.ts"
 
-const HANDSHAKE = new Request("http://server.test/")
+/** The simulated pages call `Remote.reconnect` at each login, so their cookies count. */
+const HANDSHAKE = new Request(`http://server.test/?${KNOWS_USER_PARAMETER}`)
 
 export class SimulatedSocket extends Wire implements WebSocketLike {
   onopen: WebSocketLike["onopen"] = null

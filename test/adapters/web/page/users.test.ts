@@ -1,0 +1,67 @@
+// A socket's cookie counts only if its client knows the user, and all tabs of a site follow that user.
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { PageLogin, type TabChannel } from "../../../../adapters/remote/pageLogin.ts"
+import { itVirtual } from "../../../support/virtualTime.ts"
+import { outcomeOf, serveSite, untilAll } from "./site.ts"
+
+/** Returns a function that opens another tab of one browser, and returns its login. */
+const makeBrowser = (): () => PageLogin => {
+  const channels: Array<TabChannel> = []
+  return () => {
+    const channel: TabChannel = {
+      onmessage: null,
+      postMessage: (data) => channels.forEach((other) => other === channel || other.onmessage!({ data }))
+    }
+    channels.push(channel)
+    return new PageLogin(channel)
+  }
+}
+
+itVirtual(
+  "allow sees a socket's cookie only if the client has a user, and the log names that option",
+  () =>
+    Effect.gen(function* () {
+      const { Api, connect, logs, rules, wire } = yield* serveSite("websocket")
+      wire.ambientHeaders = { cookie: "user=ada" }
+      const cookies: Array<string | undefined> = []
+      rules.allow = ({ headers }) => Effect.sync(() => (cookies.push(headers["cookie"]), false))
+      const call = (user?: string) => Effect.flatMap(connect(Api, { user }), (client) => outcomeOf(client("r").Who()))
+      yield* call("ada")
+      assert.notInclude(logs.join(), "option user")
+      yield* call()
+      assert.deepStrictEqual(cookies, ["user=ada", undefined])
+      assert.include(logs.join(), "give Remote.client the option user")
+    })
+)
+
+itVirtual("every client with a user acts as the user who has logged in, in any tab", () =>
+  Effect.gen(function* () {
+    const { open, setCookie } = yield* serveSite("websocket")
+    const openTab = makeBrowser()
+    const tabs = [openTab(), openTab()] as const
+    setCookie("ada")
+    const pages = yield* Effect.forEach(tabs, (tab) => open({ user: "ada" }, { pageLogin: () => tab }))
+    const users = Effect.forEach(pages, ({ client }) => outcomeOf(client("r").Who()))
+    yield* untilAll(pages.flatMap(({ stores }) => stores), "live")
+    assert.deepStrictEqual(yield* users, ["ada", "ada"])
+    setCookie("ben")
+    tabs[1].set("ben")
+    assert.deepStrictEqual(yield* users, ["ben", "ben"])
+  }))
+
+itVirtual("a tab reconnects at each login, and when a page loads with another user", () =>
+  Effect.sync(() => {
+    const openTab = makeBrowser()
+    const [tab, other, seen] = [openTab(), openTab(), [] as Array<string | undefined>]
+    const unfollow = tab.follow("ada", () => seen.push(tab.user))
+    other.follow("ada", () => {})
+    assert.deepStrictEqual(seen, [])
+    other.set("ada")
+    openTab().set("ben")
+    // This client is created late, with the user of the page's HTML.
+    tab.follow("ada", () => {})
+    unfollow()
+    other.set("")
+    assert.deepStrictEqual([seen, tab.user], [["ada", "ben"], ""])
+  }))
