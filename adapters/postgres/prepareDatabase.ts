@@ -65,7 +65,7 @@ const withMissingPrivilege = (privilege: string | undefined) => (error: Postgres
     ? new PostgresError({ reason: error.reason, operation, detail: `${error.detail}: ${privilege}` })
     : error
 
-type Run = (sql: string, params?: ReadonlyArray<string>) => Effect.Effect<ReadonlyArray<PgRow>, PostgresError>
+type RunSql = (sql: string, params?: ReadonlyArray<string>) => Effect.Effect<ReadonlyArray<PgRow>, PostgresError>
 
 /** Checks the server and the user's privileges, creates or upgrades the tables, and closes them to web roles. */
 export const prepare = (
@@ -73,12 +73,12 @@ export const prepare = (
   tables: StoreTables,
   rights: NeededRights
 ): Effect.Effect<void, PostgresError> => {
-  const run: Run = (sql, params = []) =>
+  const run: RunSql = (sql, params = []) =>
     connection.run({ operation, sql, params, limitMs: PREPARE_MS_MAX, isRepeatable: true })
   return Effect.andThen(createOrUpgrade(run, tables, rights), closeToWebRoles(run, tables))
 }
 
-const closeToWebRoles = (run: Run, { changes, entries, fenced, leases, revision, state }: StoreTables) => {
+const closeToWebRoles = (run: RunSql, { changes, entries, fenced, leases, revision, state }: StoreTables) => {
   const findGrants = Effect.catchIf(
     run(webGrantsSql("$1"), [JSON.stringify([state, revision, entries, changes, leases, fenced])]),
     // This role may not be allowed to read the catalog. The check is then skipped.
@@ -92,7 +92,7 @@ const closeToWebRoles = (run: Run, { changes, entries, fenced, leases, revision,
 }
 
 const createOrUpgrade = (
-  run: Run,
+  run: RunSql,
   tables: StoreTables,
   rights: NeededRights
 ): Effect.Effect<void, PostgresError> =>

@@ -4,7 +4,7 @@
  */
 import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
-interface Announcement {
+interface UserNotice {
   readonly user: string
   /** Whether the user has just logged in or out. The cookie is then new, even if the user is the same. */
   readonly isNew: boolean
@@ -12,8 +12,8 @@ interface Announcement {
 
 /** The part of a `BroadcastChannel` that a page uses. */
 export interface TabChannel {
-  onmessage: ((event: { readonly data: Announcement }) => void) | null
-  postMessage(announcement: Announcement): void
+  onmessage: ((event: { readonly data: UserNotice }) => void) | null
+  postMessage(notice: UserNotice): void
 }
 
 export class PageLogin {

@@ -3,7 +3,7 @@ import type { Awareness } from "y-protocols/awareness"
 import type * as Y from "yjs"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import { checkedOptions } from "../../src/services/extensionPoints.ts"
-import { userOf } from "../remote/clients.ts"
+import { loginsOf } from "../remote/logins.ts"
 import type * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import { shareAwareness } from "./awareness.ts"
@@ -339,5 +339,5 @@ export const bind = <E>(
 ): Binding<E | DocumentFailure> => {
   checkedOptions("Yjs.bind", { awareness: {}, user: {} }, options)
   const room = client.join(name, newJoinPayload())
-  return new DocumentBinding(room, name, doc, options, userOf(client)).store as Binding<E | DocumentFailure>
+  return new DocumentBinding(room, name, doc, options, loginsOf(client)?.user()).store as Binding<E | DocumentFailure>
 }

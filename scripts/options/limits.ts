@@ -28,7 +28,7 @@ const time = inUnits([[1, "ms"], [1000, "s"], [60_000, "min"], [86_400_000, "day
 type Limit = readonly [what: string, limit: string]
 
 const ofNames = (): ReadonlyArray<Limit> => [
-  ["a name, alias or group", `${bytes("src/node/retries.ts", "MAX_NAME_BYTES")} of UTF-8; not empty`],
+  ["a name, alias or group", `${bytes("src/model/hosted/nameLimit.ts", "MAX_NAME_BYTES")} of UTF-8; not empty`],
   [
     "the args, metadata, groups and aliases of a process",
     `a quarter of a frame each, ${bytes("src/membership/options.ts", /deltaBytes: Math\.min\(([^,]+),/)} at most; ` +
@@ -104,7 +104,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
     time("src/messaging/calls/streams.ts", "SILENCE_TIMEOUT_MS")
   ],
   [
-    "nesting of a payload from the web, or to a process that stores each turn",
+    "nesting of args, and of a payload that is sent, or goes to a process that stores each turn",
     `${count("src/protocol/wire/depthLimit.ts", "MAX_NESTING")} levels`
   ]
 ]

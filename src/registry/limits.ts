@@ -1,5 +1,6 @@
 /** The limits of the data of a registration, and its timeouts. */
-import { checkMetadata, checkName } from "../node/retries.ts"
+import { checkName } from "../model/hosted/nameLimit.ts"
+import { checkMetadata } from "../node/retries.ts"
 import type { Spec, SpecOptions } from "../protocol/rules/claims.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
 import { estimateBytes } from "../protocol/wire/estimateBytes.ts"

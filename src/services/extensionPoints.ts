@@ -27,7 +27,7 @@ export { sharedByCopies } from "../util/sharedByCopies.ts"
 
 // ---- for inboxes
 
-export { checkName } from "../node/retries.ts"
+export { checkName } from "../model/hosted/nameLimit.ts"
 export { hash32 } from "../protocol/rules/hash.ts"
 export { RETURNED_BY_OPERATOR } from "../durable/sends/rules.ts"
 export { registeringForSends } from "../registry/startsForSends.ts"

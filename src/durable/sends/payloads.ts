@@ -2,7 +2,7 @@
 import { Exit } from "effect"
 import type { HostedReceiver, HostedType, Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import { describeInvalidPayload } from "../../model/schemas/errorMessages.ts"
-import { checkName } from "../../node/retries.ts"
+import { checkName } from "../../model/hosted/nameLimit.ts"
 import type { SendArguments } from "../../process/owner.ts"
 import { bytesOfSend, MAX_SEND_BYTES, type SendRejection, type StoredSend } from "./rules.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"

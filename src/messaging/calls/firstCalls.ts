@@ -4,7 +4,7 @@
  */
 import { Effect, Fiber } from "effect"
 import { isTraced } from "../../process/load/tracing.ts"
-import { checkName } from "../../node/retries.ts"
+import { checkName } from "../../model/hosted/nameLimit.ts"
 import { notRun } from "../../process/messages/notRunErrors.ts"
 import { onExitOfBegun } from "../../util/effect/effectInternals.ts"
 import type { CallEffect, OutgoingCall } from "./localCall.ts"

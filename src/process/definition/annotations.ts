@@ -103,7 +103,5 @@ export const mistakesOfMessage = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> 
 /** Describes the parts of a declaration that have no effect and do no harm, one line each. */
 export const ineffectiveDeclarations = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
   ...describeAnnotations(rpc, ignoredAnnotations),
-  ...Object.entries({ KeyPerCaller, SamePayload })
-    .filter(([, { key }]) => rpc.annotations.mapUnsafe.has(key) && !isKeyed(rpc))
-    .map(([name]) => `its annotation ${name} ${NEEDS_KEY}`)
+  ...callerIdentityEffect(rpc) !== undefined && !isKeyed(rpc) ? [`its annotation KeyPerCaller ${NEEDS_KEY}`] : []
 ]

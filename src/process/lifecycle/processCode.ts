@@ -80,8 +80,7 @@ export class ProcessCode {
   #resources: Resources | undefined
   /** This `Deferred` completes when the most recent `stop` hook and finalizers have finished. */
   #resourcesReleased: Deferred.Deferred<void> | undefined
-  /** The ids of the one-shot timers that the running `init` has set, and may therefore replace. */
-  timersOfThisInit: Set<string> | undefined
+  #timersOfThisInit: Set<string> | undefined
 
   constructor(process: StartingProcess) {
     this.#process = process
@@ -104,6 +103,11 @@ export class ProcessCode {
   /** Services for the process's code; `undefined` unless it is resident. */
   get context(): Context.Context<never> | undefined {
     return this.#openResources?.context
+  }
+
+  /** The ids of the one-shot timers that the running `init` has set, and may therefore replace. */
+  get timersOfThisInit(): Set<string> {
+    return this.#timersOfThisInit ??= new Set()
   }
 
   // ---- start
@@ -145,7 +149,7 @@ export class ProcessCode {
     handoff: InheritedState | undefined
   ): Effect.Effect<void, StartFailed> {
     const process = this.#process
-    this.timersOfThisInit = undefined
+    this.#timersOfThisInit = undefined
     if (exit._tag === "Failure") {
       // Releasing the resources is uninterruptible, so that the process's name stays locked until they are released,
       // even if the caller stops waiting.

@@ -52,7 +52,7 @@ export interface TimedProcess<P> extends ProcessBase {
   readonly owner: Pick<OwnerOf<P>, "armTimers" | "checkTimers" | "listTimers" | "timerFailed" | "timerFired">
   readonly probation: Probation | undefined
   readonly awaitsShutdown: boolean
-  readonly code: { timersOfThisInit: Set<string> | undefined }
+  readonly code: { readonly timersOfThisInit: Set<string> }
   readonly existing: { readonly incomingMove: IncomingMove | undefined }
 }
 
@@ -182,11 +182,11 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
   #admitsOneShotOfInit(writer: Writer | undefined, id: string): boolean {
     const { code, image } = this.process
     const known = image.parts.timerState?.setByInit
-    if (code.timersOfThisInit?.has(id) === true) return true
+    if (code.timersOfThisInit.has(id)) return true
     if (known?.includes(id) === true) return false
     const isPending = List.hasOneShotTimer(image.timers, id)
     this.#writeIdsOfInit(writer, id, List.withIdsOfInit(known, [id]))
-    if (!isPending) (code.timersOfThisInit ??= new Set()).add(id)
+    if (!isPending) code.timersOfThisInit.add(id)
     return !isPending
   }
 

@@ -50,10 +50,11 @@ describe("remembered responses whose idempotency keys have expired", () => {
   })
 
   it("are removed after a day by default", async () => {
-    const { items, sweepAfter } = await openAnswered({ rememberKeys: undefined })
+    const { depot, items, sweepAfter } = await openAnswered({ rememberKeys: undefined })
     await sweepAfter(23)
     assert.isAbove((await items())[0]!, 0)
-    await sweepAfter(9)
+    await depot.restart()
+    await sweepAfter(12)
     same(await items(), [0, 0, 0])
   })
 

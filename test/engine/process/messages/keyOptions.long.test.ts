@@ -237,8 +237,8 @@ describe("annotations for idempotency keys", () => {
   it("are reported where they have no effect", () => {
     const reads = Rpc.make("Read", payment).annotate(Process.Reads, true)
     for (const rpc of [Rpc.make("Plain"), reads] as ReadonlyArray<Rpc.Rpc<string, Schema.Top, Schema.Top>>) {
-      const annotated = rpc.annotate(Process.KeyPerCaller, User).annotate(Process.SamePayload, true)
-      assert.match(ineffectiveDeclarations(annotated).join(), /KeyPerCaller has no effect.*SamePayload has no effect/)
+      const annotated = rpc.annotate(Process.KeyPerCaller, User)
+      assert.match(ineffectiveDeclarations(annotated).join(), /KeyPerCaller has no effect/)
     }
     assert.isEmpty(Account.protocol.flatMap((rpc) => ineffectiveDeclarations(rpc as never)))
   })
