@@ -4,6 +4,7 @@ import { TestClock } from "effect/testing"
 import { failWhenRevoked } from "../../../adapters/web/authorization.ts"
 import { Duration } from "effect"
 import { LOGIN_CHECK_FAILED } from "../../../adapters/remote/frames.ts"
+import { Headers } from "effect/http"
 import { stub } from "../../support/stubs.ts"
 import { forkNow } from "../../support/testClock.ts"
 
@@ -16,7 +17,11 @@ it.effect.each<[string, Effect.Effect<boolean>, object, number, number]>([
 ])("A stream ends if a later check %s", ([, decision, error, atMs, warnings]) =>
   Effect.gen(function* () {
     const rules = { allow: vi.fn(() => decision).mockReturnValueOnce(Effect.succeed(true)), warnOfAllow: vi.fn() }
-    const watch = failWhenRevoked(stub(rules), stub({ name: "a", tag: "Watch" }), Duration.seconds(1))
+    const watch = failWhenRevoked(
+      stub(rules),
+      stub({ name: "a", tag: "Watch", headers: Headers.empty }),
+      Duration.seconds(1)
+    )
     const fiber = yield* forkNow(Effect.zip(Effect.flip(watch), Clock.currentTimeMillis))
     yield* TestClock.adjust(60_000)
     expect(yield* Fiber.join(fiber)).toEqual([error, atMs])

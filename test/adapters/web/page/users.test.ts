@@ -42,7 +42,7 @@ itVirtual("every client with a user acts as the user who has logged in, in any t
     const tabs = [openTab(), openTab()] as const
     setCookie("ada")
     const pages = yield* Effect.forEach(tabs, (tab) => open({ user: "ada" }, { pageLogin: () => tab }))
-    const users = Effect.forEach(pages, ({ client }) => outcomeOf(client("r").Who()))
+    const users = Effect.forEach(pages, ({ room }) => Effect.suspend(() => outcomeOf(room.call.Who())))
     yield* untilAll(pages.flatMap(({ stores }) => stores), "live")
     assert.deepStrictEqual(yield* users, ["ada", "ada"])
     setCookie("ben")

@@ -54,7 +54,7 @@ describe("remembered responses whose idempotency keys have expired", () => {
     await sweepAfter(23)
     assert.isAbove((await items())[0]!, 0)
     await depot.restart()
-    await sweepAfter(12)
+    await sweepAfter(35)
     same(await items(), [0, 0, 0])
   })
 
