@@ -23,6 +23,7 @@ export const UNSHARED_STATE: NamesByReason = {
     "src/model/schemas/unionMembers.ts fieldsOf",
     "src/model/schemas/unknownFields.ts structsOf",
     "src/model/schemas/unknownFields.ts structOf",
+    "src/node/placement/quorum.ts idsOf",
     "src/process/image/formats.ts encodedParts",
     "src/process/views/viewCodecs.ts codecOf",
     "src/process/views/viewMessages.ts messagesByView",

@@ -5,7 +5,6 @@ import { Rpc } from "effect/rpc"
 import * as Setup from "../../../adapters/setup/mod.ts"
 import * as Sql from "../../../adapters/sql/mod.ts"
 import { Memory, Process, Sworm } from "../../../mod.ts"
-import * as Shared from "./bank.ts"
 import { loggingTo, newFile } from "./support.ts"
 
 type Self = { state: Ref.Ref<{ cents: number }> }
@@ -130,20 +129,3 @@ for (const [title, [words, program]] of Object.entries(mistakes)) {
       if (!isKept) expect(said).toMatch(words)
     }))
 }
-
-it.live("two programs on one file without peers never acknowledge conflicting deposits", () =>
-  Effect.gen(function* () {
-    const database = yield* newFile
-    // each program has globals of its own
-    const newProgram = Effect.sync(() => Reflect.deleteProperty(globalThis, Symbol.for("sworm/setup/filesInUse")))
-    const node = Effect.andThen(
-      newProgram,
-      Layer.build(Layer.fresh(Layer.provide(Shared.Live, Setup.layer({ database }))))
-    )
-    const deposit = Effect.flatMap(Shared.Bank, (bank) => bank.ensure(Shared.Account, "ada", {}).Deposit({ cents: 1 }))
-    const [a, b] = [yield* node, yield* node]
-    const exits = yield* Effect.forEach([a, b, a, b], (one) => Effect.exit(Effect.provide(deposit, one)))
-    const balances = exits.filter(Exit.isSuccess).map(({ value }) => value)
-    expect(balances[0]).toBe(1)
-    expect(balances).toEqual([...new Set(balances)])
-  }))

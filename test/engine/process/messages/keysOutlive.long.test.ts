@@ -142,7 +142,8 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     await cluster.until("it has left memory", () => cluster.names("b").length === 0)
     await cluster.pass(9 * 60_000)
     assert.strictEqual(await pay("c", "x"), 1)
-    await cluster.pass(3 * 60_000)
+    for (const { machine } of cluster.world.running) machine.jump(24 * 3_600_000)
+    await cluster.until("it has left memory again", () => cluster.names("b").length === 0)
     assert.strictEqual(await pay("c", "x"), 2)
   })
 

@@ -22,7 +22,7 @@ const protocol = [
   Rpc.make("Add"),
   Rpc.make("Get", { success: Schema.Int }),
   Rpc.make("Keyed", keyed),
-  Rpc.make("Limited", keyed).middleware(Limit),
+  Rpc.make("Limited", keyed).middleware(Limit).annotate(Process.KeyPerCaller, false),
   Rpc.make("Insist").annotate(ClusterSchema.Uninterruptible, true),
   Rpc.make("Look").annotate(Process.Reads, true)
 ] as const

@@ -65,7 +65,7 @@ const CONCURRENT_TURNS: ReadonlyArray<Allowance<Run>> = [{
   }
 }, {
   id: "two instances",
-  cites: ["guarantees", "both sides of a network partition can also run an instance of the same process."],
+  cites: ["guarantees", "both sides of a network partition can also run an instance of the same"],
   applies: (turn, facts) => rivalOf(turn, facts)!.node !== turn.node && facts.faults.isSplit(turn.name, turn)
 }]
 
