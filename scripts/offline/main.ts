@@ -66,7 +66,8 @@ const load = async (file: string): Promise<{ layers: ReadonlyArray<NamedLayer>; 
     layers.push(...takeLayers())
   }
   if (reason === "stays-up") await sleep(PATIENCE_MS)
-  layers.push(...takeLayers(), ...exportedLayers(module ?? {}))
+  layers.push(...takeLayers())
+  layers.push(...exportedLayers(module ?? {}).filter(({ layer }) => !layers.some((taken) => taken.layer === layer)))
   if (process.exitCode) failure ??= `it sets the exit code ${process.exitCode}`
   if (reason === "layers" && !isOver) failure ??= "it doesn't end: mark it `no-run stays-up`"
   // `Setup.start` has built its layers if the file has loaded

@@ -33,9 +33,9 @@ const start = Effect.fnUntraced(function* (version: "0.7.0" | "today", options: 
 })
 
 /** A node of this version that starts too early changes nothing. After the full stop, 0.7.0 is locked out. */
-const upgradesStore = Effect.fnUntraced(function* (options: object) {
+const upgradesStore = Effect.fnUntraced(function* (options: object, rejection: RegExp = OTHER_RELEASE) {
   const old = yield* start("0.7.0", options)
-  expect((yield* start("today", options)).error).toMatch(OTHER_RELEASE)
+  expect((yield* start("today", options)).error).toMatch(rejection)
   yield* old.stop
   const restarted = yield* start("0.7.0", options)
   yield* restarted.stop
@@ -57,7 +57,11 @@ const waitsForFullStop = Effect.fnUntraced(function* (optionsFor: (peers: Readon
 
 needing(onNode).live(
   "[U3] a node on SQLite doesn't start beside 0.7.0, and later locks it out",
-  () => Effect.flatMap(newFile, (database) => upgradesStore({ database })),
+  () =>
+    Effect.flatMap(
+      newFile,
+      (database) => upgradesStore({ database, shutdownTimeout: 1000 }, /another program runs a node/)
+    ),
   timeout_ms
 )
 
