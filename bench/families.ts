@@ -70,7 +70,7 @@ const distant = ["distant.first", "distant.wake"]
 export const families: ReadonlyArray<Family> = [
   {
     name: "core",
-    ids: ["start", "call", "failover", "handoff", "handoff.5000", "failover.majority", "failover.postgres"].map((id) =>
+    ids: ["start", "call", "failover", "handoff", "handoff.5000", "failover.unproved", "failover.postgres"].map((id) =>
       `core.${id}`
     ),
     limitSeconds: 600,
