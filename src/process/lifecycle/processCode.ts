@@ -80,6 +80,7 @@ export class ProcessCode {
   #resources: Resources | undefined
   /** This `Deferred` completes when the most recent `stop` hook and finalizers have finished. */
   #resourcesReleased: Deferred.Deferred<void> | undefined
+  #isInInit = false
   #timersOfThisInit: Set<string> | undefined
 
   constructor(process: StartingProcess) {
@@ -103,6 +104,11 @@ export class ProcessCode {
   /** Services for the process's code; `undefined` unless it is resident. */
   get context(): Context.Context<never> | undefined {
     return this.#openResources?.context
+  }
+
+  /** Whether `acquire` or `init` is running. The status doesn't tell, since a wake may begin during the `stop` hook. */
+  get isInInit(): boolean {
+    return this.#isInInit
   }
 
   /** The ids of the one-shot timers that the running `init` has set, and may therefore replace. */
@@ -149,6 +155,7 @@ export class ProcessCode {
     handoff: InheritedState | undefined
   ): Effect.Effect<void, StartFailed> {
     const process = this.#process
+    this.#isInInit = false
     this.#timersOfThisInit = undefined
     if (exit._tag === "Failure") {
       // Releasing the resources is uninterruptible, so that the process's name stays locked until they are released,
@@ -175,7 +182,7 @@ export class ProcessCode {
   ): Effect.Effect<Exit.Exit<unknown, unknown>> {
     const process = this.#process
     const { epoch, name, sworm, timers } = process
-    this.#isResident = true
+    this.#isResident = this.#isInInit = true
     // The one-shot timers of `init` belong to the state, so a process that has lost its state sets them again.
     if (handoff === undefined && process.type.hasState && process.image.parts.timerState?.setByInit !== undefined) {
       process.image.setTimerState({ setByInit: undefined })

@@ -52,7 +52,7 @@ export interface TimedProcess<P> extends ProcessBase {
   readonly owner: Pick<OwnerOf<P>, "armTimers" | "checkTimers" | "listTimers" | "timerFailed" | "timerFired">
   readonly probation: Probation | undefined
   readonly awaitsShutdown: boolean
-  readonly code: { readonly timersOfThisInit: Set<string> }
+  readonly code: { readonly isInInit: boolean; readonly timersOfThisInit: Set<string> }
   readonly existing: { readonly incomingMove: IncomingMove | undefined }
 }
 
@@ -144,9 +144,9 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
 
   set(writer: Writer | undefined, timer: Timer): void {
     const process = this.process
-    const { currentEnvelope, image } = process
-    const isSetByInit = this.#isInInit
-    if (isSetByInit && !List.isRepeated(timer) && !this.#admitsOneShotOfInit(writer, timer.id)) return
+    const { code, currentEnvelope, image, status } = process
+    const isSetByInit = status === "starting" || status === "restarting" || status === "waking"
+    if (code.isInInit && !List.isRepeated(timer) && !this.#admitsOneShotOfInit(writer, timer.id)) return
     const wallMs = process.wallMs()
     // The retry delay is not reset if the timer's own handler sets the timer, since that handler may still die. Nor is
     // it reset if the same timer is set again, as `run` does after each crash.
@@ -168,11 +168,6 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
         ? List.withTimerOfInit(timers, withSharedRun(timers, timer), wallMs)
         : List.withTimer(timers, timer, mustStillFire)
     })
-  }
-
-  get #isInInit(): boolean {
-    const { status } = this.process
-    return status === "starting" || status === "restarting" || status === "waking"
   }
 
   /**
@@ -203,7 +198,7 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
   }
 
   cancel(writer: Writer | undefined, id: string): void {
-    if (this.#isInInit) this.releaseIdOfInit(writer, id)
+    if (this.process.code.isInInit) this.releaseIdOfInit(writer, id)
     this.#write(writer, id, (timers) => List.withoutTimer(timers, id))
   }
 
