@@ -10,6 +10,7 @@ import { KNOWS_USER_PARAMETER } from "./frames.ts"
 import { makeHttpTransport } from "./http.ts"
 import { ClientLogins } from "./logins.ts"
 import { checkedOptions } from "../../src/util/options/checks.ts"
+import { checkUser } from "./pageLogin.ts"
 import { CurrentPlatform } from "./platform.ts"
 import { noResponseError, type RemoteTransport } from "./requests.ts"
 import { shareStreams } from "./sharedStream.ts"
@@ -37,7 +38,7 @@ export interface ConnectOptions {
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
   /**
    * The id of the user whom the page's cookies identify, or `""` for a visitor. Without this option, the server ignores the
-   * cookies of the client's WebSocket. Report later logins and logouts with `Remote.setUser`.
+   * cookies of the client's WebSocket, also outside a browser. Report later logins and logouts with `Remote.setUser`.
    */
   readonly user?: string | undefined
   /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */
@@ -99,6 +100,7 @@ export const makeLink = (
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
     checkedOptions("the client", Known.connect, { protocol, ...otherOptions })
+    if (user !== undefined) checkUser(user)
     const openSocket = webSocket ?? ((url: string) => new WebSocket(url))
     const connectMs = millisOfOption("connectTimeout", connectTimeout)
     const [platform, services, nowMs] = [
@@ -132,7 +134,9 @@ export const makeLink = (
     const channels = makeChannels(makeChannel, services, nowMs, connectMs, /\?./.test(httpUrl ?? ""))
     yield* Effect.addFinalizer(() => channels.close)
     const pageLogin = user === undefined ? undefined : platform.pageLogin?.()
-    const logins = new ClientLogins(channels, nowMs, platform.isPage(), () => pageLogin?.user ?? user)
+    // Outside a page, the option is outdated once `reconnect` has reported another user.
+    const userOf = (): string | undefined => pageLogin?.statedUser ?? (logins.id === 0 ? user : undefined)
+    const logins: ClientLogins = new ClientLogins(channels, nowMs, platform.isPage(), userOf)
     const unfollow = pageLogin?.follow(user!, () => logins.change())
     yield* Effect.addFinalizer(() => Effect.sync(() => unfollow?.()))
     return {

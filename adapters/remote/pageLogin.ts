@@ -2,10 +2,12 @@
  * The user of a page, which all its clients share, since they share its cookies. The tabs of a site tell each other of each
  * change, because a page can't see that another tab has replaced its cookies.
  */
+import { InvalidInput } from "../../src/SwormError.ts"
 import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 interface UserNotice {
-  readonly user: string
+  /** This is `undefined` if the sender is unsure, so that the next notice counts as a change, whichever user it names. */
+  readonly user: string | undefined
   /** Whether the user has just logged in or out. The cookie is then new, even if the user is the same. */
   readonly isNew: boolean
 }
@@ -19,37 +21,50 @@ export interface TabChannel {
 export class PageLogin {
   readonly #tabs: TabChannel
   readonly #listeners = new Set<() => void>()
+  /** The user whom the cookies identify, according to the latest notice of any tab. */
   #user: string | undefined
-  /** The latest value of a client's option `user`. */
-  #optionValue: string | undefined
+  #statedUser: string | undefined
 
   constructor(tabs: TabChannel) {
     this.#tabs = tabs
     tabs.onmessage = ({ data }) => data.isNew || data.user !== this.#user ? this.#change(data.user) : undefined
   }
 
-  get user(): string | undefined {
-    return this.#user
+  /** The user whom this page's own code has named, and to whom its data therefore belongs. */
+  get statedUser(): string | undefined {
+    return this.#statedUser
   }
 
   /** A page's first user may be the result of a login by a form or a redirect, so the other tabs compare it with theirs. */
   set(user: string): void {
-    this.#tabs.postMessage({ user, isNew: this.#user !== undefined })
-    this.#change(user)
+    const isNew = this.#statedUser !== undefined
+    this.#statedUser = user
+    this.#announce({ user, isNew })
   }
 
   /** Adds a client that has this option `user`, and returns the function that removes it. */
   follow(user: string, onChange: () => void): () => void {
-    // A client that is created after a login may still have the user with which the page has loaded.
-    if (user !== this.#optionValue && user !== this.#user) this.set(user)
-    this.#optionValue = user
+    if (this.#statedUser === undefined) this.set(user)
+    // Either the option is from before a login, or the page has not reported a login.
+    else if (user !== this.#statedUser) this.#announce({ user: undefined, isNew: true })
     this.#listeners.add(onChange)
     return () => void this.#listeners.delete(onChange)
   }
 
-  #change(user: string): void {
+  #announce(notice: UserNotice): void {
+    this.#tabs.postMessage(notice)
+    this.#change(notice.user)
+  }
+
+  #change(user: string | undefined): void {
     this.#user = user
     for (const listener of [...this.#listeners]) listener()
+  }
+}
+
+export const checkUser = (user: unknown): void => {
+  if (typeof user !== "string") {
+    throw new InvalidInput({ what: "user", detail: 'give a string, which is "" for a visitor' })
   }
 }
 

@@ -33,7 +33,7 @@ export interface ViewStore<out A, out E> {
   readonly subscribe: (listener: (snapshot: ViewSnapshot<A, E>) => void) => () => void
   /** Returns the same object until something changes. */
   readonly getSnapshot: () => ViewSnapshot<A, E>
-  /** Subscribes again with the current headers and cookies, and keeps the value. If the user changes, use `Remote.reconnect`. */
+  /** Subscribes again with the current headers and cookies, and keeps the value. If the user changes, use `Remote.setUser`. */
   readonly retry: () => void
 }
 

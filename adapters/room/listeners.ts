@@ -17,7 +17,7 @@ export interface RoomListener<in State, in Event, in E = unknown, in Signal = un
    * registered, and continues if the store becomes live again.
    */
   readonly ended?: ((error: E | undefined) => void) | undefined
-  /** Runs when `Remote.reconnect` clears the store. Discard everything that the listener has received so far. */
+  /** Runs when a change of the user clears the store. Discard everything that the listener has received so far. */
   readonly reset?: (() => void) | undefined
 }
 

@@ -32,7 +32,7 @@ export const IGNORED_COOKIES_HEADER = "sworm-ignored-cookies"
 export const socketHeaders = ({ headers, url }: HttpRequest): Record<string, string> => {
   const { cookie, ...others } = callerHeaders(headers)
   if (cookie === undefined) return others
-  return new URLSearchParams(url.split("?")[1]).has(KNOWS_USER_PARAMETER)
+  return new URLSearchParams(url.slice(url.indexOf("?") + 1)).has(KNOWS_USER_PARAMETER)
     ? { ...others, cookie }
     : { ...others, [IGNORED_COOKIES_HEADER]: "true" }
 }

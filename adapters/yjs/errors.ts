@@ -57,7 +57,7 @@ const UserChangedBase: ErrorClass<UserChanged, "UserChanged", { readonly name: S
   UserChanged
 >()("UserChanged", { name: Schema.String })
 
-/** The binding has ended, because the page has called `Remote.reconnect`, or its login now belongs to another user. */
+/** The binding has ended, because its client has reconnected for a new login, or its login now belongs to another user. */
 export class UserChanged extends UserChangedBase {
   override get message(): string {
     return `The login has changed, so edits of "${this.name}" are no longer saved. Bind a new Y.Doc for the new user`

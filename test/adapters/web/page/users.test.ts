@@ -1,5 +1,5 @@
 // A socket's cookie counts only if its client knows the user, and all tabs of a site follow that user.
-import { assert } from "@effect/vitest"
+import { assert, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import { PageLogin, type TabChannel } from "../../../../adapters/remote/pageLogin.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
@@ -50,18 +50,31 @@ itVirtual("every client with a user acts as the user who has logged in, in any t
     assert.deepStrictEqual(yield* users, ["ben", "ben"])
   }))
 
-itVirtual("a tab reconnects at each login, and when a page loads with another user", () =>
-  Effect.sync(() => {
-    const openTab = makeBrowser()
-    const [tab, other, seen] = [openTab(), openTab(), [] as Array<string | undefined>]
-    const unfollow = tab.follow("ada", () => seen.push(tab.user))
-    other.follow("ada", () => {})
-    assert.deepStrictEqual(seen, [])
-    other.set("ada")
-    openTab().set("ben")
-    // This client is created late, with the user of the page's HTML.
-    tab.follow("ada", () => {})
-    unfollow()
-    other.set("")
-    assert.deepStrictEqual([seen, tab.user], [["ada", "ben"], ""])
+it("a tab reconnects at each login, and when a page loads with another user", () => {
+  const openTab = makeBrowser()
+  const [tab, other, onChange] = [openTab(), openTab(), vi.fn()]
+  const changesBy = (action: () => unknown): number => (onChange.mockClear(), action(), onChange.mock.calls.length)
+  const unfollow = tab.follow("ada", onChange)
+  const actions = [() => other.follow("ada", () => {}), () => other.set("ada"), () => openTab().set("ben")]
+  assert.deepStrictEqual(actions.map(changesBy), [0, 1, 1])
+  // The data of this page is still Ada's, so a binding must not upload it as Ben.
+  assert.strictEqual(tab.statedUser, "ada")
+  unfollow()
+  assert.strictEqual(changesBy(() => other.set("")), 0)
+})
+
+it("a client with an outdated user doesn't make the tabs miss that user's next login", () => {
+  const openTab = makeBrowser()
+  const [tab, onChange] = [openTab(), vi.fn()]
+  tab.set("ada")
+  tab.set("ben")
+  tab.follow("ada", onChange)
+  openTab().set("ada")
+  assert.deepStrictEqual([onChange.mock.calls.length, tab.statedUser], [1, "ben"])
+})
+
+itVirtual("a user that is not a string is rejected", () =>
+  Effect.gen(function* () {
+    const { Api, connect } = yield* serveSite("websocket")
+    assert.include(String(yield* Effect.exit(connect(Api, { user: null as never }))), "Invalid user")
   }))
