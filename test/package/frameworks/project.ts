@@ -90,7 +90,7 @@ const otherFiles: Readonly<Record<string, string>> = {
     globalThis.fetch = (url, init) => protocol === "http"
       ? fetchWithoutCookie(url, { ...init, headers: { ...init.headers, ...headers } })
       : Promise.reject(new Error("the client has fallen back to HTTP"))
-    const chats = Remote.client(Api, { url, protocol, webSocket: (url) => new WebSocket(url, { headers }) })
+    const chats = Remote.client(Api, { url, protocol, user: "cy", webSocket: (url) => new WebSocket(url, { headers }) })
     const room = chats.join("room-9")
     const event = new Promise((event) => room.listen({ event }))
     await room.call.Say({ text: protocol })
