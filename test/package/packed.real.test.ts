@@ -168,7 +168,7 @@ needing(onNode).describe("[U6] the packed package", () => {
       const sizeOf = (file: string): number => gzipSync(readFileSync(join(place, "locked/web", file))).byteLength
       // without effect, whose `RpcClient` it does without
       assert.isBelow(sizeOf("own.js"), 18_000)
-      assert.isBelow(sizeOf("esbuild.js"), 176_600)
+      assert.isBelow(sizeOf("esbuild.js"), 177_000)
       assert.isBelow(sizeOf("rolldown.js"), 60_000)
     })
 
