@@ -250,7 +250,7 @@ export class ResponseCache {
    * little.
    */
   expire(nowMs: number, droppedShare: number = DROPPED_SHARE, maxLatestBytes: number = Infinity): void {
-    // The encoded responses that expire by this time are no longer needed.
+    // The bytes of the responses that expire by this time can be dropped.
     let expiredMs = nowMs
     for (const [key, response] of this.#responses) {
       if (response.untilMs > nowMs) break

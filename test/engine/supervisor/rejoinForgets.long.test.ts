@@ -1,4 +1,4 @@
-// A node is away for long while its process waits for a quorum, with several seeds.
+// A node is unreachable for a long time while its process waits for a quorum. Each test runs with several seeds.
 import { it } from "@effect/vitest"
 import { Placement } from "@sworm/sworm"
 import { churn, listen } from "../forgetful.ts"

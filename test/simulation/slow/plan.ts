@@ -84,7 +84,7 @@ export interface Plan {
   readonly hasPartitions?: boolean
   /** Replaces the default of a day, which no simulated partition outlasts. */
   readonly forgetAfterMs?: number | undefined
-  /** What the operator does about a lost node, in a situation that needs one. Default `"forget"`. */
+  /** The operator's remedy for a lost node, if the cluster needs one. Default `"forget"`. */
   readonly remedy?: "restart" | "forget"
 }
 
