@@ -30,7 +30,7 @@ const storeFirst = Effect.gen(function* () {
   const devices = yield* Devices
   yield* devices.register(nameOf(0), Device, {})
   yield* add(0)
-  while ((yield* devices.count()) > 0) yield* Effect.sleep("100 millis")
+  while ((yield* devices.running().count()) > 0) yield* Effect.sleep("100 millis")
 })
 
 const heapBytes = (): number => {

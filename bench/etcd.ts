@@ -113,7 +113,7 @@ const loss = Effect.fnUntraced(function* (harness: Conformance.Harness, round: n
   const names = namesOf(3 * LOST, round)
   // outside the measurement, and repeated, because a lease of two seconds may end on a busy machine
   yield* all(names, (name) => Effect.retry(a!.counters.whereisOrRegister(name, Counter, { start: 0 }), { times: 5 }))
-  const refs = yield* a!.counters.registered
+  const refs = yield* a!.counters.running().registered
   const lost = refs.filter(({ node }) => node === c!.node.id).slice(0, LOST).map(({ name }) => name)
   yield* c!.node.kill!
   const took = yield* timed(

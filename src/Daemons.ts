@@ -214,7 +214,7 @@ const makePoolLayer = <E, R>(
       durable: false
     })
     const indexes = Array.from({ length: size }, (_, index) => index)
-    const isMissing = (index: number) => Effect.map(registry.whereis(sworm, String(index)), Option.isNone)
+    const isMissing = (index: number) => Effect.map(registry.running!(sworm).whereis(String(index)), Option.isNone)
     const ensureDaemons = Effect.forEach(indexes, (index) =>
       Effect.flatMap(isMissing(index), (mustStart) =>
         !mustStart ? Effect.void : Effect.ignore(

@@ -152,7 +152,7 @@ class WorkflowScan {
         // metadata in the store.
         const registryEntry = isAsleep
           ? undefined
-          : Option.getOrUndefined(yield* this.#registry.entry(this.#sworm, name))
+          : Option.getOrUndefined(yield* this.#registry.running!(this.#sworm).entry(name))
         const entry = entryOf(name, registryEntry?.metadata ?? metadata)
         progress.tally.add(entry)
         progress.lastReadId = name

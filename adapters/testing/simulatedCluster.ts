@@ -2,7 +2,7 @@
 import { Cause, Context, Duration, Effect, Layer, Logger, Option, Scheduler, Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
 import { ttlSeconds } from "../../src/membership/strict/options.ts"
-import type { ProcessRef } from "../../src/SwormError.ts"
+import type { RunningLookups } from "../../src/Registry.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { NodeStores } from "../../src/testing/simulation/Stores.ts"
 import { World } from "../../src/testing/simulation/World.ts"
@@ -178,14 +178,14 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   }
 
   nodeOf<Id, Key>(
-    sworm: Context.Key<Id, { readonly whereis: (name: Key) => Effect.Effect<Option.Option<ProcessRef>> }>,
+    sworm: Context.Key<Id, { readonly running: () => Pick<RunningLookups<Key>, "whereis"> }>,
     name: Key
   ): Effect.Effect<string> {
     // Only a node's own word counts, because other nodes may still name a node that has died.
     const isOnNode = ({ id, run }: NodeUnderTest<Services | TestNodeServices>): boolean => {
       const whereis = Effect.flatMap(
         Effect.serviceOption(sworm),
-        (client) => Option.isNone(client) ? Effect.succeedNone : client.value.whereis(name)
+        (client) => Option.isNone(client) ? Effect.succeedNone : client.value.running().whereis(name)
       )
       return !run.machine.isHeld &&
         Option.exists(this.world.look(run, whereis) ?? Option.none(), ({ node }) => node === id)

@@ -104,7 +104,9 @@ export const servedQuery = <S extends Schema.Top, R = never>(
     return {
       keyOf: ({ name }) => Effect.succeed(name),
       // A name that is not open causes a run, and therefore counts towards `lookupsPerSecond`.
-      whereis: (name) => queries.isOpen(name as string) ? Effect.succeedSome(name) : Effect.succeedNone,
+      running: () => ({
+        whereis: (name) => queries.isOpen(name as string) ? Effect.succeedSome(name) : Effect.succeedNone
+      }),
       frames: (name, everyMs) => queries.frames(name, everyMs),
       isPublicDetail: (detail) => Object.values(queries.details).includes(detail)
     } satisfies CalledQuery

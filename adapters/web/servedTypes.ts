@@ -185,8 +185,6 @@ export const serveCalls = <Self>(
       const warnAbout = (name: string, text: string) => withLogSubject({ sworm: id, name, node }, warn(text))
       const warnOfAllow = (name: string, text: string) =>
         warnRarely(`allow ${exposed.type.name}`, text, undefined, { sworm: id, name, node })
-      const warnOfMessage = (tag: string, name: string, text: string) =>
-        warnRarely(`message ${exposed.type.name} ${tag}`, text, undefined, { sworm: id, name, node })
       const [turns, windows] = [new CallTurns(), new CallConcurrency(nowMs)]
       const rules = {
         ...options,
@@ -195,7 +193,7 @@ export const serveCalls = <Self>(
         services,
         warnAbout,
         warnOfAllow,
-        warnOfMessage,
+        sworm: id,
         turns,
         windows
       } as CallRules

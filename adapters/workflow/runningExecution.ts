@@ -258,7 +258,7 @@ export class RunningExecution {
     { self: this },
     function* (this: RunningExecution, { reason, status }: PassOutcome) {
       const sworm = yield* this.#parts.clients(this.#workflow)
-      const currentMetadata = Option.getOrUndefined(yield* sworm.entry(this.#self.name))?.metadata
+      const currentMetadata = Option.getOrUndefined(yield* sworm.running().entry(this.#self.name))?.metadata
       if (currentMetadata?.status === status && (currentMetadata.reason ?? "") === reason) return
       const sinceMs = yield* Clock.currentTimeMillis
       const startedMs = currentMetadata === undefined || currentMetadata.status === "NotStarted"

@@ -66,6 +66,6 @@ obey<WakeCommands>({
   wakes: () => Promise.resolve(wakes),
   usage: async () => {
     const { system, user } = process.cpuUsage()
-    return { awake: await run(sworm.count()), cpuUs: system + user }
+    return { awake: await run(sworm.running().count()), cpuUs: system + user }
   }
 })

@@ -24,7 +24,7 @@ export const hellos = Effect.fn("hellos")(function* (name: string) {
 
 /** The ref of the process that has the name. */
 export const whereis = Effect.fn("whereis")(function* (name: string) {
-  return yield* (yield* MySupervisor).whereis(name)
+  return yield* (yield* MySupervisor).running().whereis(name)
 })
 
 /** The names of the members of the group `foo`. */

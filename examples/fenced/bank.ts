@@ -17,7 +17,7 @@ export const read = Effect.fn("read")(function* (name: string) {
 
 /** The ref of the account's process, as this node knows it: its node and epoch. */
 export const refOf = Effect.fn("refOf")(function* (name: string) {
-  return Option.getOrUndefined(yield* (yield* Accounts).whereis(name))
+  return Option.getOrUndefined(yield* (yield* Accounts).running().whereis(name))
 })
 
 /** The node of the account's process, as this node knows it. */

@@ -95,7 +95,7 @@ const runDemo = Effect.gen(function* () {
       failed: calls.failed,
       nodes: children.map(({ id, runtime }) => ({ id, runtime: runtime.name, processes: placed.get(id) ?? 0 }))
     })
-    const look = Effect.map(flights.registered, (refs) => {
+    const look = Effect.map(flights.running().registered, (refs) => {
       placed.clear()
       for (const { node } of refs) placed.set(node, (placed.get(node) ?? 0) + 1)
     })

@@ -17,7 +17,7 @@ export const startWorker = Effect.fn("startWorker")(function* (name: string) {
 
 /** The holder of the name: a ref with node and epoch, instead of a pid. */
 export const getWorker = Effect.fn("getWorker")(function* (name: string) {
-  return yield* (yield* Workers).whereis(name)
+  return yield* (yield* Workers).running().whereis(name)
 })
 
 /** The members of the group `foo`. */

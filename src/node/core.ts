@@ -7,6 +7,7 @@ import { AwaitedNames } from "./awaitedNames.ts"
 import { BadDeployDetector } from "./badDeployDetector.ts"
 import { ClaimConfirmations } from "./claimConfirmations.ts"
 import { ClosingProcesses } from "./closingProcesses.ts"
+import { ClusterFields } from "./clusterFields.ts"
 import type { CoreParts } from "./coreParts.ts"
 import { CutOffNodes } from "./cutOffNodes.ts"
 import { EventReporter } from "./eventReporter.ts"
@@ -53,6 +54,7 @@ export class Core {
   readonly awaitedNames: AwaitedNames
   readonly startFailures: StartFailures
   readonly badDeployDetector: BadDeployDetector
+  readonly declaredFields: ClusterFields
 
   constructor(parts: CoreParts) {
     this.parts = parts
@@ -80,6 +82,7 @@ export class Core {
     this.awaitedNames = new AwaitedNames(parts, hosts)
     this.startFailures = new StartFailures(parts, hosts)
     this.badDeployDetector = new BadDeployDetector(parts, warn)
+    this.declaredFields = new ClusterFields(parts)
     this.readiness = new Readiness(this)
     this.launcher = new Launcher(this)
   }

@@ -29,6 +29,8 @@ import type { Lookups } from "./lookups.ts"
 import { StartDeadlocks } from "./startDeadlocks.ts"
 import type { VacantLeases } from "./vacantLeases.ts"
 
+const NOT_STORED_DETAIL = "the change is not stored yet, but may still take effect. Check the database, and retry"
+
 /**
  * Returns an effect that waits until the earlier turns of the calling process are stored, which must precede a change
  * of the registry. Returns `undefined` if the code on this fiber needn't wait.
@@ -127,7 +129,7 @@ export class RegistrationChanges {
     change: Change,
     maxLife = Infinity
   ): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
-    const { node } = this.#core.parts
+    const { directory, node } = this.#core.parts
     const operation = `change "${name}" (${change._tag})`
     const attempt = Effect.gen({ self: this }, function* () {
       const vacancy = change._tag === "Renew" ? this.#vacancyOf(sworm, name) : undefined
@@ -148,7 +150,8 @@ export class RegistrationChanges {
       const version = yield* tryQuickRequest(this.#core, nodeOf(location.section), Method.change, body)
       return version === undefined ? RETRY : { section: location.section, version }
     })
-    const describeTimeout = () => this.#lookups.whyNoHolder(sworm, name)
+    const describeTimeout = () =>
+      this.#lookups.whyNoHolder(sworm, name) ?? (directory.isStored(sworm) ? NOT_STORED_DETAIL : undefined)
     // A renewal writes nothing to the registry. If it waited for the replication of earlier writes, a silent peer would
     // keep its caller from renewing again, and the lease would expire.
     const retry = change._tag === "Renew" ? retrying : retryingUntilReplicated
@@ -188,7 +191,7 @@ export class RegistrationChanges {
       if (!(yield* this.#awaitStored(sworm, location.name, change))) {
         return yield* new Unavailable({
           operation,
-          detail: "its process has closed or lost its quorum before the change was stored"
+          detail: NOT_STORED_DETAIL
         })
       }
       return { section: node.section, version, metadata }
@@ -212,7 +215,7 @@ export class RegistrationChanges {
 
   /**
    * Waits for a limited time until a change of a durable process's metadata, groups or aliases is in the store. Returns
-   * `false` if the process has closed, was rejected or has lost its quorum without storing the change.
+   * whether the change may be acknowledged.
    */
   #awaitStored(sworm: string, name: string, change: PendingChange): Effect.Effect<boolean> {
     const process = this.#core.parts.processes.get(sworm, name)
@@ -223,9 +226,9 @@ export class RegistrationChanges {
     return Effect.mapEager(snapshots.commitClaimChange(change), (mayBeStored) => {
       if (!mayBeStored) return false
       if (!includesChange(snapshots.pendingChanges, change)) return true
-      return process.status === "closed"
-        ? deletesProcess(process.lifecycle.stopReason)
-        : snapshots.committer.mayCommit(process)
+      if (process.status === "closed") return deletesProcess(process.lifecycle.stopReason)
+      // A first start has no row yet, and may be waiting for this change. The change is stored or lost with that start.
+      return !process.isMovable && process.image.stored === undefined && snapshots.committer.mayCommit(process)
     })
   }
 

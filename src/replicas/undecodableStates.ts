@@ -5,7 +5,8 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
-import { encodeState, packImage } from "../process/image/formats.ts"
+import { packImage } from "../process/image/formats.ts"
+import { encodeState } from "../process/image/stateForm.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { hash32, score } from "../protocol/rules/hash.ts"
 import { claimId, type SectionId } from "../protocol/rules/ids.ts"

@@ -25,14 +25,14 @@ export type Services = Membership | Registry | Supervisor | Handoff | Dispatch
 /** Creates all services together, because some of them also handle requests from other nodes. */
 export const makeServices = (parts: EngineParts): Engine => {
   const origin = Symbol("engine")
-  const { initialSync, readiness } = parts.core
+  const { declaredFields, initialSync, readiness } = parts.core
   const dispatch = withHold(parts.core.parts.dispatch, initialSync.hold)
   return {
     membership: membershipOf(parts),
     registry: withOrigin(registryOf(parts), origin),
     supervisor: withOrigin(supervisorOf(parts), origin),
     handoff: handoffOf(parts),
-    dispatch: withOrigin({ ...dispatch, isNodeReady: () => readiness.isReady }, origin)
+    dispatch: withOrigin({ ...dispatch, declaredFields, isNodeReady: () => readiness.isReady }, origin)
   }
 }
 

@@ -135,7 +135,7 @@ const operatorOf = (
       readyForMs = isWell ? readyForMs + 2000 : 0
       assert.ok(isWell || (yield* Clock.currentTimeMillis) - startMs < READY_WITHIN_MS, `"${node}": ${why}`)
     }
-    const hasDevices = Effect.map(devices.count(node), (count) => assert.ok(count > 1))
+    const hasDevices = Effect.map(devices.running().count(node), (count) => assert.ok(count > 1))
     yield* answer(`the devices of ${node}`, hasDevices)
   })
   const nextPod = (): string => `pod-${++podCount}`
@@ -146,7 +146,7 @@ const operatorOf = (
 
   const sessionsOn = (node: string) =>
     Effect.map(
-      cluster.client(Sessions, node).registered,
+      cluster.client(Sessions, node).running().registered,
       (refs) => refs.filter((ref) => ref.node === node).map(({ name }) => name)
     )
   /** Stops a node after `before`, and checks that the node's sessions have kept their states. */

@@ -269,24 +269,24 @@ export class EngineCluster<Self, Client = ThingsClient> {
 
   /** Where a name is, as a node knows. */
   whereis(id: string, name: string): string | undefined {
-    const whereis = Effect.flatMap(Registry.Registry, (registry) => registry.whereis(this.#sworm(id), name))
+    const whereis = Effect.flatMap(Registry.Registry, (registry) => registry.running!(this.#sworm(id)).whereis(name))
     return Option.getOrUndefined(this.look(id, whereis, Option.none()))?.node
   }
 
   epoch(id: string, name: string): number | undefined {
-    const whereis = Effect.flatMap(Registry.Registry, (registry) => registry.whereis(this.#sworm(id), name))
+    const whereis = Effect.flatMap(Registry.Registry, (registry) => registry.running!(this.#sworm(id)).whereis(name))
     return Option.getOrUndefined(this.look(id, whereis, Option.none()))?.epoch
   }
 
   names(id: string): ReadonlyArray<string> {
-    const all = Effect.flatMap(Registry.Registry, (registry) => registry.registered(this.#sworm(id)))
+    const all = Effect.flatMap(Registry.Registry, (registry) => registry.running!(this.#sworm(id)).registered)
     return this.look(id, all, []).map(({ name }) => name)
   }
 
   /** Whether all running nodes agree on the holder of each name. */
   isAgreed(): boolean {
     const known = this.world.ready.map(({ id }) => {
-      const all = Effect.flatMap(Registry.Registry, (registry) => registry.registered(this.#sworm(id)))
+      const all = Effect.flatMap(Registry.Registry, (registry) => registry.running!(this.#sworm(id)).registered)
       return JSON.stringify(this.look(id, all, []))
     })
     return known.length > 0 && known.every((one) => one === known[0])

@@ -264,7 +264,7 @@ export const allAre = <Client>(
 
 /** Where a name is held, as this node knows. */
 export const nodeOf = (node: TestNode<ThingsClient>, name: string): Effect.Effect<string | undefined> =>
-  Effect.map(node.things.whereis(name), (ref) => Option.getOrUndefined(ref)?.node)
+  Effect.map(node.things.running().whereis(name), (ref) => Option.getOrUndefined(ref)?.node)
 
 /** The processes that the nodes run themselves, as `one@a on a`, in order. */
 export const running = (nodes: ReadonlyArray<TestNode<ThingsClient>>): Effect.Effect<ReadonlyArray<string>> =>

@@ -68,7 +68,7 @@ describe("examples/chat", () => {
     Effect.gen(function* () {
       const { chat, shows } = yield* open("acme/1/a", 1)
       yield* Effect.sleep("3 minutes")
-      same(yield* (yield* Chats).count(), 0)
+      same(yield* (yield* Chats).running().count(), 0)
       yield* chat.Post({ id: "how", author: "customer", text: "How?" })
       yield* shows("Have you restarted it?,How?,m1")
     }).pipe(inApp()))

@@ -42,7 +42,7 @@ describe("examples/dynamic-supervisor", () => {
       yield* cluster.eventually(cluster.on("b", whereis("worker-2")), Option.isNone)
       const others = names.filter((name) => name !== "worker-2")
       assert.deepStrictEqual(yield* cluster.on("b", getFoos), others)
-      assert.deepStrictEqual((yield* supervisor.registered).map(({ name }) => name), others)
+      assert.deepStrictEqual((yield* supervisor.running().registered).map(({ name }) => name), others)
       yield* cluster.on("b", startWorker("worker-2"))
       assert.deepStrictEqual(yield* cluster.on("b", getFoos), names)
     }))

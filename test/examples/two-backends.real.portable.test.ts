@@ -67,7 +67,7 @@ describe("examples/two-backends", () => {
           )
           assert.strictEqual(refused._tag, "Unavailable")
           homes.purses.add(Option.getOrThrow(asked.ref).node)
-          const room = yield* a.run(Effect.flatMap(Rooms, (rooms) => rooms.whereis(name)))
+          const room = yield* a.run(Effect.flatMap(Rooms, (rooms) => rooms.running().whereis(name)))
           homes.rooms.add(Option.getOrThrow(room).node)
         }
         for (const nodes of Object.values(homes)) assert.deepStrictEqual([...nodes].sort(), ["a", "b"])

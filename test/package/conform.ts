@@ -42,10 +42,10 @@ await Effect.runPromise(
 const lookUps = Effect.gen(function* () {
   const registry = yield* Registry.Registry
   // from now on this node is synced, and answers synchronously
-  yield* registry.whereis("nothing", "nobody")
+  yield* registry.running!("nothing").whereis("nobody")
   let isOthersTurn = false
   yield* Effect.forkChild(Effect.sync(() => void (isOthersTurn = true)))
-  for (let i = 0; !isOthersTurn && i < 100_000; i++) yield* registry.whereis("nothing", "nobody")
+  for (let i = 0; !isOthersTurn && i < 100_000; i++) yield* registry.running!("nothing").whereis("nobody")
   return isOthersTurn
 })
 if (!(await Effect.runPromise(Effect.provide(lookUps, Memory.layer)))) {

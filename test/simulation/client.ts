@@ -19,7 +19,7 @@ const pauseAfter = (message: number): number => message % 4 === 0 ? 100 : 2
 
 /** Checks that a client finds a name that it has registered, and doesn't find one that it has ended. */
 const findsOwn = (client: Client, oracle: Oracle, asked: Asked) =>
-  Effect.map(client.whereis(asked.operation.name), (found) => {
+  Effect.map(client.running().whereis(asked.operation.name), (found) => {
     const { node, operation: { _tag: tag, name } } = asked
     if (Option.isSome(found) === (tag === "Register") || isContested(oracle, asked)) return
     const what = tag === "Register" ? "registered" : "unregistered"
@@ -45,7 +45,7 @@ const perform = (operation: Exclude<Operation, Together>, oracle: Oracle, asked:
         return ref.epoch
       }
       case "Unregister": {
-        const entry = yield* client.entry(name)
+        const entry = yield* client.running().entry(name)
         asked.ends = Option.getOrUndefined(entry)?.metadata as number | undefined
         yield* client.unregister(name)
         return yield* findsOwn(client, oracle, asked)
@@ -128,7 +128,7 @@ const isBeyond = (world: World, node: Node, { name, sworm: id }: Operation): boo
   const seen = seenBy(world, node)
   return world.ready.some((other) => {
     if (other.id === node.id || seen.includes(other.id)) return false
-    const ref = world.look(other, Effect.flatMap(sworm(id), (client) => client.whereis(name)))
+    const ref = world.look(other, Effect.flatMap(sworm(id), (client) => client.running().whereis(name)))
     return ref !== undefined && Option.isSome(ref) && ref.value.node === other.id
   })
 }
@@ -147,7 +147,7 @@ const performTogether = (does: Together["does"], all: ReadonlyArray<Asked>, orac
       return outcomes.map(({ exit }) => Exit.map(exit, ({ epoch }) => epoch))
     }
     for (const asked of all) {
-      const entry = yield* client.entry(asked.operation.name)
+      const entry = yield* client.running().entry(asked.operation.name)
       asked.ends = Option.getOrUndefined(entry)?.metadata as number | undefined
     }
     const exits = (yield* client.unregisterAll(all.map(({ operation }) => operation.name))).map(({ exit }) => exit)

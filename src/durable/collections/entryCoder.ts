@@ -17,7 +17,9 @@ import { describe } from "../../util/describe.ts"
 import { untagVersion } from "../../protocol/wire/versionTag.ts"
 import type { DeclaredCollection, EntryAccess } from "../../model/hosted/declaredCollections.ts"
 import type { PlainCodec } from "../../model/hosted/hostedSworm.ts"
-import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
+import { carryingEverywhere } from "../../model/schemas/carriedFields.ts"
+import { declaresAllFields } from "../../model/schemas/droppedFields.ts"
+import { codecAfterReading, writesVersion } from "../../model/schemas/versionedCodec.ts"
 
 /** The error for a key, a value or a range that is invalid for its collection. */
 export class InvalidEntryError extends Error {}
@@ -42,6 +44,7 @@ export class EntryCoder {
    * the process writes that version under all keys, because it may copy a value from one key to another.
    */
   readonly #codecsByOwner = new WeakMap<object, PlainCodec>()
+  #hasReadUnknownFields = false
 
   constructor(collection: DeclaredCollection) {
     this.#collection = collection
@@ -80,7 +83,8 @@ export class EntryCoder {
   }
 
   encode(key: EntryKey, value: unknown, owner: object): Uint8Array {
-    const encoded = this.#codecOf(owner).encode(value)
+    const codec = this.#codecOf(owner)
+    const encoded = (this.#hasReadUnknownFields ? carryingEverywhere(codec) : codec).encode(value)
     if (encoded._tag === "Failure") {
       throw new InvalidEntryError(`the value of ${formatKey(key)} does not encode: ${describe(encoded)}`)
     }
@@ -103,6 +107,7 @@ export class EntryCoder {
       if (owner !== undefined && this.#collection.codec.versions !== undefined) {
         this.#codecsByOwner.set(owner, codecAfterReading(this.#codecOf(owner), untagVersion(data)[0]))
       }
+      if (owner !== undefined && decoded._tag === "Success") decoded = this.#decodeCarrying(data) ?? decoded
     } catch (error) {
       decoded = Exit.fail(error)
     }
@@ -110,6 +115,16 @@ export class EntryCoder {
     throw new InvalidEntryError(
       `the stored value of ${formatKey(key)} can't be read by this program: ${describe(decoded)}`
     )
+  }
+
+  /** Decodes a value with the fields that only another version of the program declares, if it has any. */
+  #decodeCarrying(data: unknown): Exit.Exit<unknown, unknown> | undefined {
+    const [version, value] = untagVersion(data)
+    const codec = codecAfterReading(this.#collection.codec, version)
+    if (!writesVersion(codec, version) || declaresAllFields(codec, value)) return undefined
+    this.#hasReadUnknownFields = true
+    const decoded = carryingEverywhere(codec).decode(data)
+    return decoded._tag === "Success" ? decoded : undefined
   }
 
   entry([encoded, bytes]: RangeEntry, owner?: object): { readonly key: EntryKey; readonly value: unknown } {

@@ -10,6 +10,7 @@
 import { Effect, Option, Schedule, Stream } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
+import type { RegisteredName } from "../../node/directory/registeredNames.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
@@ -29,11 +30,9 @@ const RETRY_FOR_MS = 30_000
 /** A cached sort order of names is dropped after one or two such periods without a listing. */
 const SORT_CACHE_IDLE_MS = 60_000
 
-type ListedEntry = Omit<DurableEntry, "isAsleep">
-
 /** A part of a list, which may be empty. The next part begins after `last`, which is `undefined` at the end. */
 interface ListPart {
-  readonly listed: ReadonlyArray<ListedEntry>
+  readonly listed: ReadonlyArray<RegisteredName>
   readonly last: string | undefined
 }
 
@@ -72,11 +71,11 @@ export class NameLister {
   }
 
   /** Fills a page from both the registry and the store. */
-  #mergedPage(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<ListedEntry>, string> {
+  #mergedPage(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<RegisteredName>, string> {
     const limit = Math.min(query.limit ?? MAX_PAGE_SIZE, MAX_PAGE_SIZE)
     const read = this.#mergingReader(sworm, { ...query, limit }, "stored")
     return Effect.gen(function* () {
-      const page: Array<ListedEntry> = []
+      const page: Array<RegisteredName> = []
       for (let { after } = query; page.length < limit;) {
         const { last, listed } = yield* read(after)
         page.push(...listed)
@@ -158,7 +157,7 @@ export class NameLister {
     return (authority === undefined ? directory.entry(sworm, name) : directory.firstClaim(sworm, name))?.groups
   }
 
-  #withSleepFlags(sworm: string, entries: ReadonlyArray<ListedEntry>): ReadonlyArray<DurableEntry> {
+  #withSleepFlags(sworm: string, entries: ReadonlyArray<RegisteredName>): ReadonlyArray<DurableEntry> {
     const { directory } = this.#core.parts
     return entries.map((entry) => ({ ...entry, isAsleep: directory.find(sworm, entry.name) === undefined }))
   }
@@ -172,7 +171,7 @@ export class NameLister {
   #mergingReader(sworm: string, query: StoredQuery, scope: ListedNames): ReadPart {
     const { parts: { directory, fork }, initialSync } = this.#core
     const { group, limit = MAX_PAGE_SIZE } = query
-    const claimedEntry = (name: string): ListedEntry | "adopted" | undefined => {
+    const claimedEntry = (name: string): RegisteredName | "adopted" | undefined => {
       const claim = directory.registeredClaim(sworm, name)
       if (claim === undefined) return undefined
       return claim.mode === "adopted" && scope === "stored" ? "adopted" : toListedEntry(name, claim, claim.groups)
@@ -228,7 +227,7 @@ export class NameLister {
   /**
    * Reads the next names from the store. The page is empty at the end of the list, or if the registry has all names.
    */
-  #pageFromStore(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<ListedEntry>, string> {
+  #pageFromStore(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<RegisteredName>, string> {
     if (this.#durable.storesNamesOf(sworm)) return this.#readOwnStore(sworm, query)
     const { authority, directory } = this.#core.parts
     const hosts = this.#core.hosts.of(sworm)
@@ -244,7 +243,7 @@ export class NameLister {
     return Effect.fail(hosts.length === 0 || directory.isStored(sworm) ? noStoreHost(sworm) : NOT_DURABLE_REASON)
   }
 
-  #readOwnStore(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<ListedEntry>, string> {
+  #readOwnStore(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<RegisteredName>, string> {
     if (!this.#durable.storesNamesOf(sworm)) return Effect.fail("it is not hosted here any more")
     const { access } = this.#durable
     const limit = Math.min(query.limit ?? MAX_PAGE_SIZE, MAX_PAGE_SIZE)
@@ -280,7 +279,7 @@ const noStoreHost = (sworm: string): string => `no node that keeps the names of 
 const unavailable = (sworm: string, detail: string): Unavailable =>
   new Unavailable({ operation: `list the stored names of "${sworm}"`, detail })
 
-const toListedEntry = (name: string, claim: Claim | undefined, groups: ReadonlyArray<string>): ListedEntry => ({
+const toListedEntry = (name: string, claim: Claim | undefined, groups: ReadonlyArray<string>): RegisteredName => ({
   name,
   type: claim?.spec?.type,
   metadata: claim?.metadata,

@@ -1,5 +1,5 @@
 /** Lets a process forward messages that another node has encoded. Inboxes are built on these functions. */
-import { Exit, Function, Schema } from "effect"
+import { Exit, Function } from "effect"
 import {
   declaredReceivers,
   declaredSworms,
@@ -38,20 +38,26 @@ export interface Forwarding {
   readonly checkWithReceiver: (forwarder: ForwardingSworm) => void
 }
 
-/** The codec for which `toBytes` and `fromBytes` return the bytes that they are given. */
-const encodedCodec = (): PlainCodec => ({
-  schema: Schema.Uint8Array.ast,
+/** Returns the variant of a codec for which `toBytes` and `fromBytes` return the bytes that they are given. */
+const encodedCodec = ({ schema }: PlainCodec): PlainCodec => ({
+  schema,
   encode: (bytes) => Exit.succeed(msgpack.decode(new Uint8Array(bytes as Uint8Array))),
   decode: (data) => Exit.succeed(new Uint8Array(msgpack.encode(data)))
 })
 
 const withEncodedValues = ({ type, ...receiver }: HostedReceiver): HostedReceiver => {
-  const codec = encodedCodec()
   const messages = new Map(Array.from(
     type.messages,
-    ([tag, message]) => [tag, { ...message, make: Function.identity, payload: codec, error: codec }]
+    (
+      [tag, message]
+    ) => [tag, {
+      ...message,
+      make: Function.identity,
+      payload: encodedCodec(message.payload),
+      error: encodedCodec(message.error)
+    }]
   ))
-  return { ...receiver, nameOf: String, keyOf: String, type: { ...type, args: codec, messages } }
+  return { ...receiver, nameOf: String, keyOf: String, type: { ...type, args: encodedCodec(type.args), messages } }
 }
 
 const decode = ({ type }: HostedReceiver, stored: ForwardedMessage): ReturnType<Forwarding["decode"]> => {

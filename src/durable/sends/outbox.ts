@@ -10,6 +10,7 @@ import { decodeSpan } from "../../process/load/tracing.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { withIndexCheck } from "../../process/state/indexKeyCheck.ts"
 import type { Turn, Writer } from "../../process/state/processImage.ts"
+import { checkUnknownFields } from "../../process/messages/unknownFields.ts"
 import * as Rules from "./rules.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
@@ -282,16 +283,26 @@ export class Outbox {
     const decoded = returned === undefined
       ? Exit.fail("this program has none")
       : decodeReturned(process.type, send, refusal, onRefund !== undefined)
-    if (decoded._tag === "Failure") {
-      return Exit.succeed(
-        `it has come back, and is kept for a program whose returned can read it: ${describe(decoded)}`
-      )
-    }
+    const keep = (reason: string): Effect.Effect<string> =>
+      Exit.succeed(`it has come back, and is kept for a program whose returned can read it: ${reason}`)
+    if (decoded._tag === "Failure") return keep(describe(decoded))
+    const run = () => this.#runReturned(turn, send, () => returned!(decoded.value.returned, process.self), onRefund)
+    const whyWait = checkUnknownFields(process, decoded.value.message, decoded.value.encoded, send.sworm)
+    return whyWait === undefined ? run() : Effect.flatMap(whyWait, (why) => why === undefined ? run() : keep(why))
+  }
+
+  #runReturned(
+    turn: Turn,
+    send: Rules.StoredSend,
+    returned: () => Effect.Effect<unknown, unknown>,
+    onRefund: ((send: Rules.StoredSend) => void) | undefined
+  ): Effect.Effect<string | undefined> {
+    const { process } = this
     const stateBefore = onRefund === undefined ? undefined : stateBytesOf(process)
     this.#returningTurns.add(turn)
     return new TurnSteps(process, turn).run(() => {
       process.image.changeLedger((ledger) => Rules.withoutReturned(ledger, send))
-      const handled = withIndexCheck(process, returned!(decoded.value, process.self))
+      const handled = withIndexCheck(process, returned())
       const span = decodeSpan(send.span)
       return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {

@@ -19,19 +19,21 @@ export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array
   return catchAsFailure(() => Exit.succeed(new Uint8Array(msgpack.encode(encoded.value))))
 }
 
-/** Decodes a stored value. `onDecoded` receives the value's encoded form if that is valid. */
-export const fromBytes = (
-  codec: PlainCodec,
-  bytes: Uint8Array,
-  onDecoded?: (encoded: unknown) => void
-): Exit.Exit<unknown, unknown> =>
+/** A stored value, and the plain data from which it was decoded. */
+interface Decoded {
+  readonly value: unknown
+  readonly encoded: unknown
+}
+
+export const decodeBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<Decoded, unknown> =>
   catchAsFailure(() => {
     // The bytes are copied, because the decoded value may share them, and a handler may mutate that value.
     const encoded = msgpack.decode(new Uint8Array(bytes))
-    const decoded = codec.decode(encoded)
-    if (decoded._tag === "Success") onDecoded?.(encoded)
-    return decoded
+    return Exit.map(codec.decode(encoded), (value) => ({ value, encoded }))
   })
+
+export const fromBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<unknown, unknown> =>
+  Exit.map(decodeBytes(codec, bytes), ({ value }) => value)
 
 export const invalidSend = (detail: string): InvalidInput => new InvalidInput({ what: "send", detail })
 
@@ -101,22 +103,34 @@ export const encodeSendTo = (
   return send
 }
 
+/** A send that has come back: the argument of `returned`, and the message with its encoded payload. */
+interface DecodedReturn {
+  readonly returned: unknown
+  readonly message: Message
+  readonly encoded: unknown
+}
+
 /** Decodes a send for the `returned` handler. Fails with the reason if this version of the program can't decode it. */
 export const decodeReturned = (
   { receivers = [] }: HostedType,
   { name, payload: bytes, sworm, tag, type }: StoredSend,
   { detail, error: errorBytes, reason }: SendRejection,
   isEnding: boolean
-): Exit.Exit<unknown, unknown> => {
+): Exit.Exit<DecodedReturn, unknown> => {
   const receiver = receivers.find((candidate) => candidate.sworm === sworm && candidate.type.name === type)
   const message = receiver?.type.messages.get(tag)
   if (message === undefined) return Exit.fail(`this program declares no send of "${tag}" to "${type}"`)
-  const payload = fromBytes(message.payload, bytes)
-  if (payload._tag === "Failure") return payload
+  const decoded = decodeBytes(message.payload, bytes)
+  if (decoded._tag === "Failure") return Exit.failCause(decoded.cause)
+  const { encoded, value: payload } = decoded.value
   const error = errorBytes === undefined ? undefined : fromBytes(message.error, errorBytes)
-  if (error?._tag === "Failure") return error
+  if (error?._tag === "Failure") return Exit.failCause(error.cause)
   return catchAsFailure(() => {
-    const returned = { sworm, type, name: receiver!.keyOf(name), tag, payload: payload.value, reason, detail, isEnding }
-    return Exit.succeed(error === undefined ? returned : { ...returned, error: error.value })
+    const returned = { sworm, type, name: receiver!.keyOf(name), tag, payload, reason, detail, isEnding }
+    return Exit.succeed({
+      returned: error === undefined ? returned : { ...returned, error: error.value },
+      message,
+      encoded
+    })
   })
 }

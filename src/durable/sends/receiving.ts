@@ -6,15 +6,15 @@ import { Cause, Effect, type Exit } from "effect"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { decodeSpan, inOwnSpan } from "../../process/load/tracing.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { warnOfDroppedFields } from "../../process/messages/droppedFieldWarning.ts"
 import type { Envelope } from "../../process/messages/envelope.ts"
 import { invokeSent } from "../../process/messages/invocation.ts"
+import { checkUnknownFields } from "../../process/messages/unknownFields.ts"
 import * as Rules from "./rules.ts"
 import { errorForCaller } from "../../process/messages/notRunErrors.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import type { DefectCounts } from "./defectCounts.ts"
-import { fromBytes, toBytes } from "./payloads.ts"
+import { decodeBytes, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./turnSteps.ts"
 
 /**
@@ -111,6 +111,25 @@ const recordOutcome = (
   process.image.changeLedger((ledger) => Rules.withRecord(ledger, record))
 }
 
+const keepUnreadable = (reason: string): Effect.Effect<Rules.SendObstacle> =>
+  Effect.succeed(retryLater(`its node can't read the send: ${reason}. It is kept for a program that can`))
+
+/** Decodes a send and handles it, unless it has to wait for a program that can read it. */
+const readSend = (
+  process: LocalProcess,
+  { payload, tag }: DeliveredSend,
+  handle: (message: Message, payload: unknown) => Effect.Effect<Rules.SendObstacle | undefined>
+): Effect.Effect<Rules.SendObstacle | undefined> => {
+  const message = process.type.messages.get(tag)
+  if (message === undefined) return keepUnreadable(`"${process.type.name}" has no message "${tag}"`)
+  const decoded = decodeBytes(message.payload, payload)
+  if (decoded._tag === "Failure") return keepUnreadable(describe(decoded))
+  const { encoded, value } = decoded.value
+  const whyWait = checkUnknownFields(process, message, encoded)
+  if (whyWait === undefined) return handle(message, value)
+  return Effect.flatMap(whyWait, (why) => why === undefined ? handle(message, value) : keepUnreadable(why))
+}
+
 const handleSend = (
   process: LocalProcess,
   { defectCounts, waits }: ReceiverFacts,
@@ -118,18 +137,12 @@ const handleSend = (
   steps: TurnSteps,
   delivery: Rules.SendBatch,
   send: DeliveredSend
-): Effect.Effect<Rules.SendObstacle | undefined> => {
+) =>
+(message: Message, payload: unknown): Effect.Effect<Rules.SendObstacle | undefined> => {
   const { from, isLastTry, sends, series } = delivery
   const { number, tag } = send
-  const message = process.type.messages.get(tag)
-  const payload = message &&
-    fromBytes(message.payload, send.payload, (encoded) => warnOfDroppedFields(process, message, encoded))
-  if (message === undefined || payload?._tag !== "Success") {
-    const reason = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
-    return Effect.succeed(retryLater(`its node can't read the send: ${reason}. It is kept for a program that can`))
-  }
   const span = decodeSpan(send.span)
-  const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload.value)
+  const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload)
   const traced = span === undefined ? handle : () => inOwnSpan(process, message, { parent: span }, handle)
   const countDeath = (): boolean => defectCounts.add({ series, number }) || (isLastTry && send === sends[0])
   return steps.run(traced, (exit, isOverloaded) => {
@@ -182,7 +195,7 @@ export const receive = Effect.fnUntraced(function* (
   const steps = new TurnSteps(process, envelope.turn!)
   const untilMs = process.nowMs() + MAX_TURN_MS
   for (const send of delivery.sends) {
-    const obstacle = yield* handleSend(process, facts, envelope, steps, delivery, send)
+    const obstacle = yield* readSend(process, send, handleSend(process, facts, envelope, steps, delivery, send))
     if (obstacle !== undefined) return { handled, obstacle }
     handled++
     if (process.isEnding || process.status !== "running" || process.nowMs() > untilMs) break

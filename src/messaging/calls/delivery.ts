@@ -10,8 +10,8 @@ import { Exit, type Stream, type Tracer } from "effect"
 import type { Headers } from "effect/http"
 import { labelOf, type Message } from "../../model/hosted/hostedSworm.ts"
 import { whyUnknownMessage } from "../../model/hosted/typeMismatches.ts"
+import { droppedFields, NO_FIELDS, whyUnknownFields } from "../../model/schemas/droppedFields.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { warnOfDroppedFields } from "../../process/messages/droppedFieldWarning.ts"
 import { type Envelope, NO_CHAIN } from "../../process/messages/envelope.ts"
 import { receiveBatch } from "../../process/messages/mailbox.ts"
 import { exitForCaller, wasCallUndelivered, wasShed } from "../../process/messages/notRunErrors.ts"
@@ -164,7 +164,11 @@ export class CallDelivery {
     }
     const decoded = message.payload.decode(payload)
     if (decoded._tag === "Failure") return this.#reject(process, forwarded, "Encoding", describe(decoded))
-    if (!this.callersWithSameSchemas.has(caller)) warnOfDroppedFields(process, message, payload)
+    // A caller's program declares every field that it sends, so the call waits for no verdict of the other members.
+    const unknownFields = this.callersWithSameSchemas.has(caller) ? NO_FIELDS : droppedFields(message.payload, payload)
+    if (unknownFields.length > 0) {
+      return this.#reject(process, forwarded, "UnknownMessage", whyUnknownFields(type, tag, unknownFields))
+    }
     /** The response that was fixed for a commit, which later turns can't have changed. */
     let recorded: { readonly exit: CallExit; readonly call: MovedCall } | undefined
     const envelope: Envelope = {

@@ -3,7 +3,7 @@
 /** Converts one result. `memberName` names the method or the message, and `args` are its arguments. */
 export type ConvertResult = (result: unknown, memberName: string, args: ReadonlyArray<unknown>) => unknown
 
-const METHODS_RETURNING_CLIENT = ["client", "ensure"]
+const METHODS_RETURNING_CLIENT = ["client", "ensure", "running"]
 
 /** Returns a client whose results are converted. `convertValue` converts the members that are not functions. */
 export const mapClient = (

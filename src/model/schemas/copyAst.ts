@@ -8,6 +8,52 @@ export const withChanges = <A extends AST>(node: A, changes: Partial<A>): AST =>
     ? node
     : constructNode({ ...node, ...changes })
 
+/** Applies `change` to each schema that a node refers to, including those of its encoded forms. */
+export const mapParts = (ast: AST, change: (part: AST) => AST): AST => {
+  const encoding = ast.encoding &&
+    mapOrReuse(ast.encoding, (link) => {
+      const to = change(link.to)
+      return to === link.to ? link : new SchemaAST.Link(to, link.transformation)
+    })
+  switch (ast._tag) {
+    case "Union":
+      return withChanges(ast, { encoding, types: mapOrReuse(ast.types, change) })
+    case "Objects":
+      return withChanges(ast, {
+        encoding,
+        propertySignatures: mapOrReuse(ast.propertySignatures, (field) => {
+          const type = change(field.type)
+          return type === field.type ? field : new SchemaAST.PropertySignature(field.name, type)
+        }),
+        indexSignatures: mapOrReuse(ast.indexSignatures, (index) => {
+          const type = change(index.type)
+          return type === index.type ? index : new SchemaAST.IndexSignature(index.parameter, type)
+        })
+      })
+    case "Arrays":
+      return withChanges(ast, {
+        encoding,
+        elements: mapOrReuse(ast.elements, change),
+        rest: mapOrReuse(ast.rest, change)
+      })
+    case "Declaration":
+      return withChanges(ast, { encoding, typeParameters: mapOrReuse(ast.typeParameters, change) })
+    case "Suspend":
+      return withChanges(ast, { encoding, thunk: () => change(ast.thunk()) })
+    default:
+      return withChanges(ast, { encoding })
+  }
+}
+
+/** Maps a list, and returns the original list if no element changes. */
+export const mapOrReuse = <A, As extends ReadonlyArray<A>>(
+  parts: As & ReadonlyArray<A>,
+  change: (part: A, index: number) => A
+): As => {
+  const mapped = parts.map(change)
+  return mapped.every((part, index) => part === parts[index]) ? parts : mapped as unknown as As
+}
+
 const constructNode = (parts: AST): AST => {
   const common = [parts.annotations, parts.checks, parts.encoding, parts.context] as const
   switch (parts._tag) {

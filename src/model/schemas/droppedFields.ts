@@ -15,12 +15,12 @@ type Check = (value: unknown) => boolean
 const MAX_NAMED_FIELDS = 5
 const MAX_PATH_LENGTH = 100
 
-const NONE: ReadonlyArray<string> = []
+export const NO_FIELDS: ReadonlyArray<string> = []
 
 const arraysOf = (type: AST): ReadonlyArray<SchemaAST.Arrays> => membersOf(type).filter(SchemaAST.isArrays)
 
 /** Whether decoding can drop a field somewhere in an object or an array of this schema. */
-const mayDropFields = (type: AST): boolean => structsOf(type).length > 0 || arraysOf(type).length > 0
+export const mayDropFields = (type: AST): boolean => structsOf(type).length > 0 || arraysOf(type).length > 0
 
 const checkOfStruct = ({ records, types }: Struct): Check | undefined => {
   const checkOfField = (type: AST): Check | null => mayDropFields(type) ? lazyCheckOf(type) : null
@@ -77,7 +77,7 @@ const checkOf = Function.memoize((type: AST): Check => {
   return (value) => Array.isArray(value) ? checkArray(value) : checkObject(value)
 })
 
-const checkOfPayload = Function.memoize((schema: AST): Check => checkOf(SchemaAST.toEncoded(schema)))
+const checkOfEncoded = Function.memoize((schema: AST): Check => checkOf(SchemaAST.toEncoded(schema)))
 
 /** Returns the paths of the fields that none of the possible schemas of a value declares. */
 const undeclaredPaths = (types: ReadonlyArray<AST>, value: unknown, path: string): ReadonlyArray<string> => {
@@ -91,18 +91,23 @@ const undeclaredPaths = (types: ReadonlyArray<AST>, value: unknown, path: string
   })
 }
 
+/** Whether a schema certainly declares every field of a valid encoded value. */
+export const declaresAllFields = ({ schema }: Pick<PlainCodec, "schema">, encoded: unknown): boolean =>
+  typeof encoded !== "object" || encoded === null || checkOfEncoded(schema)(encoded)
+
 /** Returns the paths of the fields that decoding has dropped from a valid payload, such as `items[].note`. */
-export const droppedFields = ({ schema }: Pick<PlainCodec, "schema">, encoded: unknown): ReadonlyArray<string> => {
-  if (typeof encoded !== "object" || encoded === null || checkOfPayload(schema)(encoded)) return NONE
-  return [...new Set(undeclaredPaths([SchemaAST.toEncoded(schema)], encoded, ""))]
+export const droppedFields = (codec: Pick<PlainCodec, "schema">, encoded: unknown): ReadonlyArray<string> =>
+  declaresAllFields(codec, encoded)
+    ? NO_FIELDS
+    : [...new Set(undeclaredPaths([SchemaAST.toEncoded(codec.schema)], encoded, ""))]
+
+/** Names fields in a message. Another program chooses their names, so the list and each name are limited. */
+export const quoteFields = (paths: ReadonlyArray<string>): string => {
+  const named = paths.slice(0, MAX_NAMED_FIELDS).map((path) => `"${path.slice(0, MAX_PATH_LENGTH)}"`).join(", ")
+  return paths.length === 1 ? `field ${named}` : `fields ${named}${paths.length > MAX_NAMED_FIELDS ? ", …" : ""}`
 }
 
-/** Returns the warning for dropped fields. The sender chooses their names, so the list and each name are limited. */
-export const describeDroppedFields = (type: string, tag: string, paths: ReadonlyArray<string>): string => {
-  const named = paths.slice(0, MAX_NAMED_FIELDS).map((path) => `"${path.slice(0, MAX_PATH_LENGTH)}"`).join(", ")
-  const fields = paths.length === 1
-    ? `field ${named}`
-    : `fields ${named}${paths.length > MAX_NAMED_FIELDS ? ", …" : ""}`
-  return `The message "${tag}" of "${type}" is handled without its ${fields}, which this node's program doesn't declare. ` +
-    "Deploy the handlers of a new field before its callers"
-}
+/** Returns why a call is rejected whose payload has fields that the program of the process's node doesn't declare. */
+export const whyUnknownFields = (type: string, tag: string, paths: ReadonlyArray<string>): string =>
+  `the message "${tag}" of "${type}" has no ${quoteFields(paths)} on this node. ` +
+  "Add a field to the handlers before the callers, and remove it from the callers first"

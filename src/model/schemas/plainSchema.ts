@@ -8,7 +8,7 @@
  */
 import { Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
-import { withChanges } from "./copyAst.ts"
+import { mapOrReuse, mapParts, withChanges } from "./copyAst.ts"
 import { OMIT_UNDEFINED, preservesValuesOf } from "./unionMembers.ts"
 
 export const plainSchema = <S extends Schema.Constraint>(schema: S): Schema.toCodecJson<S> =>
@@ -22,55 +22,12 @@ export const orderedSchema = <S extends Schema.Top>(schema: S): S => {
 
 /** Reorders all unions of a schema. The function is memoized, because a recursive schema refers to itself. */
 const reorderUnions = Function.memoize((ast: AST): AST => {
-  const encoding = ast.encoding && mapOrReuse(ast.encoding, (link) => {
-    const to = reorderUnions(link.to)
-    return to === link.to ? link : new SchemaAST.Link(to, link.transformation)
-  })
-  switch (ast._tag) {
-    case "Union": {
-      const types = SchemaAST.isOptional(ast) && ast.types.some(acceptsNull)
-        ? mapOrReuse(ast.types, omitUndefined)
-        : ast.types
-      return withChanges(ast, { encoding, types: mapOrReuse(reorderMembers(types), reorderUnions) })
-    }
-    case "Objects":
-      return withChanges(ast, {
-        encoding,
-        propertySignatures: mapOrReuse(ast.propertySignatures, reorderInField),
-        indexSignatures: mapOrReuse(ast.indexSignatures, reorderInIndexSignature)
-      })
-    case "Arrays":
-      return withChanges(ast, {
-        encoding,
-        elements: mapOrReuse(ast.elements, reorderUnions),
-        rest: mapOrReuse(ast.rest, reorderUnions)
-      })
-    case "Declaration":
-      return withChanges(ast, { encoding, typeParameters: mapOrReuse(ast.typeParameters, reorderUnions) })
-    case "Suspend":
-      return withChanges(ast, { encoding, thunk: () => reorderUnions(ast.thunk()) })
-    default:
-      return withChanges(ast, { encoding })
-  }
+  if (ast._tag !== "Union") return mapParts(ast, reorderUnions)
+  const types = SchemaAST.isOptional(ast) && ast.types.some(acceptsNull)
+    ? mapOrReuse(ast.types, omitUndefined)
+    : ast.types
+  return mapParts(withChanges(ast, { types: reorderMembers(types) }), reorderUnions)
 })
-
-const reorderInField = (field: SchemaAST.PropertySignature): SchemaAST.PropertySignature =>
-  reorderUnions(field.type) === field.type
-    ? field
-    : new SchemaAST.PropertySignature(field.name, reorderUnions(field.type))
-
-const reorderInIndexSignature = (index: SchemaAST.IndexSignature): SchemaAST.IndexSignature =>
-  reorderUnions(index.type) === index.type
-    ? index
-    : new SchemaAST.IndexSignature(index.parameter, reorderUnions(index.type))
-
-const mapOrReuse = <A, As extends ReadonlyArray<A>>(
-  parts: As & ReadonlyArray<A>,
-  change: (part: A, index: number) => A
-): As => {
-  const mapped = parts.map(change)
-  return mapped.every((part, index) => part === parts[index]) ? parts : mapped as unknown as As
-}
 
 /** Whether the schema has a value other than `undefined` that is encoded as `null`. */
 const acceptsNull = (type: AST): boolean => {

@@ -1,13 +1,13 @@
 /**
  * Preserves the fields of an encoded value that its schema doesn't declare. A later version of the program may have
  * written such fields, and decoding would drop them. They are collected before decoding, and restored when the value is
- * encoded again. Fields inside arrays are not collected, because array elements have no identity.
+ * encoded again. Their position identifies them, so fields inside arrays are left to `carriedFields.ts`.
  */
 import { Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import { areSameItems } from "../../util/areSameItems.ts"
 
-type Fields = Readonly<Record<string, unknown>>
+export type Fields = Readonly<Record<string, unknown>>
 
 export interface UnknownFields {
   /**
@@ -201,10 +201,10 @@ export const matchesStruct = ({ discriminators }: Struct, value: Fields): boolea
   return true
 }
 
-const matchingStructs = (structs: ReadonlyArray<Struct>, value: Fields): ReadonlyArray<Struct> =>
+export const matchingStructs = (structs: ReadonlyArray<Struct>, value: Fields): ReadonlyArray<Struct> =>
   structs.length === 1 ? structs : structs.filter((struct) => matchesStruct(struct, value))
 
-const isDeclared = (structs: ReadonlyArray<Struct>, key: string): boolean =>
+export const isDeclared = (structs: ReadonlyArray<Struct>, key: string): boolean =>
   structs.some(({ records, types }) => types.has(key) || records.some(({ acceptsKey }) => acceptsKey(key)))
 
 const fieldSchemasAtKey = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<AST> =>

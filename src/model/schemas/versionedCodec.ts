@@ -56,6 +56,13 @@ export const codecAfterReading = (codec: PlainCodec, version = 1): PlainCodec =>
     : codec
 }
 
+/**
+ * Whether a codec writes the schema version `version`. A value of another version has no unknown fields, since its
+ * migration decides all fields of the next version.
+ */
+export const writesVersion = ({ versions }: PlainCodec, version: number): boolean =>
+  version === (versions?.written ?? 1)
+
 const codecWritingVersion = (
   steps: ReadonlyArray<VersionStep>,
   all: ReadonlyArray<PlainCodec>,
@@ -64,7 +71,12 @@ const codecWritingVersion = (
   const downSteps = steps.slice(written).map(({ down }) => down).reverse()
   return {
     schema: all[written - 1]!.schema,
-    versions: { all, written, writing: (version) => codecWritingVersion(steps, all, version) },
+    versions: {
+      all,
+      written,
+      writing: (version) => codecWritingVersion(steps, all, version),
+      withWritten: (codec) => codecWritingVersion(steps, all.with(written - 1, codec), written)
+    },
     encode: (value) => {
       const downgraded = applySteps(downSteps, value, `down to version ${written}`)
       const encoded = downgraded._tag === "Success" ? all[written - 1]!.encode(downgraded.value) : downgraded

@@ -540,6 +540,10 @@ export class Directory {
     }
   }
 
+  unheld(sworm: string): Iterable<NameSlot> {
+    return this.#findSworm(sworm)?.unheld ?? []
+  }
+
   groups(sworm: string): Array<string> {
     return [...this.#findSworm(sworm)?.groups.keys() ?? []].sort(compareText)
   }

@@ -1,10 +1,11 @@
 /** Lists and counts the processes of a sworm that run on living nodes. */
 import type { Held } from "../../protocol/rules/claims.ts"
 import { compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { Entry, Query } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import type { Directory } from "./directory.ts"
 import { addCount } from "../../util/addCount.ts"
-import type { NameSlot } from "./nameSlot.ts"
+import { entryOf, type NameSlot } from "./nameSlot.ts"
 
 const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
 
@@ -26,6 +27,20 @@ export const runningMembers = (directory: Directory, sworm: string, group: strin
     // which isn't a member of the group.
     return ref?.name === name ? ref : []
   }).sort(byName)
+
+export const selectRunning = (directory: Directory, sworm: string, query: Query = {}): ReadonlyArray<Entry> => {
+  const { group, node, prefix, type, where } = query
+  const entries: Array<Entry> = []
+  for (const [slot, top] of runningNames(directory, sworm)) {
+    if (prefix !== undefined && !slot.name.startsWith(prefix)) continue
+    if (node !== undefined && nodeOf(top.section) !== node) continue
+    if (type !== undefined && top.claim.spec?.type !== type) continue
+    if (group !== undefined && !top.claim.groups.includes(group)) continue
+    const entry = entryOf(slot, top)
+    if (where === undefined || where(entry)) entries.push(entry)
+  }
+  return entries.sort((a, b) => byName(a.ref, b.ref))
+}
 
 /** Counts the sworm's names on one node, or on all living nodes. */
 export const countRunning = (directory: Directory, sworm: string, node?: string): number =>

@@ -32,6 +32,8 @@ export class SwormNames {
   readonly groups = new Map<string, Set<string>>()
   /** The group members that no node is running at the moment, for example during a move. `groups` omits them. */
   readonly releasedMembers = new Set<NameSlot>()
+  /** All processes that no node holds at the moment. */
+  readonly unheld = new Set<NameSlot>()
   /** The number of names that each node holds, by the node's section id. */
   readonly counts = new Map<SectionId, number>()
   /** The number of processes that each node runs, by the node's section id. Adopted processes don't count as load. */
@@ -56,6 +58,8 @@ export class SwormNames {
     reindex(this.groups, before?.claim.groups ?? NONE, after?.claim.groups ?? NONE, slot.name)
     if (after === undefined && groupsOf(slot).length > 0) this.releasedMembers.add(slot)
     else if (this.releasedMembers.size > 0) this.releasedMembers.delete(slot)
+    if (after === undefined && indexedClaim(slot) !== undefined) this.unheld.add(slot)
+    else if (this.unheld.size > 0) this.unheld.delete(slot)
     reindex(this.aliases, aliasesBefore, aliasesOf(slot), slot)
   }
 

@@ -6,10 +6,8 @@
  * The attachments are one list of remembered responses. The timer state and the ledger are the first entries of that
  * list, and have the form of responses that expired long ago. An image without a timer state uses the timers in its claim.
  */
-import { Exit, SchemaAST } from "effect"
-import type { HostedType, PlainCodec } from "../../model/hosted/hostedSworm.ts"
-import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
-import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
+import type { Exit } from "effect"
+import type { HostedType } from "../../model/hosted/hostedSworm.ts"
 import type { Spec } from "../../protocol/rules/claims.ts"
 import { type ClockReading, ResponseCache } from "../../protocol/rules/responseCache.ts"
 import type { SendLedger } from "../../durable/sends/rules.ts"
@@ -20,7 +18,6 @@ import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
 import { ownTimers } from "../../protocol/wire/quarantine.ts"
 import { ledgerFormat } from "../../durable/sends/codec.ts"
-import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
 import { catchAsFailure } from "../../util/effect/exits.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
@@ -35,45 +32,7 @@ import {
   withAttachments,
   withRecentResponses
 } from "./packedState.ts"
-
-// ---- the state
-
-const encodedType = ({ schema }: PlainCodec): SchemaAST.AST => SchemaAST.toEncoded(schema)
-
-/** Encodes a process's state in the state version in which it was read, with the unknown fields that it had then. */
-export const encodeState = (type: HostedType, { form, state }: Image): Exit.Exit<unknown, unknown> => {
-  const codec = codecAfterReading(type.state, form?.version)
-  const encoded = codec.encode(state)
-  if (form?.unknownFields === undefined || encoded._tag === "Failure") return encoded
-  const [version, value] = untagVersion(encoded.value)
-  return Exit.succeed(tagVersion(version, withUnknownFields(encodedType(codec), value, form.unknownFields)))
-}
-
-/** Returns the version and the unknown fields of an encoded state, or `undefined` if it is encoded like a new state. */
-export const formOfEncodedState = (codec: PlainCodec, data: unknown): Image["form"] => {
-  const [version, value] = untagVersion(data)
-  const writingCodec = codecAfterReading(codec, version)
-  // A state that still needs a migration has no unknown fields, since the migration decides all fields of the next
-  // version.
-  const unknownFields = version === (writingCodec.versions?.written ?? 1)
-    ? collectUnknownFields(encodedType(writingCodec), value)
-    : undefined
-  return writingCodec === codec && unknownFields === undefined ? undefined : { version, unknownFields }
-}
-
-/**
- * Decodes a process's state, and combines it with its attachments (timers, sends and remembered responses) to an
- * `Image`.
- */
-export const decodeImage = (
-  { state: codec }: HostedType,
-  data: unknown,
-  attachments?: Attachments
-): Exit.Exit<Image, unknown> => {
-  const decoded = codec.decode(data)
-  if (decoded._tag === "Failure") return Exit.failCause(decoded.cause)
-  return Exit.succeed({ ...attachments, state: decoded.value, form: formOfEncodedState(codec, data) })
-}
+import { decodeImage, encodeState, formAfterWriting } from "./stateForm.ts"
 
 // ---- the attachments
 
@@ -191,9 +150,8 @@ export const savepointOf = (
 ): Savepoint | string => {
   const encoded = encodeState(type, image)
   if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
-  // The unknown fields (those of other program versions) are collected again from the encoded state. Otherwise, the
-  // fields of a struct that was removed would pass to the next struct in its place.
-  if (image.form?.unknownFields !== undefined) image = { ...image, form: formOfEncodedState(type.state, encoded.value) }
+  const form = formAfterWriting(type, image.form, encoded.value)
+  if (form !== image.form) image = { ...image, form }
   try {
     return { image, state: pack(encoded.value, previousSnapshot), answers: image.answers?.frozen ?? NO_ANSWERS }
   } catch (error) {

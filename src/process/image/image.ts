@@ -4,6 +4,7 @@
  * files in this folder merge (`merge.ts`) and encode (`formats.ts`) images, and transfer their deduplication tables
  * (`dedupTable.ts`).
  */
+import type { CarriedFields } from "../../model/schemas/lostFields.ts"
 import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
 import type { PendingWrite } from "../../durable/collections/rules.ts"
 import type { ResponseCache } from "../../protocol/rules/responseCache.ts"
@@ -50,8 +51,10 @@ export interface Attachments {
 export interface StateForm {
   /** The state version in which the state was read. */
   readonly version: number
-  /** Fields that only another version of the program declares. */
+  /** Fields outside arrays that only another version of the program declares. */
   readonly unknownFields: UnknownFields | undefined
+  /** Present if elements of the state's arrays may carry such fields. */
+  readonly carried: CarriedFields | undefined
 }
 
 /** All data that the next instance of a process needs: the state and its attachments. */

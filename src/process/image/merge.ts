@@ -7,6 +7,7 @@ import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { mergedTimers, withIdsOfInit } from "../../protocol/rules/timers.ts"
 import type { ConflictSide } from "../../Process.ts"
+import { NOT_COMPARED } from "../../model/schemas/lostFields.ts"
 import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { ResponseCache } from "../../protocol/rules/responseCache.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
@@ -48,9 +49,15 @@ const mergeTimerStates = (mine: TimerState | undefined, theirs: TimerState | und
     : { ...mine, ...mergedTimers(mine, theirs), setByInit: withIdsOfInit(mine.setByInit, theirs.setByInit ?? []) }
 
 const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined): StateForm | undefined => {
-  if (mine === undefined || theirs === undefined) return mine ?? theirs
-  if (mine.version !== theirs.version) return mine.version > theirs.version ? mine : theirs
-  return { ...mine, unknownFields: mergeUnknownFields(mine.unknownFields, theirs.unknownFields) }
+  const latest = mine === undefined || (theirs !== undefined && theirs.version > mine.version) ? theirs : mine
+  if (latest === undefined) return undefined
+  const other = mine?.version === theirs?.version ? theirs : undefined
+  return {
+    version: latest.version,
+    unknownFields: mergeUnknownFields(latest.unknownFields, other?.unknownFields),
+    // A merge can't be rejected, so its result isn't compared with either state.
+    carried: (latest.carried ?? other?.carried) && NOT_COMPARED
+  }
 }
 
 const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({

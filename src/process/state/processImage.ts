@@ -21,6 +21,7 @@ import type { TimerList } from "../../protocol/rules/timers.ts"
 import { CallError } from "../../SwormError.ts"
 import { setUnwatched, watchRef } from "../../util/effect/watchedRef.ts"
 import { packSavepoint, type Savepoint, savepointOf, unpackImage } from "../image/formats.ts"
+import { whyWriteLosesFields } from "../image/stateForm.ts"
 import { type Attachments, type Image, type InheritedState, NO_TIMER_STATE, type TimerState } from "../image/image.ts"
 import { bytesOf, haveSameState, type PackedState } from "../image/packedState.ts"
 import type { LifecycleFacts, ProcessStatus } from "../lifecycle/status.ts"
@@ -530,10 +531,12 @@ export abstract class ProcessImage {
 
   /**
    * Encodes the current state, or returns why that fails. Unknown fields (those of other program versions) that the
-   * result lacks are forgotten.
+   * result lacks are forgotten, unless the program can't have meant to remove them.
    */
   save(): Savepoint | string {
-    const saved = savepointOf(this.process.type, this.capture(), this.stored?.packed)
+    const { type } = this.process
+    let saved = savepointOf(type, this.capture(), this.stored?.packed)
+    if (typeof saved !== "string") saved = whyWriteLosesFields(type, this.#parts.form, saved.image.form) ?? saved
     this.retainEncodedState(typeof saved === "string" ? undefined : saved.state)
     if (typeof saved !== "string" && saved.image.form !== this.#parts.form) this.set({ form: saved.image.form })
     return saved

@@ -31,6 +31,8 @@ interface TimerAttempts {
   run?: { failures: number; readonly untilMs: number }
   postponements: number
   isUnreadable?: true
+  /** The timer that may fire once without the unknown fields of its message. */
+  cleared?: Timer | undefined
   /** The time before which the timer is not retried, in ms since 1970. */
   untilMs: number
 }
@@ -85,6 +87,19 @@ export const suspend = (process: object, timer: Timer, wallMs: number): void =>
     isUnreadable: true,
     untilMs: wallMs + (timer.everyMs ?? Infinity)
   })
+
+/** Ends the pause of a timer whose message may be handled without its unknown fields. */
+export const clear = (process: object, timer: Timer): void =>
+  void Object.assign(findOrCreateAttempts(process, timer), { cleared: timer, untilMs: 0 })
+
+/** Whether `clear` has been called for this timer since it last fired. */
+export const takeClearance = (process: object, timer: Timer): boolean => {
+  const timerAttempts = findAttempts(process, timer)
+  if (timerAttempts?.cleared === undefined) return false
+  const isCleared = isSameMessage(timerAttempts.cleared, timer)
+  timerAttempts.cleared = undefined
+  return isCleared
+}
 
 /** A timer that needs an operator. */
 export interface StuckTimer {

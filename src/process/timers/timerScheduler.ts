@@ -6,7 +6,7 @@
  * A timer that fires stays in the image until its handler has ended. Its message is therefore not forwarded by a move,
  * and doesn't survive a restart. The timer fires again instead.
  */
-import { Cause, Duration, Exit } from "effect"
+import { Cause, Duration, Effect, Exit } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import * as List from "../../protocol/rules/timers.ts"
 import { CallError } from "../../SwormError.ts"
@@ -14,7 +14,7 @@ import { describe } from "../../util/describe.ts"
 import { timerStateOfClaim } from "../image/image.ts"
 import type { IncomingMove } from "../lifecycle/incomingMove.ts"
 import type { Probation } from "../lifecycle/probation.ts"
-import { warnOfDroppedFields } from "../messages/droppedFieldWarning.ts"
+import { checkUnknownFields } from "../messages/unknownFields.ts"
 import { type Envelope, HALF_DONE_DETAIL, NO_CHAIN } from "../messages/envelope.ts"
 import { cannotForward } from "../messages/explicitCommits.ts"
 import { mailboxLimit } from "../messages/mailboxLimits.ts"
@@ -49,7 +49,10 @@ export const isMessageOfFiring = (envelope: Envelope | undefined, timer: Timer):
 export type ImageOrigin = "args" | "snapshot" | "move"
 
 export interface TimedProcess<P> extends ProcessBase {
-  readonly owner: Pick<OwnerOf<P>, "armTimers" | "checkTimers" | "listTimers" | "timerFailed" | "timerFired">
+  readonly owner: Pick<
+    OwnerOf<P>,
+    "armTimers" | "checkTimers" | "declaredFields" | "fork" | "listTimers" | "timerFailed" | "timerFired"
+  >
   readonly probation: Probation | undefined
   readonly awaitsShutdown: boolean
   readonly code: { readonly isInInit: boolean; readonly timersOfThisInit: Set<string> }
@@ -282,7 +285,12 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
       onEnded?.()
       return this.#setAlarms()
     }
-    warnOfDroppedFields(process, message, encoded)
+    const whyWait = Retries.takeClearance(process, timer) ? undefined : checkUnknownFields(process, message, encoded)
+    if (whyWait !== undefined) {
+      this.#awaitVerdict(timer, whyWait)
+      onEnded?.()
+      return this.#setAlarms()
+    }
     process.owner.timerFired?.(process, timer)
     const envelope: Envelope = {
       message,
@@ -299,6 +307,18 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
       firing: timer
     }
     process.receive(envelope)
+  }
+
+  /** Pauses a timer whose message has unknown fields, and lets it fire as soon as they turn out to be removed. */
+  #awaitVerdict(timer: Timer, whyWait: Effect.Effect<string | undefined>): void {
+    const process = this.process
+    Retries.pause(process, timer, process.wallMs())
+    process.owner.fork?.(Effect.map(whyWait, (why) => {
+      if (process.status === "closed" || !this.#isCommitted(timer)) return
+      if (why !== undefined) return this.report(timer, `can't be read here: ${why}. It is kept for a program that can`)
+      Retries.clear(process, timer)
+      this.#setAlarms()
+    }))
   }
 
   #isCommitted(firing: Timer): boolean {

@@ -88,7 +88,7 @@ const tooLargeToCompareRule = harmlessRule(
   "Make sure that new fields have a default, or are optional"
 )
 const compatibleSchemasRule = harmlessRule(
-  "Each node can read what the other writes, and ignores fields that it doesn't know"
+  "Each node can read what the other writes, but handles no message with a field that only the other knows"
 )
 
 /** The consequence if one node has process types or messages that the other node lacks. */

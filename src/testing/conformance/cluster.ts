@@ -180,7 +180,7 @@ const awaitJoined = (nodes: ReadonlyArray<TestNode>, newNode: TestNode): Effect.
       yield* newNode.registry.adopt("conformance/settle", name)
       for (const node of nodes) {
         yield* eventuallyThat(
-          node.registry.whereis("conformance/settle", name),
+          node.registry.running!("conformance/settle").whereis(name),
           Option.isSome,
           `"${node.id}" sees what "${newNode.id}" registered`
         )
@@ -238,7 +238,7 @@ export const group = (topic: string): Define => (nodes, name, body, options) => 
 // ---- helpers that several files of cases use
 
 export const whereis = (node: TestNode, name: string): Effect.Effect<ProcessRef | undefined> =>
-  Effect.map(node.workers.whereis(name), Option.getOrUndefined)
+  Effect.map(node.workers.running().whereis(name), Option.getOrUndefined)
 
 /** Waits until every node resolves `name` to the node and epoch of `ref`, or to nothing if `ref` is `undefined`. */
 export const awaitResolvedOnAllNodes = (
@@ -260,13 +260,14 @@ export const namesIn = (listing: Effect.Effect<ReadonlyArray<Named>>): Effect.Ef
   Effect.map(listing, (all) => all.map(({ name }) => name))
 
 /** Returns the sorted names of the `Workers` processes that a node knows. */
-export const names = (node: TestNode): Effect.Effect<ReadonlyArray<string>> => namesIn(node.workers.registered)
+export const names = (node: TestNode): Effect.Effect<ReadonlyArray<string>> =>
+  namesIn(node.workers.running().registered)
 
 export const memberNames = (node: TestNode, group: string): Effect.Effect<ReadonlyArray<string>> =>
-  namesIn(node.workers.members(group))
+  namesIn(node.workers.running().members(group))
 
 export const metadataOf = (node: TestNode, name: string): Effect.Effect<unknown> =>
-  Effect.map(node.workers.entry(name), (entry) => Option.getOrUndefined(entry)?.metadata)
+  Effect.map(node.workers.running().entry(name), (entry) => Option.getOrUndefined(entry)?.metadata)
 
 /** Returns the `Workers` processes that run on a node. */
 export const childrenOf = ({ id, supervisor }: TestNode): Effect.Effect<ReadonlyArray<Child>> =>

@@ -36,7 +36,7 @@ class DaemonTracker {
 }
 
 const registeredOn = (node: TestNode, sworm: string) =>
-  Effect.map(node.registry.registered(sworm), (refs) => refs.map((ref) => `${ref.name}@${ref.node}`))
+  Effect.map(node.registry.running!(sworm).registered, (refs) => refs.map((ref) => `${ref.name}@${ref.node}`))
 
 /**
  * Returns the layer of a test singleton for `node`. Each node needs its own layer, because Sworm doesn't tell a
@@ -116,7 +116,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* eventually(isSpread([a, b], 2), "three on two nodes")
       yield* b.stop
       yield* eventually(isSpread([a], 3), "three on one node")
-      const refs = yield* a.registry.registered("daemons/pool")
+      const refs = yield* a.registry.running!("daemons/pool").registered
       yield* equal(refs.map(({ name }) => name), ["0", "1", "2"], "registered")
     }
   ),
@@ -154,7 +154,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
     yield* b.stop
     yield* equal(yield* tracker.on([a, b, c]), ["0@a", "0@c"], "those left")
-    yield* eventuallyThat(a.registry.whereis("daemons/each", "b"), Option.isNone, "its name is free")
+    yield* eventuallyThat(a.registry.running!("daemons/each").whereis("b"), Option.isNone, "its name is free")
     yield* equal(tracker.started.length, 3, "begun in all")
   })
 ]

@@ -39,7 +39,7 @@ const makeRestartCase = (how: "kill" | "stop"): CaseBody<JournalFixture> =>
       yield* equal(yield* fixture.call(x, name, (journal) => journal.Title()), `title of ${name}`, "its args")
       yield* eventuallyEqual(
         Effect.map(
-          fixture.on(x).entry(name),
+          fixture.on(x).running().entry(name),
           Option.map(({ groups, metadata, names }) => ({ groups, metadata, names }))
         ),
         Option.some({ groups: [`group of ${name}`], metadata: { about: name }, names: [name, `alias of ${name}`] }),

@@ -49,7 +49,7 @@ const awaitRecovery = (
     const allNames = before.map(({ name }) => name).sort()
     for (const node of nodes) {
       yield* eventuallyThat(
-        node.workers.registered,
+        node.workers.running().registered,
         (refs) => refs.length === allNames.length && refs.every((ref) => ids.includes(ref.node)),
         `"${node.id}" finds every name on ${ids.join(" or ")}`
       )

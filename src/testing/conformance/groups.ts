@@ -68,7 +68,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (const name of ["one", "two"]) {
           yield* eventuallyEqual(memberNames(node, name), ["m1@b", "m2@a", "m3@a"], `${name} on ${node.id}`)
         }
-        const refs = yield* node.workers.members("one")
+        const refs = yield* node.workers.running().members("one")
         for (const ref of refs) yield* equal(yield* whereis(node, ref.name), ref, "the ref")
       }
     }

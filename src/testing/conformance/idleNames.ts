@@ -122,7 +122,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* eventuallyEqual(
       Effect.andThen(
         fixture.read(b, "idle@b"),
-        Effect.map(fixture.on(b).entry("idle@b"), Option.map(({ metadata }) => metadata))
+        Effect.map(fixture.on(b).running().entry("idle@b"), Option.map(({ metadata }) => metadata))
       ),
       Option.some("changed"),
       "its metadata"

@@ -157,7 +157,7 @@ export class JournalFixture {
     const isClosed = Effect.sync(() => eventLog.count("acquired", name) === eventLog.count("released", name))
     const isAsleep = Effect.suspend(() =>
       Effect.map(
-        Effect.forEach(cluster.nodes(), (node) => this.on(node).whereis(name)),
+        Effect.forEach(cluster.nodes(), (node) => this.on(node).running().whereis(name)),
         (refs) => refs.every(Option.isNone)
       )
     )

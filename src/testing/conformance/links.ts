@@ -62,7 +62,7 @@ const awaitStartCounts = (fixture: ProbeFixture, client: ProbesClient, startCoun
   })
 
 const epochOf = (client: ProbesClient, name: string) =>
-  Effect.map(client.whereis(name), (ref) => ref._tag === "Some" ? ref.value.epoch : 0)
+  Effect.map(client.running().whereis(name), (ref) => ref._tag === "Some" ? ref.value.epoch : 0)
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(

@@ -26,7 +26,7 @@ const awaitAllFound = (
   Effect.gen(function* () {
     for (const client of clients) {
       yield* eventuallyThat(
-        client.registered,
+        client.running().registered,
         (refs) => refs.length === names.length && refs.every(({ node }) => nodes.includes(node)),
         `each finds ${names.length} names on ${nodes.join(", ")}`
       )
@@ -50,7 +50,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       { concurrency: 32, discard: true }
     )
     for (const client of clients) {
-      yield* eventuallyThat(client.registered, (refs) => refs.length === 0, "all have ended")
+      yield* eventuallyThat(client.running().registered, (refs) => refs.length === 0, "all have ended")
     }
     for (const name of names) yield* equal(fixture.eventLog.count("serves", name), 1, `runs of "${name}"`)
     yield* equal((yield* clients[0].which()).length, 0, "processes left")

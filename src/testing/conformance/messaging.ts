@@ -143,7 +143,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         ), { concurrency: "unbounded" })
       const d = yield* cluster.start("d")
       for (const node of [...nodes, d]) {
-        yield* eventuallyEqual(node.workers.groups, ["group-0", "group-1", "group-2"], `groups on ${node.id}`)
+        yield* eventuallyEqual(node.workers.running().groups, ["group-0", "group-1", "group-2"], `groups on ${node.id}`)
         for (let i = 0; i < 3; i++) {
           const expected = earlyNames.filter((_, index) => index % 3 === i).sort()
           yield* eventuallyEqual(memberNames(node, `group-${i}`), expected, `group-${i} on ${node.id}`)
@@ -175,11 +175,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const countMembersPerNode = (node: TestNode) =>
         Effect.forEach(
           nodes,
-          ({ id }) => Effect.map(node.workers.select({ group: "counted", node: id }), ({ length }) => length)
+          ({ id }) => Effect.map(node.workers.running().select({ group: "counted", node: id }), ({ length }) => length)
         )
       for (const node of nodes) {
         yield* eventuallyEqual(countMembersPerNode(node), [1, 2, 1], `members per node, asked from ${node.id}`)
-        yield* eventuallyEqual(Effect.map(node.workers.members("counted"), ({ length }) => length), 4, "in all")
+        yield* eventuallyEqual(
+          Effect.map(node.workers.running().members("counted"), ({ length }) => length),
+          4,
+          "in all"
+        )
         const isMember = (name: string) => Effect.map(memberNames(node, "counted"), (all) => all.includes(name))
         yield* equal([yield* isMember("m2@b"), yield* isMember("outside@b")], [true, false], "who is a member")
         yield* equal(yield* node.workers.publish(Journal, "nobody's", "Write", { line: "x" }), 0, "of no group")
@@ -209,7 +213,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       for (const node of [a, b]) {
         yield* eventuallyEqual(
-          namesIn(on(node, Sources).members("asked")),
+          namesIn(on(node, Sources).running().members("asked")),
           Object.keys(behaviours),
           `members on ${node.id}`
         )
@@ -240,7 +244,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       yield* on(a, Sources).alias("p1-again", "p1@a")
       for (const node of nodes) {
-        yield* eventuallyEqual(namesIn(on(node, Sources).members("told")), all, `members on ${node.id}`)
+        yield* eventuallyEqual(namesIn(on(node, Sources).running().members("told")), all, `members on ${node.id}`)
         yield* equal(yield* on(node, Sources).publish(Member, "told", "Tell", undefined), 3, `told from ${node.id}`)
       }
       for (const name of all) {
@@ -353,7 +357,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "[D13] every kind of read on a node shows the changes that it has just made", function* ([a, b]) {
     const readAllWays = Effect.fnUntraced(function* (node: TestNode, name: string) {
-      const { count, entry, members, registered, select } = node.workers
+      const { count, entry, members, registered, select } = node.workers.running()
       return [
         (yield* whereis(node, name)) !== undefined,
         (yield* registered).some((ref) => ref.name === name),

@@ -168,17 +168,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* fails(onB.register(reorderedKey, Room, {}), { _tag: "NameTaken", ref }, "the same key, in another order")
       yield* equal(yield* cluster.retry(onB.client(Room, reorderedKey).Enter({ who: "ann" })), 1, "a call")
       for (const rooms of [onA, onB]) {
-        yield* eventuallyEqual(rooms.whereis(reorderedKey), Option.some(ref), "whereis")
+        yield* eventuallyEqual(rooms.running().whereis(reorderedKey), Option.some(ref), "whereis")
         yield* equal(yield* rooms.keyOf(ref), key, "the key of the ref")
-        yield* equal(yield* rooms.whereis({ ...key, floor: 3 }), Option.none(), "another key")
+        yield* equal(yield* rooms.running().whereis({ ...key, floor: 3 }), Option.none(), "another key")
       }
       yield* equal(yield* cluster.retry(onA.client(Room, key).Name()), ref.name, "the name that the process sees")
       yield* fails(onA.register({ ...key, floor: 0.5 }, Room, {}), { _tag: "InvalidInput" }, "a key that does not fit")
       yield* fails(onA.keyOf({ name: "no key" }), { _tag: "InvalidInput" }, "a name that stands for no key")
       yield* onB.alias({ floor: 0, door: "front" }, key)
-      yield* equal(yield* onB.whereis({ floor: 0, door: "front" }), Option.some(ref), "an alias by key")
+      yield* equal(yield* onB.running().whereis({ floor: 0, door: "front" }), Option.some(ref), "an alias by key")
       yield* onB.unregister(reorderedKey)
-      yield* eventuallyEqual(onA.whereis(key), Option.none(), "unregistered by key")
+      yield* eventuallyEqual(onA.running().whereis(key), Option.none(), "unregistered by key")
     }
   ),
 
@@ -191,13 +191,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const sampleMetadata = { seats: 4, since: new Date("2024-02-29T12:00:00.000Z") }
       yield* onA.register(key, Room, {}, { metadata: sampleMetadata })
       for (const rooms of [onA, onB]) {
-        const readMetadata = Effect.map(rooms.entry(key), (entry) => Option.getOrUndefined(entry)?.metadata)
+        const readMetadata = Effect.map(rooms.running().entry(key), (entry) => Option.getOrUndefined(entry)?.metadata)
         yield* eventuallyThat(
           readMetadata,
           (data) => data?.since.getTime() === sampleMetadata.since.getTime(),
           "a date, decoded"
         )
-        const largeRooms = yield* rooms.select({ where: ({ metadata }) => (metadata?.seats ?? 0) > 3 })
+        const largeRooms = yield* rooms.running().select({ where: ({ metadata }) => (metadata?.seats ?? 0) > 3 })
         yield* equal(largeRooms.length, 1, "a predicate over what was decoded")
       }
       const invalidMetadata = { seats: 0.5, since: sampleMetadata.since }
@@ -207,7 +207,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         { _tag: "InvalidInput" },
         "register"
       )
-      const hostClient = (yield* Effect.map(onA.whereis(key), Option.getOrThrow)).node === "a" ? onA : onB
+      const hostClient = (yield* Effect.map(onA.running().whereis(key), Option.getOrThrow)).node === "a" ? onA : onB
       yield* fails(hostClient.updateMetadata(key, () => invalidMetadata), { _tag: "InvalidInput" }, "updateMetadata")
       const nextMetadata = yield* hostClient.updateMetadata(key, (old) => ({ ...old!, seats: old!.seats + 1 }))
       yield* equal(

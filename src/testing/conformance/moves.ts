@@ -55,7 +55,7 @@ const awaitAllIntact = Effect.fnUntraced(function* (nodes: ReadonlyArray<TestNod
   const ids = nodes.map(({ id }) => id)
   for (const node of nodes) {
     yield* eventuallyThat(
-      node.workers.registered,
+      node.workers.running().registered,
       (refs) => refs.length === allNames.length && refs.every((ref) => ids.includes(ref.node)),
       `"${node.id}" finds every name on one of ${ids.join(", ")}`
     )
@@ -224,7 +224,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* a.workers.register("active@c", Counter, { start: 0 })
       const c = yield* cluster.start("c")
       yield* eventuallyThat(whereis(a, "active@c"), (ref) => ref?.node === "c", "an active one has moved")
-      for (const node of [a, b, c]) yield* eventuallyEqual(node.settled.registered, [...refs].sort(byName), node.id)
+      for (const node of [a, b, c]) {
+        yield* eventuallyEqual(node.settled.running().registered, [...refs].sort(byName), node.id)
+      }
       yield* assertRunsOnNode(yield* a.settled.register("new@c", Counter, { start: 1 }), c)
     }
   ),
@@ -246,7 +248,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* counter.Where(), target, `where it is, asked from ${node.id}`)
         yield* equal(yield* counter.Get(), 31, "its state")
         yield* equal(yield* counter.Epoch(), movedRef.epoch, "its epoch")
-        yield* eventuallyEqual(namesIn(node.settled.members("movers")), ["sent@a"], "its group")
+        yield* eventuallyEqual(namesIn(node.settled.running().members("movers")), ["sent@a"], "its group")
       }
     }
     const moveEvents = yield* moves

@@ -57,10 +57,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           "and later"
         )
         yield* check(fixture.eventLog.details("stopping", name).every((reason) => reason === "Idle"), "why it stopped")
-        yield* equal((yield* homeClient.whereis(name))._tag, "Some", "its name")
+        yield* equal((yield* homeClient.running().whereis(name))._tag, "Some", "its name")
         yield* equal(yield* homeClient.client(Probe, name).Epoch(), ref.epoch, "its epoch")
       }
-      yield* eventuallyEqual(Effect.map(clients[1].members("sleepers"), (refs) => refs.length), 2, "the group")
+      yield* eventuallyEqual(
+        Effect.map(clients[1].running().members("sleepers"), (refs) => refs.length),
+        2,
+        "the group"
+      )
     }
   ),
 
@@ -174,7 +178,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const name of names) {
         yield* awaitFoundOnNode([onA, onB], name, "b")
       }
-      yield* equal((yield* onA.registered).length, 6, "names")
+      yield* equal((yield* onA.running().registered).length, 6, "names")
     }
   )
 ]

@@ -119,7 +119,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const onC = yield* fixture.host(restartedNode, PinnedSworm)
       yield* awaitFoundOnNode([onA, onB, onC], "pinned-c", "c")
       yield* equal(yield* countOf(fixture, onA, "pinned-c"), 6, "its state")
-      yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
+      yield* equal(Option.getOrUndefined(yield* onA.running().entry("pinned-c"))?.metadata, "kept", "its metadata")
     }
   ),
 
@@ -167,7 +167,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         (n) => n["a"]! <= 11 && n["b"]! <= 11 && (n["c"] ?? 0) >= 8,
         "c has its share"
       )
-      yield* eventuallyEqual(Effect.map(client.registered, (refs) => refs.length), 30, "names")
+      yield* eventuallyEqual(Effect.map(client.running().registered, (refs) => refs.length), 30, "names")
     }
   }, { needs: ["reliable"] }),
 
@@ -229,7 +229,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const planWithQuorum = yield* plan({ placement: Placement.quorum(4, preferredNodesPlacement) })
     yield* equal(planWithQuorum.homeless.length, 3, "without a quorum")
     for (const { epoch, name, node } of refsBefore) {
-      const found = Option.getOrThrow(yield* onA.whereis(name))
+      const found = Option.getOrThrow(yield* onA.running().whereis(name))
       yield* equal([found.node, found.epoch], [node, epoch], `"${name}" afterwards`)
     }
     const d = yield* fixture.cluster.start("d")

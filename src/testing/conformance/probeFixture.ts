@@ -332,11 +332,12 @@ export const crash = (client: ProbesClient, name: string): Effect.Effect<void, u
   )
 
 /** Returns the sorted names of the registered processes, according to the registry of the client's node. */
-export const namesOf = (client: ProbesClient): Effect.Effect<ReadonlyArray<string>> => namesIn(client.registered)
+export const namesOf = (client: ProbesClient): Effect.Effect<ReadonlyArray<string>> =>
+  namesIn(client.running().registered)
 
 /** Returns the id of the node that runs the process `name`, according to the registry of the client's node. */
 export const holderOf = (client: ProbesClient, name: string): Effect.Effect<string | undefined> =>
-  Effect.map(client.whereis(name), (ref) => ref._tag === "Some" ? ref.value.node : undefined)
+  Effect.map(client.running().whereis(name), (ref) => ref._tag === "Some" ? ref.value.node : undefined)
 
 /** Waits until every client finds the name on `node`, or doesn't find the name if `node` is `undefined`. */
 export const awaitFoundOnNode = (

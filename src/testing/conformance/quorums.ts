@@ -39,7 +39,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           "without a quorum"
         )
         yield* check(error._tag === "Unavailable" && error.detail.includes("quorum is 3"), error.message)
-        yield* equal(Option.isNone(yield* client.whereis("one@a")), true, "whereis")
+        yield* equal(Option.isNone(yield* client.running().whereis("one@a")), true, "whereis")
         yield* equal(yield* namesOf(client), [], "names")
         yield* equal((yield* client.explain("one@a")).status, "not registered", "what is told of it")
       }
@@ -90,9 +90,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const [i, name] of names.entries()) {
         yield* awaitFoundOnNode(allClients, name, name.includes("@c") ? "c" : name.at(-1))
         yield* equal(yield* countOf(fixture, onB, name), i, `the state of "${name}"`)
-        yield* equal(Option.getOrThrow(yield* onB.entry(name)).metadata, { i }, `the metadata of "${name}"`)
+        yield* equal(Option.getOrThrow(yield* onB.running().entry(name)).metadata, { i }, `the metadata of "${name}"`)
       }
-      yield* eventuallyEqual(namesIn(restartedClient.members("all")), [...names].sort(), "the group")
+      yield* eventuallyEqual(namesIn(restartedClient.running().members("all")), [...names].sort(), "the group")
       yield* eventually(Effect.sync(() => fixture.eventLog.count("heard", "one@a") > tickCount), "its timer goes on")
     }
   ),

@@ -21,7 +21,10 @@ const { build, define, on } = groupHosting(
 
 /** Returns the nodes that run processes of a type, according to `node`. */
 const nodesRunningType = (node: TestNode, type: "Room" | "Closet"): Effect.Effect<ReadonlyArray<string>> =>
-  Effect.map(on(node, Rooms).select({ type }), (entries) => [...new Set(entries.map(({ ref }) => ref.node))].sort())
+  Effect.map(
+    on(node, Rooms).running().select({ type }),
+    (entries) => [...new Set(entries.map(({ ref }) => ref.node))].sort()
+  )
 
 const processCountOnNode = (node: TestNode): Effect.Effect<number> =>
   Effect.map(node.supervisor.which("conformance/Rooms", node.id), ({ length }) => length)
@@ -66,15 +69,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c], cluster) {
       const key = { floor: 1, door: "red" }
       yield* on(a, Rooms).register(key, Room, {})
-      yield* eventuallyThat(on(c, Rooms).whereis(key), Option.isSome, "c knows it")
+      yield* eventuallyThat(on(c, Rooms).running().whereis(key), Option.isSome, "c knows it")
       yield* a.stop
-      yield* eventuallyThat(on(c, Rooms).whereis(key), Option.isNone, "nobody can run it")
+      yield* eventuallyThat(on(c, Rooms).running().whereis(key), Option.isNone, "nobody can run it")
       const call = on(c, Rooms).client(Room, key, { timeout: "100 millis" }).Where()
       yield* fails(call, { _tag: "CallError" }, "a call while it waits")
       yield* equal(yield* processCountOnNode(b), 0, "processes of the older program")
       const d = yield* cluster.start("d")
       for (const node of [b, c, d]) {
-        const readNodeId = Effect.map(on(node, Rooms).whereis(key), (ref) => Option.getOrUndefined(ref)?.node)
+        const readNodeId = Effect.map(on(node, Rooms).running().whereis(key), (ref) => Option.getOrUndefined(ref)?.node)
         yield* eventuallyEqual(readNodeId, "d", `where it runs, as ${node.id} knows it`)
       }
       yield* equal(yield* cluster.retry(on(c, Rooms).client(Room, key).Where()), "d", "a call")
@@ -94,11 +97,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const node of [a, b, c]) {
         yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a", "c"], `with c, as ${node.id} knows it`)
       }
-      yield* check((yield* processCountOnNode(c)) > 0, show(yield* hostClient.registered))
+      yield* check((yield* processCountOnNode(c)) > 0, show(yield* hostClient.running().registered))
       yield* Scope.close(layerScope, Exit.void)
       for (const node of [a, b, c]) {
         yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a"], `without c, as ${node.id} knows it`)
-        yield* eventuallyEqual(on(node, Rooms).count(), keys.length, "none is lost")
+        yield* eventuallyEqual(on(node, Rooms).running().count(), keys.length, "none is lost")
       }
     }
   )

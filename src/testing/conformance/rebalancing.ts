@@ -67,7 +67,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const sworm of sworms) yield* fixture.host(c, sworm)
       yield* awaitRebalancing(fixture, [a, b], c)
       for (const [client, name, node, epoch] of initialPlacements) {
-        const found = Option.getOrUndefined(yield* client.whereis(name))
+        const found = Option.getOrUndefined(yield* client.running().whereis(name))
         yield* equal([found?.node, found?.epoch], [node, epoch], `where "${name}" is, at which epoch`)
       }
     }
@@ -87,7 +87,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const onC = yield* fixture.host(c, RebalancingSworm)
       for (const { epoch, name, node } of refsBefore) {
         yield* awaitFoundOnNode([...clients, onC], name, name.startsWith("goes") ? "c" : node)
-        const currentEpoch = Option.getOrThrow(yield* onC.whereis(name)).epoch
+        const currentEpoch = Option.getOrThrow(yield* onC.running().whereis(name)).epoch
         yield* check(name.startsWith("goes") ? currentEpoch > epoch : currentEpoch === epoch, `the epoch of "${name}"`)
       }
     }
@@ -122,7 +122,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* awaitRebalancing(fixture, [a, b], c)
     for (const client of [...clients, onC]) {
       yield* eventuallyThat(
-        client.whereis("by hand@c,b"),
+        client.running().whereis("by hand@c,b"),
         (found) => Option.isSome(found) && found.value.node === "a" && found.value.epoch === ref.epoch,
         "it is where it was"
       )
@@ -168,7 +168,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitCordonSeen(nodes, "c", false)
       for (const name of ["kept@c,a", ...names]) yield* awaitFoundOnNode(clients, name, "c")
       yield* equal(
-        Option.getOrThrow(yield* clients[2].whereis("kept@c,a")).epoch,
+        Option.getOrThrow(yield* clients[2].running().whereis("kept@c,a")).epoch,
         existingRef.epoch,
         "the epoch of what was kept"
       )

@@ -13,16 +13,16 @@ const UndeclaredType = Process.make("Unknown", { protocol: [Rpc.make("Get", { su
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(1, "[P1] [P6] a registered name is found and listed, and is gone after unregister", function* ([a]) {
-    yield* equal(yield* a.workers.registered, [], "names before")
+    yield* equal(yield* a.workers.running().registered, [], "names before")
     const ref = yield* a.workers.register("one", Counter, { start: 1 })
     yield* equal(ref.name, "one", "the ref's name")
     yield* equal(ref.sworm, "conformance/Workers", "the ref's sworm")
     yield* equal(ref.node, "a", "the ref's node")
     yield* equal(yield* whereis(a, "one"), ref, "whereis")
-    yield* equal(yield* a.workers.registered, [ref], "registered")
+    yield* equal(yield* a.workers.running().registered, [ref], "registered")
     yield* a.workers.unregister("one")
     yield* equal(yield* whereis(a, "one"), undefined, "whereis after unregister")
-    yield* equal(yield* a.workers.registered, [], "registered after unregister")
+    yield* equal(yield* a.workers.running().registered, [], "registered after unregister")
   }),
 
   define(1, "registered lists every name in order", function* ([a]) {
@@ -139,7 +139,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         { _tag: "Unavailable" },
         "a start"
       )
-      yield* equal(yield* a.registry.whereis("conformance/Nowhere", "x"), Option.none(), "whereis")
+      yield* equal(yield* a.registry.running!("conformance/Nowhere").whereis("x"), Option.none(), "whereis")
     }
   ),
 
@@ -152,7 +152,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* node.settled.client(Counter, "same@b").Get(), 2, "the one in Settled")
     }
     yield* a.workers.join("group", "same@b")
-    yield* equal(yield* a.settled.members("group"), [], "groups are separate too")
+    yield* equal(yield* a.settled.running().members("group"), [], "groups are separate too")
     yield* a.workers.unregister("same@b")
     yield* equal(yield* whereis(a, "same@b"), undefined, "Workers after unregister")
     yield* equal(yield* a.settled.client(Counter, "same@b").Get(), 2, "Settled after unregister in Workers")

@@ -73,7 +73,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* a.workers.register(`join@${home}`, Starter, { init: "join", text: `group-${home}` })
       for (const node of [a, b]) {
         yield* eventuallyThat(
-          node.workers.members(`group-${home}`),
+          node.workers.running().members(`group-${home}`),
           (refs) => refs[0]?.name === `join@${home}`,
           `${node.id} sees what join@${home} joined`
         )

@@ -34,7 +34,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* client.join("all", name)
     }
     yield* b.stop
-    yield* eventuallyEqual(namesIn(client.members("all")), ["running@a"], "the running members")
+    yield* eventuallyEqual(namesIn(client.running().members("all")), ["running@a"], "the running members")
 
     const earlyResults = yield* client.multicall(Probe, "all", "Get", undefined, { timeout: "1 second" })
     yield* equal(earlyResults.map(({ ref }) => ref.name), names, "the members that multicall has called")

@@ -151,7 +151,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           // The case waits until both nodes have seen the unregistration. Otherwise `whereisOrRegister` could find the
           // deleted process in the next iteration.
           for (const node of [a, b]) {
-            yield* eventuallyEqual(on(node, Sources).whereis(name), Option.none(), `"${name}" on ${node.id}`)
+            yield* eventuallyEqual(on(node, Sources).running().whereis(name), Option.none(), `"${name}" on ${node.id}`)
           }
         }
       }

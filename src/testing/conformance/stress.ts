@@ -52,7 +52,7 @@ const assertTerminates = <A, E>(
  */
 const registryViewOf = (node: TestNode, nodes: ReadonlyArray<TestNode>): Effect.Effect<unknown> =>
   Effect.gen(function* () {
-    const { count, entry, groups, members, registered } = node.workers
+    const { count, entry, groups, members, registered } = node.workers.running()
     const refs = yield* registered
     const entries = yield* Effect.forEach(refs, ({ name }) => entry(name))
     const groupNames = yield* groups
@@ -77,13 +77,13 @@ const awaitAgreement = (cluster: TestCluster): Effect.Effect<void, unknown> =>
       const views = yield* Effect.forEach(nodes, (node) => registryViewOf(node, nodes))
       if (new Set(views.map((view) => JSON.stringify(view))).size > 1) return false
       for (const node of nodes) {
-        const localRefs = (yield* nodes[0]!.workers.registered).filter((ref) => ref.node === node.id)
+        const localRefs = (yield* nodes[0]!.workers.running().registered).filter((ref) => ref.node === node.id)
         if (
           JSON.stringify(localRefs.map(({ name }) => name)) !== JSON.stringify(yield* runningNamesOn(node))
         ) return false
-        if (localRefs.length !== (yield* node.workers.count(node.id))) return false
+        if (localRefs.length !== (yield* node.workers.running().count(node.id))) return false
       }
-      const allRefs = yield* nodes[0]!.workers.registered
+      const allRefs = yield* nodes[0]!.workers.running().registered
       return allRefs.every((ref) => nodes.some(({ id }) => id === ref.node))
     })
     yield* Effect.catch(eventually(doNodesAgree, "all nodes agree"), (error) =>
@@ -95,7 +95,7 @@ const awaitAgreement = (cluster: TestCluster): Effect.Effect<void, unknown> =>
         for (const view of views) yield* Effect.logError(JSON.stringify(view))
         return yield* Effect.fail(error)
       }))
-    for (const ref of yield* nodes[0]!.workers.registered) {
+    for (const ref of yield* nodes[0]!.workers.running().registered) {
       for (const node of nodes) {
         // The check is repeated until the responding node matches the registry. The process may still be moving,
         // because nodes have joined or left.

@@ -160,7 +160,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* onC.setMetadata("lost@c,b", "seen")
     for (const client of [onA, onB]) {
       yield* eventuallyThat(
-        client.entry("lost@c,b"),
+        client.running().entry("lost@c,b"),
         (entry) => entry._tag === "Some" && entry.value.metadata === "seen",
         "its claim is known"
       )

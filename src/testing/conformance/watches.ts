@@ -278,7 +278,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P44] a monitor on any node reports moves", function* ([a, b]) {
     // The sworm `Settled` has rebalancing turned off, so the process moves only when this case moves it.
     yield* a.settled.register("sent@b", Counter, { start: 0 })
-    yield* eventuallyThat(b.settled.whereis("sent@b"), Option.isSome, "b knows it")
+    yield* eventuallyThat(b.settled.running().whereis("sent@b"), Option.isSome, "b knows it")
     const monitors = yield* Effect.forEach([a, b], ({ settled }) => collect(settled.monitor("sent@b")))
     const expected = ["Up b"]
     for (const [requestingNode, from, to] of [[a, "b", "a"], [a, "a", "b"], [b, "b", "a"]] as const) {

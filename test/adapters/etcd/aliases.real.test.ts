@@ -37,7 +37,7 @@ const run = (clientOf: (id: string) => Effect.Effect<Etcd.EtcdClient, unknown, S
 
     const [lost, left] = node === "a" ? nodes : [nodes[1], nodes[0]]
     yield* lost.kill ?? Effect.void
-    const home = Effect.map(left.bells.whereis("alias7"), (ref) => Option.getOrUndefined(ref)?.node)
+    const home = Effect.map(left.bells.running().whereis("alias7"), (ref) => Option.getOrUndefined(ref)?.node)
     yield* waitUntil("another has it", Effect.map(home, (id) => id === left.id))
     yield* left.bells.client(Bell, "alias139").Ring()
 

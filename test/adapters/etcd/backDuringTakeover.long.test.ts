@@ -68,7 +68,7 @@ const takenFromA = Effect.gen(function* () {
     /** Waits until b knows a name that a registers now, and so everything before it. */
     heard: Effect.andThen(
       a.register("later", Bell, {}),
-      waitUntil("b has heard", Effect.map(b.whereis("later"), Option.isSome))
+      waitUntil("b has heard", Effect.map(b.running().whereis("later"), Option.isSome))
     ),
     rings: waitUntil(
       "it rings",

@@ -42,7 +42,7 @@ describe("deleted processes", () => {
         assert.isAtLeast((yield* entries).length, NAMES.length / 4)
         yield* waitUntil("they are gone", Effect.map(entries, (all) => all.length === 0))
         assert.deepStrictEqual(written.filter((key) => key.includes("note ")), [])
-        assert.isEmpty(yield* others.registered)
+        assert.isEmpty(yield* others.running().registered)
         // the name is free again
         assert.strictEqual((yield* others.register(NAMES[0]!, Note, {})).node, "b")
       }).pipe(Effect.scoped)

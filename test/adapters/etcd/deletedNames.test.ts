@@ -29,6 +29,6 @@ describe("deleted processes", () => {
         for (const notes of [onA, onB]) yield* Effect.andThen(notes.renew(kept!), notes.join("all", kept!))
         yield* Effect.sleep("1 second")
       }
-      assert.deepStrictEqual((yield* onB.members("all")).map(({ name }) => name), [kept])
+      assert.deepStrictEqual((yield* onB.running().members("all")).map(({ name }) => name), [kept])
     }).pipe(Effect.scoped))
 })

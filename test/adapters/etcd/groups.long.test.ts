@@ -34,7 +34,7 @@ for (const isKilled of [false, true]) {
         // until the lease of the node has expired
         yield* Effect.sleep("1 minute")
         const { bells } = yield* start("b")
-        assert.deepStrictEqual(yield* bells.members("all"), [])
+        assert.deepStrictEqual(yield* bells.running().members("all"), [])
         assert.strictEqual(yield* bells.publish(Bell, "all", "Ring"), 2)
       }))
   )

@@ -59,7 +59,7 @@ describe("a node that gets a new lease immediately after losing one", () => {
         yield* loseLease
         const rings = Effect.gen(function* () {
           const rung = yield* Effect.exit(bells.client(Bell, "bell", { timeout: "300 millis" }).Ring())
-          const ref = Option.getOrUndefined(yield* bells.whereis("bell"))
+          const ref = Option.getOrUndefined(yield* bells.running().whereis("bell"))
           return Exit.isSuccess(rung) && ref !== undefined && ref.epoch > epoch ? ref : undefined
         })
         // below the default limit: a process that continues by mistake is replaced, too, but only much later
@@ -98,7 +98,7 @@ describe("a node that gets a new lease immediately after losing one", () => {
       yield* loseLease
       const [again] = yield* waitUntil(
         "it is back",
-        Effect.map(bells.members("tower"), (all) => all.some((ref) => ref.epoch > epoch) ? all : undefined)
+        Effect.map(bells.running().members("tower"), (all) => all.some((ref) => ref.epoch > epoch) ? all : undefined)
       )
       assert.strictEqual(again!.name, "bell")
       yield* bells.client(Bell, "bell").Ring()

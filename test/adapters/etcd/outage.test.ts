@@ -54,10 +54,13 @@ const clientOf = (name: string, timeout: "300 millis" | "5 seconds" = "5 seconds
 const add = (name: string, timeout?: "300 millis") => Effect.flatMap(clientOf(name, timeout), (client) => client.Add())
 
 const refOf = (name: string) =>
-  Effect.map(Effect.flatMap(Counters, (counters) => counters.whereis(name)), Option.getOrThrow)
+  Effect.map(Effect.flatMap(Counters, (counters) => counters.running().whereis(name)), Option.getOrThrow)
 
 const homeOf = (name: string) =>
-  Effect.map(Effect.flatMap(Counters, (counters) => counters.whereis(name)), (ref) => Option.getOrUndefined(ref)?.node)
+  Effect.map(
+    Effect.flatMap(Counters, (counters) => counters.running().whereis(name)),
+    (ref) => Option.getOrUndefined(ref)?.node
+  )
 
 const sees = (node: Running, count: number) =>
   Effect.map(

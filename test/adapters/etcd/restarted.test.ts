@@ -34,9 +34,9 @@ describe("a restarted cluster runs its processes again", () => {
           for (const { end } of before) yield* end ?? Effect.void
           const { bells } = yield* start("c")
           for (const name of names) {
-            yield* waitUntil(`"${name}" runs`, Effect.map(bells.whereis(name), Option.isSome))
+            yield* waitUntil(`"${name}" runs`, Effect.map(bells.running().whereis(name), Option.isSome))
             yield* bells.client(Bell, name).Ring()
-            assert.strictEqual(Option.getOrThrow(yield* bells.whereis(name)).node, "c")
+            assert.strictEqual(Option.getOrThrow(yield* bells.running().whereis(name)).node, "c")
           }
         }))
     )

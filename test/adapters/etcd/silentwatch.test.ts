@@ -40,12 +40,12 @@ describe("a watch that has become silent", () => {
       })
       const [a, b] = [yield* start("a"), yield* start("b")] as const
       yield* a.register("first", Bell, {})
-      yield* waitUntil("b knows it", Effect.map(b.whereis("first"), Option.isSome))
+      yield* waitUntil("b knows it", Effect.map(b.running().whereis("first"), Option.isSome))
       dead = watches
       const names = Array.from({ length: 8 }, (_, at) => `bell${at}`)
       for (const name of names) yield* b.register(name, Bell, {})
       for (const name of names) {
-        yield* waitUntil(`b knows "${name}"`, Effect.map(b.whereis(name), Option.isSome), "10 seconds")
+        yield* waitUntil(`b knows "${name}"`, Effect.map(b.running().whereis(name), Option.isSome), "10 seconds")
       }
       assert.isAbove(watches, dead)
     })))

@@ -68,7 +68,7 @@ describe("a starting node", { timeout: TIMEOUT_MS }, () => {
         view: Stream.runCollect(Stream.take(lists.follow(length, "read@a", { timeout: "1 second" }), 1)),
         register: Effect.map(lists.register("new@a", List, {}), ({ node }) => node),
         join: Effect.as(lists.join("all", "read@a"), true),
-        lookup: Effect.map(lists.whereis("read@a"), Option.isSome)
+        lookup: Effect.map(lists.running().whereis("read@a"), Option.isSome)
       }, { concurrency: "unbounded" }))
       yield* cluster.advance("11 seconds")
       cluster.world.network.heal()

@@ -97,11 +97,11 @@ describe("an inbox", { timeout: TIMEOUT_MS }, () => {
   })
 
   it("delivers messages that are due together, even if their total size exceeds the limit for pending sends", async () => {
-    const { get, until } = await openCluster(programOf("older schema"))
+    const { get, until } = await openCluster(good)
     const at = await get(Effect.clockWith((clock) => clock.currentTimeMillis)) + 10_000
     const suffix = "x".repeat(24_000)
     await get(Effect.forEach(idsUpTo(60), (id) => inbox.send("acme", "Add", { id, suffix }, { id, at, start: {} })))
-    await until(handledBy("acme"), idsUpTo(60))
+    await until(handledBy("acme"), idsUpTo(60).map((id) => id + suffix))
   })
 
   it("delivers a due message while cancellations keep its mailbox busy", async () => {

@@ -114,7 +114,7 @@ describe("the HTTP API", () => {
       assert.strictEqual((yield* act("/end", about, { "content-type": "text/plain" }))[0], 403)
       assert.strictEqual((yield* act("/end", { ...about, more: "x".repeat(70_000) }))[0], 413)
       assert.strictEqual((yield* act("/end", {}))[0], 400)
-      assert.deepStrictEqual((yield* counters.registered).map(({ name }) => name), ["one"])
+      assert.deepStrictEqual((yield* counters.running().registered).map(({ name }) => name), ["one"])
       assert.strictEqual((yield* act("/end", about, { origin: `http://${address}` }))[0], 200)
     }))
 })

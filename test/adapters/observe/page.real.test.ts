@@ -148,7 +148,7 @@ needing(withChromium).describe("the dashboard of a node", () => {
 
       yield* click(page, "End")
       yield* confirm(page, "End device-2 for good?", "Cancel")
-      assert.strictEqual((yield* a.counters.registered).length, 3, "Cancel changes nothing")
+      assert.strictEqual((yield* a.counters.running().registered).length, 3, "Cancel changes nothing")
       yield* click(page, "End")
       yield* confirm(page, "End device-2 for good?", "End")
       yield* shows(page, ".place", "not registered")

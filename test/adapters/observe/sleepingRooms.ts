@@ -19,7 +19,7 @@ export const startAsleep = Effect.fnUntraced(function* (...names: ReadonlyArray<
   const rooms = Context.getUnsafe(node.services, Rooms) as Context.Service.Shape<typeof Rooms>
   yield* rooms.register("room-hall", Hall, {})
   for (const name of names) yield* rooms.register(name, Room, {})
-  const inMemory = Effect.map(rooms.registered, (refs) => refs.map(({ name }) => name).join())
+  const inMemory = Effect.map(rooms.running().registered, (refs) => refs.map(({ name }) => name).join())
   yield* waitUntil("the rooms are asleep", Effect.map(inMemory, (all) => all === "room-hall"))
   return { ...node, rooms, inMemory }
 })

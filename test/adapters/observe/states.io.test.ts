@@ -133,7 +133,10 @@ describe("stored states", () => {
       const shown = JSON.parse(yield* done("state", "get", ONE))
       same([shown.state, shown.unreadable], [7, "Expected string"])
       yield* done("state", "set", ONE, saved(JSON.stringify({ ...shown, state: "seven" })))
-      same([yield* run(next.Shelves.use(({ registered }) => registered)), yield* run(next.get())], [[], "seven"])
+      same([yield* run(next.Shelves.use((shelves) => shelves.running().registered)), yield* run(next.get())], [
+        [],
+        "seven"
+      ])
     }))
 
   it.live("survive the reset of a paused process, except with --drop-state", () =>

@@ -71,7 +71,7 @@ describe("sleeping processes", () => {
       }
       const metrics = yield* Effect.flatMap(ask("/metrics"), (response) => Effect.promise(() => response.text()))
       assert.include(metrics, 'sworm_sleeping_names{sworm="Rooms"} 2\n')
-      assert.strictEqual(yield* rooms.count(), 1)
+      assert.strictEqual(yield* rooms.running().count(), 1)
     }), 120_000)
 })
 

@@ -21,7 +21,7 @@ const withSleeper = async (onStores?: WatchedCluster["onStores"]): Promise<Watch
   const cluster = await WatchedCluster.open("strict", onStores)
   await cluster.get(Carts.use((carts) => carts.ensure(Cart, "one", {}, { idleTimeout: 1000 }).PlanAsleep()))
   await cluster.pass(30_000)
-  assert.strictEqual(await cluster.get(Carts.use((carts) => carts.count())), 0)
+  assert.strictEqual(await cluster.get(Carts.use((carts) => carts.running().count())), 0)
   return cluster
 }
 

@@ -101,7 +101,7 @@ export const soak = ({ minutes, seed }: { readonly minutes: number; readonly see
     for (const name of names) {
       const answers = Effect.gen(function* () {
         yield* writers.client(Writer, name, { timeout: "2 seconds" }).Write()
-        return Option.isSome(yield* writers.whereis(name))
+        return Option.isSome(yield* writers.running().whereis(name))
       })
       const found = yield* Effect.exit(waitUntil(name, Effect.orElseSucceed(answers, () => false), "60 seconds"))
       if (Exit.isFailure(found)) lost.push(name)

@@ -91,7 +91,9 @@ describe.each(variants(["strict", "gossip"] as const))(
       const { matches, run, skip, start, table, until, world } = await withAccounts(backend, 5)
       const { node } = Option.getOrThrow(
         await run(
-          Registry.Registry.use((registry) => registry.whereis("singleton/projection/Billing/Account/report", "0"))
+          Registry.Registry.use((registry) =>
+            registry.running!("singleton/projection/Billing/Account/report").whereis("0")
+          )
         )
       )
       world.nodes.get(node)!.machine.jump(600_000)

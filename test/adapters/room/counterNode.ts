@@ -59,7 +59,9 @@ const main = Effect.gen(function* () {
     /** Runs a counter on this node. */
     take: Effect.fnUntraced(function* (name: string) {
       yield* counters.whereisOrRegister(name, Counter, {})
-      if (Option.getOrThrow(yield* counters.whereis(name)).node !== id) yield* handoff.move("Counters", name, id)
+      if (Option.getOrThrow(yield* counters.running().whereis(name)).node !== id) {
+        yield* handoff.move("Counters", name, id)
+      }
     })
   })
 })

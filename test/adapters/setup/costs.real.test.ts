@@ -52,7 +52,7 @@ const startBank = Effect.fnUntraced(function* (database: string, idleTimeout: "5
   return {
     add: (name: string) => bank.ensure(Counter, name, {}).Add(),
     transfer: Effect.andThen(bank.ensure(Account, "from", {}).Transfer(), Queue.take(credits)),
-    asleep: Effect.repeat(bank.count(), { until: (count) => count === 0, schedule: Schedule.spaced(20) })
+    asleep: Effect.repeat(bank.running().count(), { until: (count) => count === 0, schedule: Schedule.spaced(20) })
   }
 })
 

@@ -75,7 +75,10 @@ for (const reader of ["stream", "follower"] as const) {
       yield* rooms.register("a", Room, {})
       const read = Stream.runDrain(reader === "stream" ? rooms.client(Room, "a").Here() : rooms.follow(Count, "a"))
       const [first, last] = [yield* Effect.forkChild(read), yield* Effect.forkChild(read)]
-      const isInMemory = Effect.andThen(TestClock.adjust("2 seconds"), Effect.map(rooms.whereis("a"), Option.isSome))
+      const isInMemory = Effect.andThen(
+        TestClock.adjust("2 seconds"),
+        Effect.map(rooms.running().whereis("a"), Option.isSome)
+      )
       yield* expectQuietHour
       yield* Fiber.interrupt(first)
       expect(yield* isInMemory).toBe(true)
@@ -93,7 +96,7 @@ it.effect("idle linked processes need few clock wake-ups, and one that is unlink
     yield* expectQuietHour
     yield* rooms.unlink("a")
     yield* TestClock.adjust("2 seconds")
-    expect((yield* rooms.registered).map(({ name }) => name)).toEqual(["b"])
+    expect((yield* rooms.running().registered).map(({ name }) => name)).toEqual(["b"])
   }).pipe(Effect.provide(App))
 })
 
@@ -107,6 +110,6 @@ it.effect("a process above maxResident leaves memory when its stream ends before
     yield* TestClock.adjust("20 seconds")
     yield* Fiber.interrupt(first)
     yield* TestClock.adjust("2 seconds")
-    expect((yield* rooms.registered).map(({ name }) => name)).toEqual(["b"])
+    expect((yield* rooms.running().registered).map(({ name }) => name)).toEqual(["b"])
   }).pipe(Effect.provide(App))
 })

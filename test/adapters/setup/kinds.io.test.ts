@@ -16,6 +16,6 @@ it("only the promise-based client of a sworm in memory adopts", async () => {
   await expect(stored.adopt("one")).rejects.toThrow("a second sworm with durable: false")
   // Code that takes any promise-based client also takes that of a durable sworm.
   const anyClient: Setup.PromisedSworm<typeof Socket, string, unknown> = stored
-  expect(await anyClient.count()).toBe(0)
+  expect(await anyClient.running().count()).toBe(0)
   expect((await node.sworm(Sockets).adopt("one")).name).toBe("one")
 })

@@ -34,7 +34,7 @@ const ways: Readonly<Record<string, () => unknown>> = {
   "a script that fails": async () => {
     const counters = (await start()).sworm(Counters)
     while (true) {
-      await counters.count()
+      await counters.running().count()
       await new Promise((resolve) => setTimeout(resolve, 10))
     }
   },

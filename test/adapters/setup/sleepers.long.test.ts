@@ -53,7 +53,7 @@ for (const [how, acquire] of [["at once", Effect.void], ["after a promise", Effe
       yield* players.alias("countess", "ada")
       for (const [name, operation] of Object.entries(operations)) {
         yield* TestClock.adjust("2 minutes")
-        expect(yield* players.whereis("ada"), `before ${name}`).toEqual(Option.none())
+        expect(yield* players.running().whereis("ada"), `before ${name}`).toEqual(Option.none())
         const fiber = yield* Effect.forkChild(operation(players))
         const orElse = () => Effect.die(`${name} waits for the TestClock`)
         yield* TestClock.withLive(Effect.timeoutOrElse(Fiber.join(fiber), { duration: "5 seconds", orElse }))

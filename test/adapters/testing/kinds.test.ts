@@ -59,7 +59,7 @@ describe("adopt in a durable sworm", { timeout: TIMEOUT_MS }, () => {
               expect(error._tag).toBe("InvalidInput")
               expect(error.message).toContain("a second sworm with durable: false")
             }
-            expect(yield* stored.count()).toBe(0)
+            expect(yield* stored.running().count()).toBe(0)
             yield* sockets.adopt("one", Socket, handlers)
             expect(yield* sockets.client(Socket, "one").Ask()).toBe("here")
           }))

@@ -38,7 +38,7 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.instanceOf(yield* Effect.flip(rooms("private").Lines()), Remote.NotAllowed)
       const strange = ["nobody", "a/b?c#d", "\ud800", "x".repeat(10_000), "", "../openapi.json", "__proto__"]
       for (const name of strange) assert.strictEqual(reasonOf(yield* Effect.flip(rooms(name).Lines())), "NotRegistered")
-      assert.strictEqual(yield* made.count(), 2)
+      assert.strictEqual(yield* made.running().count(), 2)
       yield* made.register("a/b?c#d", Room, {})
       assert.deepStrictEqual(yield* rooms("a/b?c#d").Lines(), [])
     }).pipe(Effect.scoped))

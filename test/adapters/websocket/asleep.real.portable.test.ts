@@ -43,7 +43,7 @@ describe("a sleeping process", () => {
       yield* counters.register("count", Counter, {})
       let added = 0
       for (const caller of [client, visitor, client, visitor].map((services) => Context.get(services, Counters))) {
-        yield* waitUntil("it has left memory", Effect.map(counters.count(), (count) => count === 0))
+        yield* waitUntil("it has left memory", Effect.map(counters.running().count(), (count) => count === 0))
         assert.strictEqual(yield* caller.client(Counter, "count").Add(), ++added)
         const error = yield* Effect.flip(caller.client(Counter, "cuont").Add())
         assert.strictEqual((error as SwormError.CallError).reason, "NotRegistered")

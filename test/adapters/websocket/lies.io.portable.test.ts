@@ -118,7 +118,7 @@ describe("a member that sends impossibly high epochs", () => {
       ]])
       yield* waitUntil("it is answered", () => answers.length > 0)
       assert.match(JSON.stringify(answers[0]), /no epoch from the future/)
-      assert.deepStrictEqual(yield* things.registered, [])
+      assert.deepStrictEqual(yield* things.running().registered, [])
       yield* goesOn
     }))
 })

@@ -19,7 +19,7 @@ const Mail = DurableQueue.make({
 const holderOf = (id: string) =>
   Effect.flatMap(
     Registry.Registry,
-    ({ whereis }) => Effect.map(whereis("workflow/Flow", id), (ref) => Option.getOrThrow(ref).node)
+    ({ running }) => Effect.map(running!("workflow/Flow").whereis(id), (ref) => Option.getOrThrow(ref).node)
   )
 const otherThan = (node: string): string => node === "a" ? "b" : "a"
 const sleeping = (millis: number) => Effect.delay(Effect.succeed(""), millis)

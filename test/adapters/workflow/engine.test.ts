@@ -55,7 +55,7 @@ describe("a list of executions", () => {
     for (const key of Object.keys(bodies)) yield* Flow.execute({ key }, { discard: true })
     yield* approve(yield* Flow.executionId({ key: "NotStarted" }))
     const registry = yield* Registry.Registry
-    yield* until(Effect.map(registry.count("workflow/Flow"), (count) => count === 1))
+    yield* until(Effect.map(registry.running!("workflow/Flow").count(), (count) => count === 1))
     for (const status of statuses) {
       assert.deepStrictEqual(
         (yield* listed(status)).map(({ id }) => id),
@@ -63,7 +63,7 @@ describe("a list of executions", () => {
         status
       )
     }
-    assert.deepStrictEqual([(yield* listed()).length, yield* registry.count("workflow/Flow")], [7, 1])
+    assert.deepStrictEqual([(yield* listed()).length, yield* registry.running!("workflow/Flow").count()], [7, 1])
   }, { finishWithin: 0 })
 
   onSworm("rejects a status that doesn't exist", function* () {
@@ -114,7 +114,7 @@ describe("a finished execution", () => {
     const id = yield* start
     yield* Flow.execute(KEY)
     const registry = yield* Registry.Registry
-    yield* until(Effect.map(registry.count("workflow/Flow"), (count) => count === 0))
+    yield* until(Effect.map(registry.running!("workflow/Flow").count(), (count) => count === 0))
     yield* Effect.sleep("100 seconds")
     assert.deepStrictEqual([yield* Flow.execute(KEY), notes.lines], ["work", ["work"]])
     yield* until(Effect.map(listed(), ({ length }) => length === 0))

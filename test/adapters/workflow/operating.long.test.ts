@@ -125,7 +125,9 @@ it.each(["runs", "sleeps"])("a child that is removed while it %s is started agai
     Effect.gen(function* () {
       const registry = yield* Registry.Registry
       yield* Effect.andThen(notes.has("child"), Effect.sleep(1000))
-      if (state === "sleeps") yield* until(Effect.map(registry.count("workflow/Child"), (count) => count === 0))
+      if (state === "sleeps") {
+        yield* until(Effect.map(registry.running!("workflow/Child").count(), (count) => count === 0))
+      }
       const children = yield* makeClients(yield* Effect.context<Sworm.Backend>())("Child")
       yield* children.unregister(yield* Child.executionId(KEY))
     })

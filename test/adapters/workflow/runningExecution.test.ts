@@ -33,8 +33,10 @@ const open = Effect.fnUntraced(function* (body: Body) {
   const sworm = {
     client: remote,
     ensure: remote,
-    entry: () =>
-      Effect.succeed(Option.some({ metadata: published.at(-1) ?? { status: "Running", startedMs: -5, key: "k" } })),
+    running: () => ({
+      entry: () =>
+        Effect.succeed(Option.some({ metadata: published.at(-1) ?? { status: "Running", startedMs: -5, key: "k" } }))
+    }),
     updateMetadata: (_: string, update: () => object) => Effect.sync(() => published.push(update()))
   }
   const [clients, retrier] = [() => Effect.succeed(sworm as never), new Retrier()]

@@ -75,7 +75,7 @@ const main = Effect.gen(function* () {
     move: ({ name, to }: { readonly name: string; readonly to: string }) => handoff.move(sworm, name, to),
 
     subscribe: (name: string) => books.join("readers", name),
-    readers: () => Effect.map(books.members("readers"), (refs) => refs.map(({ name }) => name)),
+    readers: () => Effect.map(books.running().members("readers"), (refs) => refs.map(({ name }) => name)),
     /** Publishes each line to the readers, and returns the numbers of recipients. */
     publish: (lines: ReadonlyArray<string>) =>
       Effect.forEach(lines, (line) => books.publish(Book, "readers", "Note", { line }))

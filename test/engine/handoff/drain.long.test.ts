@@ -202,7 +202,7 @@ describe("draining a node", () => {
         yield* things.link({ strategy: "one_for_all", names: ["one@b", "two@b"] })
       }))
     assert.deepStrictEqual(counts(await final(cluster, "a", { node: "b" })), { failed: 0, left: 0, moved: 2 })
-    const entry = Option.getOrThrow(await cluster.get("b", (things) => things.entry("one@b")))
+    const entry = Option.getOrThrow(await cluster.get("b", (things) => things.running().entry("one@b")))
     assert.deepStrictEqual([entry.ref.node, entry.metadata, entry.groups, entry.names], [
       "a",
       { colour: "red" },

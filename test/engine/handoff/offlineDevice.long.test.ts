@@ -32,7 +32,7 @@ it.each(TestCluster.backends)(
       yield* cluster.advance("30 seconds")
       expect(offlineLamp).toBeDefined()
       expect(yield* cluster.on("new", Observe.ready)).toMatchObject({ isWell: true })
-      expect(yield* lamps.count("new")).toBeGreaterThan(1)
+      expect(yield* lamps.running().count("new")).toBeGreaterThan(1)
     })
   },
   TIMEOUT_MS

@@ -71,7 +71,9 @@ describe.each(["strict", "gossip"])("on the %s backend, a process that changes i
       const other = holder === "a" ? "b" : "a"
       const details = async () => {
         await cluster.get(other, (parcels) => parcels.whereis("box", "owner"))
-        const { groups, metadata, names, ref } = Option.getOrThrow(await cluster.get(other, (all) => all.entry("box")))
+        const { groups, metadata, names, ref } = Option.getOrThrow(
+          await cluster.get(other, (all) => all.running().entry("box"))
+        )
         return { groups, metadata, names, node: ref.node }
       }
 

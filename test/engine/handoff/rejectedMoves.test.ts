@@ -77,7 +77,7 @@ describe("a process with `run` and beginHandoff", () => {
       ask: (state) => Effect.as(Ref.set(state, 2), Handoff.restart)
     })
     assert.isTrue(await move())
-    const ref = await cluster.get("b", (workers) => workers.whereis("one@a"))
+    const ref = await cluster.get("b", (workers) => workers.running().whereis("one@a"))
     assert.deepStrictEqual([Option.getOrThrow(ref).node, await get()], ["b", 1])
   })
 

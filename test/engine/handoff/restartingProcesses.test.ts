@@ -67,7 +67,7 @@ const deploy = Effect.fnUntraced(function* (cluster: Cluster) {
 })
 
 const holderOf = (cluster: Cluster, name: string): Effect.Effect<string> =>
-  Effect.map(cluster.client(Lamps).whereis(name), (ref) => Option.getOrThrow(ref).node)
+  Effect.map(cluster.client(Lamps).running().whereis(name), (ref) => Option.getOrThrow(ref).node)
 
 /** Replaces all nodes except that of the first lamp, and then kills that node. */
 const replaceOthersAndKill = Effect.fnUntraced(function* (cluster: Cluster) {

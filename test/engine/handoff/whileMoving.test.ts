@@ -40,7 +40,7 @@ describe("a process that is moved", () => {
       const { a, b, moved } = yield* freezing(new Stage(), "stop")
       assert.isTrue(Exit.isFailure(moved), String(moved))
       for (const { things } of [a, b]) {
-        yield* until("its name is free", Effect.map(things.whereis("one@a"), Option.isNone))
+        yield* until("its name is free", Effect.map(things.running().whereis("one@a"), Option.isNone))
       }
       const again = yield* a.things.register("one@a", Thing, { start: 7 })
       assert.strictEqual(again.node, "a")
@@ -101,7 +101,7 @@ describe("a process that is moved", () => {
         const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
         yield* a.things.adopt("by hand")
         for (const { things } of [a, b]) {
-          yield* until("it is known", Effect.map(things.whereis("by hand"), Option.isSome))
+          yield* until("it is known", Effect.map(things.running().whereis("by hand"), Option.isSome))
           const error = yield* Effect.flip(things.client(Thing, "by hand", { timeout: "1 hour" }).Get())
           assert.strictEqual(error.reason, "NotRegistered", error.message)
           assert.isFalse(yield* things.cast(Thing, "by hand", "Add", { by: 1 }))

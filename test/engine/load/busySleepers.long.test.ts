@@ -42,7 +42,7 @@ describe("an overloaded store with sleeping processes", { timeout: TIMEOUT_MS },
 
   it("lets a node that lags behind the store's updates catch up while further requests arrive", async () => {
     const { names, plant } = await start("ab", 8, 1000)
-    const located = (name: string) => Effect.flatMap(Durables, (all) => all.whereis(name))
+    const located = (name: string) => Effect.flatMap(Durables, (all) => all.running().whereis(name))
     const places = await plant.get(Effect.forEach(names, located))
     const onA = names[places.findIndex((at) => Option.getOrThrow(at).node === "a")]!
     plant.world.stores.change({ capacity: { requests: 0.4 } }, { store: "strict", node: "b" })
@@ -50,7 +50,7 @@ describe("an overloaded store with sleeping processes", { timeout: TIMEOUT_MS },
       plant.world.run("b", Effect.flatMap(Durables, (all) => all.join(`group-${n}`, onA)))
       await plant.pass(400)
     }
-    assert.lengthOf(await plant.get(Effect.flatMap(Durables, (all) => all.members("group-30")), "b"), 1)
+    assert.lengthOf(await plant.get(Effect.flatMap(Durables, (all) => all.running().members("group-30")), "b"), 1)
   })
 
   it("doesn't get the same reads again during a burst of calls", async () => {

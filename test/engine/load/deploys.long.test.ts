@@ -100,6 +100,6 @@ it("idle processes sleep although a node is dead, and `forget` rejects a reachab
       (all) => Effect.forEach(names, (name) => all.register(name, Stored, {}, { idleTimeout: 1000 }))
     )
   )
-  const awake = Effect.delay(Effect.flatMap(Durables, (all) => all.count()), 60_000)
+  const awake = Effect.delay(Effect.flatMap(Durables, (all) => all.running().count()), 60_000)
   assert.deepStrictEqual([await plant.get(awake), await plant.findings()], [0, ""])
 }, TIMEOUT_MS)

@@ -29,8 +29,8 @@ describe("a missing service", () => {
 
   itVirtual("is not reported if the service is there", () =>
     Effect.gen(function* () {
-      assert.strictEqual(yield* (yield* Cups).count(), 0)
-      assert.strictEqual(yield* (yield* Registry.Registry).count("Cups"), 0)
+      assert.strictEqual(yield* (yield* Cups).running().count(), 0)
+      assert.strictEqual(yield* (yield* Registry.Registry).running!("Cups").count(), 0)
     }).pipe(Effect.provide(Cups.layerClient.pipe(Layer.provideMerge(Memory.layerTest)))))
 })
 

@@ -118,7 +118,7 @@ it("publish wakes a sleeping member without waiting for a test clock", () => {
     const news = yield* News
     yield* join
     yield* TestClock.adjust("10 minutes")
-    expect(yield* news.members("all")).toEqual([])
+    expect(yield* news.running().members("all")).toEqual([])
     yield* news.publish(Reader, "all", "Tell", { n: 0 })
     yield* news.client(Reader, "one@c").Ping()
     expect(received).toEqual([0])

@@ -12,7 +12,8 @@ const same = assert.deepStrictEqual
 it("a look-up shows the new groups of a name that has returned to cold storage", async () => {
   const cluster = new EngineCluster(thingsOf(new Stage()), { coolFrom: 0 })
   await cluster.form("a")
-  const groups = () => cluster.get("a", (things) => Effect.map(things.entry("x"), (x) => Option.getOrThrow(x).groups))
+  const groups = () =>
+    cluster.get("a", (things) => Effect.map(things.running().entry("x"), (x) => Option.getOrThrow(x).groups))
   await cluster.get("a", (things) => things.register("x", Thing, { start: 0 }))
   same(await groups(), [])
   await cluster.get("a", (things) => things.join("all", "x"))

@@ -6,7 +6,7 @@ import { Camera, CameraRack, type Client, cluster } from "../cameras.ts"
 import { steerOnAllSides, type TestNode, until } from "../support.ts"
 
 const holder = (node: TestNode<Client>) =>
-  Effect.map(node.things.whereis("cam@a"), (ref) => ref._tag === "Some" ? ref.value.node : "")
+  Effect.map(node.things.running().whereis("cam@a"), (ref) => ref._tag === "Some" ? ref.value.node : "")
 
 itVirtual("`init`, handlers and the stop hook get the args and the acquired resource", () =>
   Effect.gen(function* () {

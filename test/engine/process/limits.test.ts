@@ -75,7 +75,7 @@ describe("numbers in the options of a registration or a call", () => {
           )
           assert.strictEqual(error._tag, "InvalidInput", `${JSON.stringify(options)}: ${error.message}`)
         }
-        assert.isTrue(Option.isNone(yield* a.things.whereis(name)))
+        assert.isTrue(Option.isNone(yield* a.things.running().whereis(name)))
       }
       for (const lease of [Duration.infinity, 0]) {
         const error = yield* within("it is refused", Effect.flip(Effect.scoped(a.things.adopt("three", { lease }))))
@@ -124,7 +124,7 @@ describe("values that are too large for a frame", () => {
         assert.include(givenUp?.detail, "xxxx")
       }
       yield* replicates(a, b, "two@a")
-      assert.isTrue(Option.isNone(yield* b.things.whereis("one@a")))
+      assert.isTrue(Option.isNone(yield* b.things.running().whereis("one@a")))
     })
     return Effect.scoped(test)
   })

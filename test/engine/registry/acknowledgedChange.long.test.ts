@@ -16,7 +16,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged metadata change survives its 
   await cluster.pass(5000)
   for (const id of ["b", "c"]) {
     assert.strictEqual(
-      Option.getOrThrow(await cluster.get(id, (things) => things.entry("one@a"))).metadata,
+      Option.getOrThrow(await cluster.get(id, (things) => things.running().entry("one@a"))).metadata,
       "second",
       id
     )

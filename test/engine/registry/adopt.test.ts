@@ -45,7 +45,7 @@ const begin = Effect.gen(function* () {
   const scope = yield* Scope.make()
   const ref = yield* Scope.provide(a.things.adopt("one", Socket, handlers, { metadata: { port: 7 } }), scope)
   assert.strictEqual(ref.node, "a")
-  yield* until("both know it", Effect.map(b.things.whereis("one"), Option.isSome))
+  yield* until("both know it", Effect.map(b.things.running().whereis("one"), Option.isSome))
   return { a, b, stage, sent, scope }
 })
 
@@ -60,7 +60,7 @@ itVirtual("an adopted name answers calls, casts and streams from every node", ()
       assert.deepStrictEqual([...yield* Stream.runCollect(Stream.take(socket.Received(), 2))], ["a", "b"])
     }
     yield* until("all has come", Effect.sync(() => sent.length === 4))
-    const entry = Option.getOrThrow(yield* b.things.entry("one"))
+    const entry = Option.getOrThrow(yield* b.things.running().entry("one"))
     assert.deepStrictEqual([entry.type, entry.metadata], ["Socket", { port: 7 }])
   }).pipe(Effect.scoped))
 
@@ -96,10 +96,10 @@ itVirtual("an adopted name ends with its scope, and when any node unregisters it
     yield* socket.Send({ text: "it is there" })
     yield* Scope.close(scope, Exit.void)
     assert.strictEqual((yield* Effect.flip(socket.Send({ text: "too late" })))._tag, "CallError")
-    yield* until("its name is free", Effect.map(b.things.whereis("one"), Option.isNone))
+    yield* until("its name is free", Effect.map(b.things.running().whereis("one"), Option.isNone))
 
     yield* a.things.adopt("one", Socket, makeSocket(new Stage()).handlers)
-    yield* until("it is there again", Effect.map(b.things.whereis("one"), Option.isSome))
+    yield* until("it is there again", Effect.map(b.things.running().whereis("one"), Option.isSome))
     yield* socket.Send({ text: "another" })
     yield* b.things.unregister("one")
     assert.strictEqual((yield* Effect.flip(socket.Send({ text: "too late" })))._tag, "CallError")
@@ -113,7 +113,7 @@ itVirtual("an adopted name ends with its node", () =>
   Effect.gen(function* () {
     const { a, b } = yield* begin
     yield* a.kill
-    yield* until("its name is free", Effect.map(b.things.whereis("one"), Option.isNone))
+    yield* until("its name is free", Effect.map(b.things.running().whereis("one"), Option.isNone))
     yield* b.things.adopt("one", Socket, makeSocket(new Stage()).handlers)
     assert.strictEqual(yield* b.things.client(Socket, "one").Send({ text: "here now" }), 1)
   }).pipe(Effect.scoped))

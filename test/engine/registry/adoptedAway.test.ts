@@ -62,7 +62,7 @@ describe("an adopted name whose node was cut off", { timeout: TIMEOUT_MS }, () =
       await cluster.heal()
       await cluster.until("it is there again", () => ["a", "b", "c"].every((id) => cluster.whereis(id, "ace") === "a"))
       assert.strictEqual(await greet(cluster, "b"), "hello from a")
-      const entry = Option.getOrThrow(await cluster.get("c", (sockets) => sockets.entry("ada")))
+      const entry = Option.getOrThrow(await cluster.get("c", (sockets) => sockets.running().entry("ada")))
       assert.deepStrictEqual([entry.metadata, entry.groups], [{ port: 7 }, ["lobby"]])
     }
   )

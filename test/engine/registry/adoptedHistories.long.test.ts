@@ -132,7 +132,7 @@ class History {
 
 const checkHolder = async (cluster: Gateways, name: string, { label, socket }: Holder): Promise<void> => {
   for (const id of cluster.ids) assert.strictEqual(await cluster.get(id, who(name)), label)
-  const { groups, metadata } = Option.getOrThrow(await cluster.get("a", (devices) => devices.entry(name)))
+  const { groups, metadata } = Option.getOrThrow(await cluster.get("a", (devices) => devices.running().entry(name)))
   assert.strictEqual(metadata, label)
   if (socket.hasJoined) assert.deepStrictEqual(groups, ["online"], label)
   await cluster.get(socket.node, socket.close)

@@ -19,7 +19,7 @@ const startProcess = async (cluster: Gateways, id: string, name: string) => {
 }
 
 const entryOf = async (cluster: Gateways, name: string) =>
-  Option.getOrThrow(await cluster.get("a", (devices) => devices.entry(name)))
+  Option.getOrThrow(await cluster.get("a", (devices) => devices.running().entry(name)))
 
 const answersEverywhere = async (cluster: Gateways, name: string, label: string): Promise<void> => {
   for (const id of cluster.ids) assert.strictEqual(await cluster.get(id, who(name)), label)

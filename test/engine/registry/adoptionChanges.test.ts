@@ -127,7 +127,7 @@ it("a registration that arrives after its `adopt` was interrupted doesn't take t
     undefined,
     "NameTaken"
   ])
-  const { metadata } = Option.getOrThrow(await cluster.get("a", (devices) => devices.entry(name)))
+  const { metadata } = Option.getOrThrow(await cluster.get("a", (devices) => devices.running().entry(name)))
   expect([metadata, await cluster.get("b", who(name))]).toEqual(["second", "second"])
 })
 
@@ -176,7 +176,7 @@ it.each(["gossip", "strict"] as const)(
       (devices) => Effect.forEach(cluster.names("b"), (name) => who(name)(devices))
     )
     expect(answers.sort()).toEqual(["kept", "silent", "successor"])
-    const entry = Option.getOrThrow(await cluster.get("a", (devices) => devices.entry("kept")))
+    const entry = Option.getOrThrow(await cluster.get("a", (devices) => devices.running().entry("kept")))
     expect(entry).toMatchObject({ metadata: 7, groups: ["online"] })
   }
 )
@@ -222,7 +222,7 @@ it("an adoption without handlers doesn't inherit the type of a closed adoption",
   await cluster.get("a", (devices) => Effect.andThen(connect(devices), close))
   const entry = await cluster.get(
     "a",
-    (devices) => Effect.scoped(Effect.andThen(devices.adopt("d"), devices.entry("d")))
+    (devices) => Effect.scoped(Effect.andThen(devices.adopt("d"), devices.running().entry("d")))
   )
   expect(Option.getOrThrow(entry).type).toBeUndefined()
 })

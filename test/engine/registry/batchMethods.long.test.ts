@@ -37,13 +37,19 @@ describe("many processes that are registered together", () => {
       for (const at of [77, 78]) yield* a.things.join("pair", NAMES[at]!)
       const late = yield* add("c")
       for (const node of [b, late]) {
-        yield* until(`"${node.id}" knows them`, Effect.map(node.things.count("a"), (count) => count === NAMES.length))
-        assert.deepStrictEqual((yield* node.things.registered).map(({ name }) => name), [...NAMES].sort())
+        yield* until(
+          `"${node.id}" knows them`,
+          Effect.map(node.things.running().count("a"), (count) => count === NAMES.length)
+        )
+        assert.deepStrictEqual((yield* node.things.running().registered).map(({ name }) => name), [...NAMES].sort())
         assert.strictEqual(yield* nodeOf(node, NAMES[5]!), "a")
         assert.strictEqual(yield* node.things.client(Thing, NAMES[5]!).Get(), 5)
-        const entry = Option.getOrThrow(yield* node.things.entry(NAMES[77]!))
+        const entry = Option.getOrThrow(yield* node.things.running().entry(NAMES[77]!))
         assert.deepStrictEqual([entry.metadata, entry.groups, entry.type], [{ at: 77 }, ["pair"], "Thing"])
-        assert.deepStrictEqual((yield* node.things.members("pair")).map(({ name }) => name), [NAMES[77]!, NAMES[78]!])
+        assert.deepStrictEqual((yield* node.things.running().members("pair")).map(({ name }) => name), [
+          NAMES[77]!,
+          NAMES[78]!
+        ])
       }
       yield* until("all changes were told", Effect.sync(() => changes.length >= NAMES.length))
       assert.deepStrictEqual(changes.map(({ name }) => name).sort(), [...NAMES].sort())
@@ -58,14 +64,23 @@ describe("many processes that are registered together", () => {
       yield* b.things.setMetadata(NAMES[8]!, { at: "changed" })
       yield* late.things.unregister(NAMES[9]!)
       for (const node of [b, late]) {
-        yield* until(`"${node.id}" knows the end`, Effect.map(node.things.count("a"), (count) => count === 299))
-        assert.deepStrictEqual(Option.getOrThrow(yield* node.things.entry(NAMES[8]!)).metadata, { at: "changed" })
-        assert.isTrue(Option.isNone(yield* node.things.whereis(NAMES[9]!)))
+        yield* until(
+          `"${node.id}" knows the end`,
+          Effect.map(node.things.running().count("a"), (count) => count === 299)
+        )
+        assert.deepStrictEqual(Option.getOrThrow(yield* node.things.running().entry(NAMES[8]!)).metadata, {
+          at: "changed"
+        })
+        assert.isTrue(Option.isNone(yield* node.things.running().whereis(NAMES[9]!)))
       }
       network.kill("a")
       for (const node of [b, late]) {
         const elsewhere = Effect.map(
-          Effect.all([node.things.count("b"), node.things.count("c"), node.things.count()]),
+          Effect.all([
+            node.things.running().count("b"),
+            node.things.running().count("c"),
+            node.things.running().count()
+          ]),
           ([onB, onC, all]) => onB + onC === 299 && all === 299
         )
         yield* until(`"${node.id}" knows who has them now`, elsewhere)

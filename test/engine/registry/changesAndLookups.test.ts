@@ -14,7 +14,7 @@ const open = async (ids: string, sworm: ThingsOptions = {}, options: EngineClust
 }
 
 const register = (name: string, start = 0) => (things: ThingsClient) => things.register(name, Thing, { start })
-const entryOf = (name: string) => (things: ThingsClient) => Effect.map(things.entry(name), Option.getOrThrow)
+const entryOf = (name: string) => (things: ThingsClient) => Effect.map(things.running().entry(name), Option.getOrThrow)
 const increment = (name: string) => (things: ThingsClient) => things.updateMetadata(name, (n) => Number(n ?? 0) + 1)
 
 describe("`updateMetadata`", () => {

@@ -22,7 +22,7 @@ const halfDeployed = async (seed: number) => {
   })
   const on = <A>(id: string, use: (feeds: FeedsClient) => Effect.Effect<A, unknown>) =>
     run(id, Effect.flatMap(feedsOn(id, conditions).service, use))
-  const namesOn = async (id: string) => (await on(id, (feeds) => feeds.registered)).map(({ name }) => name)
+  const namesOn = async (id: string) => (await on(id, (feeds) => feeds.running().registered)).map(({ name }) => name)
   const restart = async (...ids: ReadonlyArray<string>) => {
     for (const id of ids) {
       const left = world.leave(id)!

@@ -116,7 +116,7 @@ describe("while the stores are unavailable", () => {
     const join = cluster.begin("a", (things) => things.join("group", NAME))
     await cluster.always("both wait", () => update.exit === undefined && join.exit === undefined, 100)
     cluster.world.crash("b")
-    expect(String(await cluster.ended(update))).toContain("before the change was stored")
+    expect(String(await cluster.ended(update))).toContain("the change is not stored yet")
     expect(failureOf(await cluster.ended(join))).toBe("Unavailable")
   })
 })
@@ -174,7 +174,7 @@ it("a sleeping process can be deleted, and can lose an alias without being delet
   await cluster.get("b", (things) => Effect.forEach(["removed", "other"], things.unregister))
   const exist = await cluster.get("b", (things) => Effect.forEach(["removed", "other", "kept"], things.exists))
   await cluster.get("b", (things) => things.join("group", "kept"))
-  expect(await cluster.get("b", (things) => things.members("group"))).toMatchObject([{ name: NAME }])
+  expect(await cluster.get("b", (things) => things.running().members("group"))).toMatchObject([{ name: NAME }])
   expect([exist, await cluster.get("b", (things) => things.client(Thing, NAME).Get())]).toEqual([
     [false, false, true],
     5

@@ -46,7 +46,7 @@ interface Cause {
 const stop = (carts: CartsClient, name: string) => carts.client(Cart, name).Stop()
 const crash = (carts: CartsClient, name: string) => Effect.ignore(carts.client(Cart, name).Crash())
 const untilAbsent = (carts: CartsClient, name: string) =>
-  Effect.repeat(Effect.delay(carts.whereis(name), 5), { until: ({ _tag }) => _tag === "None" })
+  Effect.repeat(Effect.delay(carts.running().whereis(name), 5), { until: ({ _tag }) => _tag === "None" })
 
 const CAUSES: ReadonlyArray<Cause> = [
   {

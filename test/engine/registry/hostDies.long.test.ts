@@ -69,7 +69,7 @@ describe("if a node dies before it has replicated its changes", () => {
       (things) => all((name) => name === ended ? things.unregister(name) : things.setMetadata(name, metadata))
     )
     await cluster.until("the others run", () => cluster.running("b", "c").length === rest.length && cluster.isAgreed())
-    for (const entry of await cluster.get("c", (things) => things.select())) {
+    for (const entry of await cluster.get("c", (things) => things.running().select())) {
       assert.strictEqual(entry.metadata, metadata, entry.ref.name)
     }
     await cluster.always("the one stays ended", () => !cluster.isRegistered("c", ended!), 3000)

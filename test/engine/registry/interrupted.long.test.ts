@@ -34,7 +34,7 @@ describe("after a caller was interrupted between two steps", () => {
         yield* interruptedAfter(steps, register)
         yield* register.pipe(Effect.catchTag("NameTaken", () => Effect.void), Effect.timeout("5 seconds"))
       }
-      assert.strictEqual((yield* guests.registered).length, budgets.length)
+      assert.strictEqual((yield* guests.running().registered).length, budgets.length)
     }).pipe(Effect.provide(App)))
 
   itVirtual("of an unregistration, the name can be registered again", () =>

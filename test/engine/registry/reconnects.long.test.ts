@@ -76,7 +76,7 @@ describe.each(["strict", "gossip"] as const)(
         await adopt(next, replace)
         await cluster.pass(10_000)
         const { groups, metadata, names, ref } = Option.getOrThrow(
-          await cluster.get("c", (devices) => devices.entry("d"))
+          await cluster.get("c", (devices) => devices.running().entry("d"))
         )
         same([ref.node, metadata, groups, names], [next, undefined, [], ["d"]])
         assert.isFalse(await cluster.get("c", (devices) => devices.exists("e")))

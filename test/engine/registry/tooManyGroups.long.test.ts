@@ -22,7 +22,7 @@ describe("a process", () => {
         })
       assert.isAbove(yield* fill((group) => a.things.join(group, "one@a")), 400)
       assert.isAbove(yield* fill((alias) => a.things.alias(alias, "one@a")), 200)
-      yield* until("b knows all", Effect.map(b.things.members(long(400)), (members) => members.length === 1))
+      yield* until("b knows all", Effect.map(b.things.running().members(long(400)), (members) => members.length === 1))
       yield* a.things.register("two@a", Thing, { start: 2 })
       assert.strictEqual(yield* b.things.client(Thing, "two@a").Get(), 2)
     })

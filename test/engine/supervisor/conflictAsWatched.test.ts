@@ -66,7 +66,10 @@ describe("a partition that heals", () => {
         network.partition(["a"], ["b"])
         yield* until("each thinks the other dead", both("dead"))
         for (const { id, tallies } of [a, b]) {
-          yield* until("each side runs them all", Effect.map(tallies.count(id), (count) => count === NAMES.length))
+          yield* until(
+            "each side runs them all",
+            Effect.map(tallies.running().count(id), (count) => count === NAMES.length)
+          )
         }
         const monitors = yield* Effect.forEach(
           [a, b],
@@ -75,13 +78,13 @@ describe("a partition that heals", () => {
         const watches = yield* Effect.forEach([a, b], ({ tallies }) => collect(tallies.watch("everything")))
         network.heal()
         const agreed = Effect.gen(function* () {
-          const [onA, onB] = yield* Effect.all([a.tallies.registered, b.tallies.registered])
+          const [onA, onB] = yield* Effect.all([a.tallies.running().registered, b.tallies.running().registered])
           return onA.length === NAMES.length && JSON.stringify(onA) === JSON.stringify(onB)
         })
         yield* until("they are one cluster again", both("alive"))
         yield* until("they agree", agreed)
         for (const [i, name] of NAMES.entries()) {
-          const { node } = Option.getOrThrow(yield* a.tallies.whereis(name))
+          const { node } = Option.getOrThrow(yield* a.tallies.running().whereis(name))
           const loser = node === "a" ? 1 : 0
           const told = monitors[loser]![i]!
           yield* until("the loser's node is told", Effect.sync(() => told.length >= 3))
@@ -125,13 +128,13 @@ describe("a partition that heals", () => {
         const watches = yield* Effect.forEach([a, b], ({ tallies }) => collect(tallies.watch("everything")))
         network.heal()
         const agreed = Effect.gen(function* () {
-          const [onA, onB] = yield* Effect.all([a.tallies.registered, b.tallies.registered])
+          const [onA, onB] = yield* Effect.all([a.tallies.running().registered, b.tallies.running().registered])
           return onA.length === NAMES.length && JSON.stringify(onA) === JSON.stringify(onB)
         })
         yield* until("they are one cluster again", both("alive"))
         yield* until("they agree", agreed)
         for (const [i, name] of NAMES.entries()) {
-          const { node } = Option.getOrThrow(yield* a.tallies.whereis(name))
+          const { node } = Option.getOrThrow(yield* a.tallies.running().whereis(name))
           const [winner, loser] = node === "a" ? [0, 1] : [1, 0]
           const told = monitors[loser]![i]!
           yield* until("the loser's node is told", Effect.sync(() => told.map(step).join() === "Up,Down Superseded,Up"))

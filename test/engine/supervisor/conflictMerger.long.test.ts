@@ -183,7 +183,7 @@ describe("[H28] the groups and metadata of a process", () => {
         id,
         Effect.flatMap(
           Registry.Registry,
-          (registry) => Effect.map(registry.entry("Things", "one@a"), Option.getOrThrow)
+          (registry) => Effect.map(registry.running!("Things").entry("one@a"), Option.getOrThrow)
         ),
         undefined
       )?.metadata
@@ -192,7 +192,7 @@ describe("[H28] the groups and metadata of a process", () => {
     await cluster.until("it runs elsewhere", () => cluster.running("b", "c").length === 1)
     for (const id of ["b", "c"]) {
       await cluster.until("with all that was said of it", () => cluster.isAgreed())
-      const entry = await cluster.get(id, (things) => things.entry("one@a"))
+      const entry = await cluster.get(id, (things) => things.running().entry("one@a"))
       const { groups, metadata } = Option.getOrThrow(entry)
       assert.deepStrictEqual([[...groups].sort(), metadata], [["blue", "red"], "second"])
     }
@@ -213,9 +213,13 @@ describe("[H28] the groups and metadata of a process", () => {
       await cluster.heal()
       await cluster.until("one is left", once(cluster, ["one@a"]))
       for (const id of ["a", "b"]) {
-        const { groups, metadata, ref } = Option.getOrThrow(await cluster.get(id, (things) => things.entry("one@a")))
+        const { groups, metadata, ref } = Option.getOrThrow(
+          await cluster.get(id, (things) => things.running().entry("one@a"))
+        )
         assert.deepStrictEqual([[...groups].sort(), metadata], [["of a", "of b"], ref.node])
-        sameNames((await cluster.get(id, (things) => things.members("of a"))).map(({ name }) => name), ["one@a"])
+        sameNames((await cluster.get(id, (things) => things.running().members("of a"))).map(({ name }) => name), [
+          "one@a"
+        ])
       }
     },
     TIMEOUT_MS

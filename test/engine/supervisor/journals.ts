@@ -139,7 +139,7 @@ export class JournalCluster extends EngineCluster<Journals, Client> {
   }
 
   async entry(node: string, name = NAME) {
-    return Option.getOrThrow(await this.get(node, (journals) => journals.entry(name)))
+    return Option.getOrThrow(await this.get(node, (journals) => journals.running().entry(name)))
   }
 
   /** Partitions the network, and waits until each side runs all processes. */

@@ -34,7 +34,7 @@ const loseResumedSource = Effect.fnUntraced(
     yield* Fiber.join(move)
     const appending = yield* Effect.forkChild(Effect.exit(lists.append(cluster, "a", NAME, 2)))
     if (backend === "gossip") expect(yield* Fiber.join(appending)).toEqual(Exit.succeed([1, 2]))
-    const { epoch } = Option.getOrThrow(yield* cluster.client(lists.Lists, "a").whereis(NAME))
+    const { epoch } = Option.getOrThrow(yield* cluster.client(lists.Lists, "a").running().whereis(NAME))
     // A periodic snapshot is taken meanwhile.
     yield* cluster.advance(250)
     yield* cluster.kill("a")
@@ -81,7 +81,7 @@ describe("if a source resumes after a failed move and is then lost,", { timeout:
     return TestCluster.run(lists.program, options, function* (cluster) {
       const sourceEpoch = yield* loseResumedSource(cluster, lists, backend)
       yield* lists.read(cluster, "c", NAME)
-      const { epoch } = Option.getOrThrow(yield* cluster.client(lists.Lists, "c").whereis(NAME))
+      const { epoch } = Option.getOrThrow(yield* cluster.client(lists.Lists, "c").running().whereis(NAME))
       expect(epoch).toBeGreaterThan(sourceEpoch)
     })
   })

@@ -36,13 +36,13 @@ describe("a daemon on each node", () => {
       for (const { context } of nodes) {
         yield* Layer.build(Layer.fresh(daemons).pipe(Layer.provide(Layer.succeedContext(context))))
       }
-      const whereis = b.registry.whereis("daemons/watchers", "a")
+      const whereis = b.registry.running!("daemons/watchers").whereis("a")
       yield* until("it has its name", Effect.map(whereis, Option.isSome))
       const before = Option.getOrThrow(yield* whereis)
       yield* b.registry.unregister("daemons/watchers", "a")
       const isBack = Effect.map(whereis, (now) => Option.isSome(now) && now.value.epoch > before.epoch)
       yield* until("it has its name again", isBack)
-      assert.strictEqual(Option.getOrThrow(yield* a.registry.whereis("daemons/watchers", "a")).node, "a")
+      assert.strictEqual(Option.getOrThrow(yield* a.registry.running!("daemons/watchers").whereis("a")).node, "a")
       yield* until("it runs again", Effect.sync(() => stage.count("begins on a") === 2))
       assert.deepStrictEqual([stage.count("ends on a"), stage.count("begins on b")], [1, 1])
     })

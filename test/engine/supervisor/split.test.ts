@@ -93,9 +93,9 @@ const run = (options: VirtualNetwork.NetworkOptions) =>
     yield* until("they are one cluster", Effect.map(dead, (both) => both.every((status) => status === "alive")))
     const copies = Effect.map(Effect.all([a.running, b.running]), (both) => both.flat().length)
     yield* until("one copy of each is left", Effect.map(copies, (count) => count === names.length))
-    const epochs = Effect.forEach(names, (name) => Effect.map(onA.whereis(name), Option.getOrThrow))
+    const epochs = Effect.forEach(names, (name) => Effect.map(onA.running().whereis(name), Option.getOrThrow))
     const agreed = Effect.gen(function* () {
-      const there = yield* Effect.forEach(names, (name) => onB.whereis(name))
+      const there = yield* Effect.forEach(names, (name) => onB.running().whereis(name))
       return JSON.stringify(there.map(Option.getOrUndefined)) === JSON.stringify(yield* epochs)
     })
     yield* until("both agree", agreed)
@@ -131,8 +131,9 @@ const tenWorkers = Effect.gen(function* () {
     yield* b.join("all", name)
   }
   const holders = (on: Workers["Service"]) =>
-    Effect.map(on.registered, (refs) => refs.map(({ name, node }) => `${name}@${node}`))
-  const members = (on: Workers["Service"]) => Effect.map(on.members("all"), (refs) => refs.map(({ name }) => name))
+    Effect.map(on.running().registered, (refs) => refs.map(({ name, node }) => `${name}@${node}`))
+  const members = (on: Workers["Service"]) =>
+    Effect.map(on.running().members("all"), (refs) => refs.map(({ name }) => name))
   for (const on of [a, b]) {
     yield* until("each lists ten", Effect.map(holders(on), (all) => all.length === 10))
     yield* until("ten are in the group", Effect.map(members(on), (all) => all.length === 10))

@@ -42,8 +42,8 @@ it("all singletons run on the same node, whereas daemons with a size of 1 are sp
   ) => [Sworm.singleton(name, Effect.never), Sworm.daemons(name, { size: 1 }, () => Effect.never)])
   for (const id of cluster.ids) for (const layer of layers) cluster.begin(id, () => Layer.launch(layer))
   const nodesOf = (kind: string): Set<string> => {
-    const refs = Registry.Registry.use(({ registered }) =>
-      Effect.forEach(names, (name) => registered(`${kind}/${name}`))
+    const refs = Registry.Registry.use(({ running }) =>
+      Effect.forEach(names, (name) => running!(`${kind}/${name}`).registered)
     )
     return new Set(cluster.look("a", refs, []).flat().map(({ node }) => node))
   }

@@ -92,7 +92,7 @@ describe("[R11] while a node rejoins after it was evicted", () => {
     for (const name of names) cluster.begin("x", (things) => things.join("red", name))
     await cluster.together()
     await cluster.pass(5000)
-    const members = await cluster.get("a", (things) => things.members("red"))
+    const members = await cluster.get("a", (things) => things.running().members("red"))
     assert.deepStrictEqual(members.map(({ name }) => name).sort(), names)
   }, TIMEOUT_MS)
 

@@ -49,7 +49,7 @@ const split = (stage: Stage, options: Parameters<typeof thingsOf>[1] = {}) =>
       yield* until("one copy of each stays", Effect.map(running(nodes), (all) => all.length === NAMES.length))
       for (const name of NAMES) {
         const agreed = Effect.map(
-          Effect.all([a.things.whereis(name), b.things.whereis(name)]),
+          Effect.all([a.things.running().whereis(name), b.things.running().whereis(name)]),
           ([onA, onB]) => JSON.stringify(onA) === JSON.stringify(onB)
         )
         yield* until("they agree", agreed)

@@ -124,7 +124,7 @@ export const sample = defineSample({
     }
     const blank = { ...accounts[0]!.args, balance: 0, lines: [] }
     assert.deepEqual(yield* sworm.client(Awake, "unused").Read(), blank)
-    assert.deepEqual(yield* sworm.whereis("closed"), Option.none())
+    assert.deepEqual(yield* sworm.running().whereis("closed"), Option.none())
     assert.equal(yield* failureOf(sworm.client(Awake, "closed").Read()), "NotRegistered")
     // A deletion must end the stored state, whatever form its row has.
     for (const name of ["closed", ...NAMES.slice(0, 2)]) {

@@ -54,7 +54,7 @@ export const sample = defineSample({
     yield* pages.register("brittle", Page, argsOf("brittle"), { restartLimit: { max: 0, within: "1 minute" } })
     yield* Effect.ignore(pages.client(Page, "brittle").Break())
     yield* waitUntil("a process has failed permanently", Effect.map(pages.givenUp, (all) => all.length > 0))
-    const { epoch } = Option.getOrThrow(yield* pages.whereis("deleted"))
+    const { epoch } = Option.getOrThrow(yield* pages.running().whereis("deleted"))
     yield* pages.unregister("deleted")
     yield* pages.putMeta("epoch of deleted", epoch)
     yield* pages.putMeta("motto", { text: "read" })
@@ -65,7 +65,7 @@ export const sample = defineSample({
     yield* scene.haveBegun(...NAMES.map((name) => `page ${name}: small`))
     for (const [at, name] of NAMES.entries()) {
       assert.deepEqual(yield* pages.client(Page, name).Read(), argsOf(name))
-      const { groups, metadata } = Option.getOrThrow(yield* pages.entry(name))
+      const { groups, metadata } = Option.getOrThrow(yield* pages.running().entry(name))
       assert.deepEqual([groups, metadata], [[`group ${at % 2}`], metadataOf(at)])
     }
     assert.deepEqual(yield* pages.client(Page, "another name").Read(), argsOf(NAMES[0]!))
@@ -73,7 +73,7 @@ export const sample = defineSample({
     assert.deepEqual((yield* pages.givenUp).map(({ name }) => name), ["brittle"])
 
     for (const name of TWINS) yield* pages.client(Page, name).Read()
-    const epochOfTwin = Effect.map(pages.whereis(TWINS[0]), (ref) => Option.getOrUndefined(ref)?.epoch ?? 0)
+    const epochOfTwin = Effect.map(pages.running().whereis(TWINS[0]), (ref) => Option.getOrUndefined(ref)?.epoch ?? 0)
     const before = yield* epochOfTwin
     yield* Effect.ignore(pages.client(Page, TWINS[1]).Break())
     yield* waitUntil("the linked process has restarted", Effect.map(epochOfTwin, (epoch) => epoch > before))

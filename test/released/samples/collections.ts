@@ -87,7 +87,7 @@ export const sample = defineSample({
     yield* depot.client(Box, "stopped").Stop()
     for (const name of ["unregistered", "again"]) yield* depot.unregister(name)
     yield* depot.register("unused", Box, { life: 3 })
-    yield* waitUntil("a box sleeps", Effect.map(depot.whereis("asleep"), Option.isNone))
+    yield* waitUntil("a box sleeps", Effect.map(depot.running().whereis("asleep"), Option.isNone))
     for (const name of ["cleared", "again", "awake"]) yield* ensure(name, 3)
   },
   *read() {

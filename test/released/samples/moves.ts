@@ -44,6 +44,6 @@ export const sample = defineSample({
     const slips = yield* Slips
     assert.equal(yield* slips.client(Slip, "moving").Add({ by: 1 }), 8)
     assert.equal(yield* slips.client(Slip, "lent").Add({ by: 1 }), 1)
-    yield* waitUntil("the lease has expired", Effect.map(slips.whereis("lent"), Option.isNone))
+    yield* waitUntil("the lease has expired", Effect.map(slips.running().whereis("lent"), Option.isNone))
   }
 })

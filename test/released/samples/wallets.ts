@@ -66,7 +66,7 @@ export const sample = defineSample({
     assert.equal((yield* read("diary")).parts, 2)
     if (scene.isSince("22978dd")) yield* wallets.client(Wallet, "scheduled").Schedule()
     for (const name of ["diary", "scheduled"]) {
-      yield* waitUntil(`only the store has "${name}"`, Effect.map(wallets.whereis(name), Option.isNone))
+      yield* waitUntil(`only the store has "${name}"`, Effect.map(wallets.running().whereis(name), Option.isNone))
     }
 
     const held = ["bo: second from ada", "cy: nobody is NotRegistered", "ed: first from di", "di: blocked"]

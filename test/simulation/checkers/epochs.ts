@@ -51,7 +51,7 @@ const observe = (world: World, oracle: Oracle, node: Node): void => {
   const atMs = world.timeline.nowMs
   for (const other of peersOf(world, node)) if (!met.has(other)) met.set(other, atMs)
   for (const id of swormIds) {
-    const refs = world.look(node, Effect.flatMap(sworm(id), ({ registered }) => registered))
+    const refs = world.look(node, Effect.flatMap(sworm(id), (client) => client.running().registered))
     if (refs === undefined) continue
     for (const [key, one] of latest) {
       if (key.startsWith(`${id}/`) && !refs.some(({ name }) => key === `${id}/${name}`)) one.hasEnded = true

@@ -24,7 +24,7 @@ const keptAt = (oracle: Oracle, renewal: Asked): Asked | undefined =>
 
 const isSeen = (world: World, { operation: { name, sworm: id } }: Asked): boolean =>
   world.ready.some((node) => {
-    const ref = world.look(node, Effect.flatMap(sworm(id), (client) => client.whereis(name)))
+    const ref = world.look(node, Effect.flatMap(sworm(id), (client) => client.running().whereis(name)))
     return ref !== undefined && Option.isSome(ref)
   })
 

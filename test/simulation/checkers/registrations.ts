@@ -12,7 +12,7 @@ import type { Checker } from "./checker.ts"
 
 const isSeen = (world: World, id: typeof swormIds[number], name: string): boolean =>
   world.ready.some((node) => {
-    const ref = world.look(node, Effect.flatMap(sworm(id), (client) => client.whereis(name)))
+    const ref = world.look(node, Effect.flatMap(sworm(id), (client) => client.running().whereis(name)))
     return ref !== undefined && Option.isSome(ref)
   })
 
@@ -24,7 +24,7 @@ const isStanding = (world: World, oracle: Oracle, id: typeof swormIds[number], n
   const standing = new Set(others(oracle, id, name, undefined).map((register) => register.id))
   return world.ready.some((node) => {
     if (node.machine.isHeld) return false
-    const entry = world.look(node, Effect.flatMap(sworm(id), (client) => client.entry(name)))
+    const entry = world.look(node, Effect.flatMap(sworm(id), (client) => client.running().entry(name)))
     return entry !== undefined && Option.isSome(entry) && standing.has(entry.value.metadata as number)
   })
 }

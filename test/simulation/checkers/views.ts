@@ -12,16 +12,16 @@ const membersOf = (world: World, node: Node): string =>
 
 const namesOf = (world: World, node: Node): string =>
   swormIds.map((id) => {
-    const refs = world.look(node, Effect.flatMap(sworm(id), ({ registered }) => registered)) ?? []
+    const refs = world.look(node, Effect.flatMap(sworm(id), (client) => client.running().registered)) ?? []
     return `${id}: ${refs.map(({ epoch, name, node: at }) => `${name} at ${at}@${epoch}`).join(", ")}`
   }).join("; ")
 
 const groupsOf = (world: World, node: Node): string =>
   swormIds.map((id) => {
     const groups = Effect.flatMap(sworm(id), (client) =>
-      Effect.flatMap(client.groups, (all) =>
+      Effect.flatMap(client.running().groups, (all) =>
         Effect.forEach(all, (group) =>
-          Effect.map(client.members(group), (refs) =>
+          Effect.map(client.running().members(group), (refs) =>
             `${group} of ${
               refs.map(({ name }) =>
                 name

@@ -42,18 +42,22 @@ export const watch = (step: Step, client: ActorsClient): Effect.Effect<unknown> 
 
 /** Returns all that a node's own registry says about a name and its sworm. All nodes must agree on this once things are quiet. */
 export const describeRegistry = Effect.fnUntraced(function* (client: ActorsClient, name: string) {
-  const ref = Option.getOrUndefined(yield* client.whereis(name))
-  const groups = (yield* client.groups).toSorted()
+  const ref = Option.getOrUndefined(yield* client.running().whereis(name))
+  const groups = (yield* client.running().groups).toSorted()
   const sorted = (values: Iterable<unknown>) => Array.from(values, (value) => JSON.stringify(value)).sort()
   return {
     ref,
     keys: ref && [yield* client.keyOf(ref), ...sorted(yield* client.keys(ref))],
-    entry: yield* client.entry(name),
-    selected: (yield* client.select({ prefix: name })).length,
-    filtered: (yield* client.select({ node: "a", group: "group0", where: ({ metadata }) => metadata === 0 })).length,
-    count: yield* client.count(),
+    entry: yield* client.running().entry(name),
+    selected: (yield* client.running().select({ prefix: name })).length,
+    filtered: (yield* client.running().select({
+      node: "a",
+      group: "group0",
+      where: ({ metadata }) => metadata === 0
+    })).length,
+    count: yield* client.running().count(),
     children: sorted(yield* client.countChildren),
-    members: (yield* Effect.forEach(groups, client.members)).map(sorted),
+    members: (yield* Effect.forEach(groups, client.running().members)).map(sorted),
     meta: yield* client.meta("meta0")
   }
 })
@@ -68,16 +72,35 @@ export type QueryCheck = (
 const differences = (what: string, actual: unknown, expected: unknown): ReadonlyArray<string> =>
   Equal.equals(actual, expected) ? [] : [`${what} returns ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`]
 
-/** `list` and `exists` must see exactly the names that are awake or stored. */
+/** The lookups, `list` and `exists` must see exactly the names that are awake or stored. */
 export const findWrongLists: QueryCheck = Effect.fnUntraced(function* (client, _, { program }) {
   const registry = yield* Registry.Registry
   const stored = program.durable ? yield* Stream.runCollect(registry.stored!.all("Actors")) : []
-  const expected = [...new Set([...yield* client.registered, ...stored].map(({ name }) => name))].sort()
+  const expected = [...new Set([...yield* client.running().registered, ...stored].map(({ name }) => name))].sort()
   const listed = yield* Stream.runCollect(client.list())
   const withAliases = listed.flatMap(({ names }) => names)
   const asked = [...new Set([...withAliases, ...program.names, ADOPTED])]
   return [
     ...differences("list", listed.map(({ name }) => name), expected),
+    ...differences("registered", (yield* client.registered).map(({ name }) => name), expected),
+    ...differences("count", yield* client.count(), expected.length),
+    ...differences("select", (yield* client.select()).flatMap(({ names }) => names), withAliases),
+    ...differences("groups", yield* client.groups, [...new Set(listed.flatMap(({ groups }) => groups))].sort()),
+    ...differences(
+      "members",
+      (yield* client.members("group0")).map(({ name }) => name),
+      listed.filter(({ groups }) => groups.includes("group0")).map(({ name }) => name)
+    ),
+    ...differences(
+      "whereis",
+      yield* Effect.filter(asked, (name) => Effect.map(client.whereis(name), Option.isSome)),
+      withAliases
+    ),
+    ...differences(
+      "entry",
+      yield* Effect.filter(asked, (name) => Effect.map(client.entry(name), Option.isSome)),
+      withAliases
+    ),
     ...differences("exists", yield* Effect.filter(asked, (name) => client.exists(name)), withAliases)
   ]
 })

@@ -184,7 +184,7 @@ const findStaleMonitors = async (cluster: Cluster): Promise<ReadonlyArray<string
     [...cluster.history.program.names, ADOPTED].includes(target)
   )
   if (monitors.length === 0) return []
-  const awake = await ask(cluster, (client) => client.registered)
+  const awake = await ask(cluster, (client) => client.running().registered)
   const existing = (await entriesOf(cluster)).map(({ name }) => name)
   return monitors.flatMap(({ id, monitored = [], target }) => {
     const [last, ref] = [monitored.at(-1), awake.find(({ name }) => name === target)]
@@ -199,7 +199,7 @@ const findStaleMonitors = async (cluster: Cluster): Promise<ReadonlyArray<string
 }
 
 const findStaleWatches = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
-  const awake = await ask(cluster, (client) => client.registered)
+  const awake = await ask(cluster, (client) => client.running().registered)
   // A watch reports no sleep, so it may keep each name that exists.
   const existing = [...awake, ...await entriesOf(cluster)].map(({ name }) => name)
   // No node can notice that the database has lost the registration of a sleeping process.
@@ -321,9 +321,10 @@ const entriesOf = (cluster: Cluster): Promise<History["finalEntries"]> =>
   ask(
     cluster,
     (client): Effect.Effect<History["finalEntries"], unknown> =>
-      cluster.history.program.durable
-        ? Stream.runCollect(client.list())
-        : Effect.map(client.select(), (entries) => entries.map((entry) => ({ ...entry, name: entry.ref.name })))
+      cluster.history.program.durable ? Stream.runCollect(client.list()) : Effect.map(
+        client.running().select(),
+        (entries) => entries.map((entry) => ({ ...entry, name: entry.ref.name }))
+      )
   )
 
 /** Runs a check of queries on every node. */
@@ -354,11 +355,11 @@ const cleanUp = (cluster: Cluster, { names }: Program): Promise<void> =>
     history.runs.length = length
     const left = await ask(cluster, (client) =>
       Effect.all({
-        names: client.count(),
+        names: client.running().count(),
         listed: Stream.runCount(client.list()),
         existing: Effect.map(Effect.filter(names, (name) => client.exists(name)), (all) => all.length),
         processes: Effect.map(client.which(), (all) => all.length),
-        groups: Effect.map(client.groups, (all) => all.length)
+        groups: Effect.map(client.running().groups, (all) => all.length)
       }))
     return Object.entries(left).filter(([, count]) => count > 0).map(([what, count]) => `${count} ${what} are left`)
     // Lost writes can bring back a send, whose handler then delays the deletion.

@@ -23,7 +23,6 @@ export { PAUSE_MAX_MS as ENSURE_PAUSE_MS } from "../../../src/messaging/calls/ca
 export { MEASUREMENT_TTL_MS as MEMORY_READING_MS } from "../../../src/node/memoryLimit.ts"
 export { WARN_EVERY_MS } from "../../../src/node/eventReporter.ts"
 export { COMMIT_MS as LAST_COMMIT_MS } from "../../../src/process/lifecycle/lifecycle.ts"
-export { CLAIM_CHANGE_TIMEOUT_MS as NAME_WRITE_MS } from "../../../src/process/state/processSnapshots.ts"
 export { MIN_WAIT_MS as RUN_WAIT_MS } from "../../../src/process/lifecycle/runHookExecutor.ts"
 export { COMMIT_TIMEOUT_MS as STREAM_COMMIT_MS } from "../../../src/process/messages/streamWriter.ts"
 export { FIRST_RETRY_MS as TIMER_RETRY_MS } from "../../../src/process/timers/retries.ts"

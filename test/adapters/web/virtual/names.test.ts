@@ -109,7 +109,7 @@ describe.for(protocols)("over %s", (protocol) => {
           lots: Remote.expose(Lot, [], { create: { title: Schema.String, seller: Schema.String } })
         }, options)
         assert.include(String(yield* Effect.flip(lenient.lots.create("cup", { title: "", seller: "" }))), '["title"]')
-        assert.strictEqual(yield* market.count(), 1)
+        assert.strictEqual(yield* market.running().count(), 1)
         yield* lenient.lots.create("cup", { title: "Cup", seller: "somebody else" })
         assert.strictEqual(yield* lots("cup").Get(), "Cup by ada")
       })
@@ -125,7 +125,7 @@ itVirtual("A client can't create or list processes unless the server exposes tha
     assert.strictEqual(yield* failureOf(lots.create("vase", { title: "Vase" })), "UnknownMessage")
     assert.strictEqual(yield* failureOf(lots.list()), "UnknownMessage")
     assert.strictEqual(yield* failureOf(lots("vase").Get()), "NotRegistered")
-    assert.strictEqual(yield* market.count(), 0)
+    assert.strictEqual(yield* market.running().count(), 0)
   }))
 
 itVirtual(

@@ -169,12 +169,17 @@ describe.each(["gossip", "strict"])("on the %s backend", (backend) => {
       const { afterLossOfAllNodes, cluster, commitElsewhere, faults, starts, tryWrite } = await open(backend)
       await commitElsewhere()
       if (when === "is pending") faults.refusesCommitsOf = "a"
-      await cluster.get(
+      const results = await cluster.get(
         "b",
         (all) =>
           Effect.all([all.setMetadata(NAME, "new"), all.join("group", NAME), all.alias("alias", NAME)], {
-            concurrency: 3
+            concurrency: 3,
+            mode: "result"
           })
+      )
+      same(
+        results.map(({ _tag }) => _tag),
+        Array(3).fill(when === "is pending" && backend === "gossip" ? "Failure" : "Success")
       )
       faults.refusesCommitsOf = ""
       await tryWrite("a", "maybe")

@@ -102,7 +102,7 @@ export const start = async (setup: Setup = {}, lease?: number) => {
       await pass(1000)
     }
   }
-  const entry = async (at: string) => Option.getOrUndefined(await on(at, (all) => all.entry(NAME)))
+  const entry = async (at: string) => Option.getOrUndefined(await on(at, (all) => all.running().entry(NAME)))
   const register = (at: string) => on(at, (all) => all.register(NAME, Wallet, {}, { metadata: SECRET, lease }))
   const killAll = () => nodes.forEach((id) => world.crash(id))
   /** Kills all nodes, and starts them again. */

@@ -4,7 +4,7 @@ import { Effect, Exit, Option, Ref, Result, Schema } from "effect"
 import { Versions } from "@sworm/sworm"
 import { unmask } from "../../../../src/model/schemas/masking.ts"
 import { compileType } from "../../../../src/process/definition/compileType.ts"
-import { decodeImage, encodeState } from "../../../../src/process/image/formats.ts"
+import { decodeImage, encodeState } from "../../../../src/process/image/stateForm.ts"
 import { type InstanceImage, mergeImages } from "../../../../src/process/image/merge.ts"
 import { GROUPED, itemKeys, ONE, openDepot, plainProgram, programOf, upTo } from "./shelves.ts"
 

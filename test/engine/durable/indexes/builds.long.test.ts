@@ -34,7 +34,7 @@ describe.each(["strict", "gossip"] as const)("building an index (on %s)", { time
       await join("a")
       same(await run("a", onceBuilt), namesOf(count).map((name) => `${name} oslo`))
       assert.isAtMost(writes(), count + 100)
-      same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.count())), 0)
+      same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.running().count())), 0)
     }
   )
 

@@ -121,7 +121,7 @@ describe("an index", () => {
     world.crash("old")
     await join("a")
     same(await run("a", onceBuilt), ["x oslo", "y rome"])
-    same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.count())), 1)
+    same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.running().count())), 1)
   })
 
   it("fails queries with an error that names a process whose change outside a handler has left no valid index key", async () => {
@@ -141,7 +141,7 @@ describe("an index", () => {
     same(await run("a", Effect.andThen(correct("x", "rome"), listed)), ["x rome"])
     await pass(20_000)
     same(await run("a", Effect.andThen(correct("x", "bern"), listed)), ["x bern"])
-    same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.count())), 0)
+    same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.running().count())), 0)
     same(await run("a", Effect.andThen(reset("x"), listed)), ["x oslo"])
   })
 

@@ -90,7 +90,7 @@ const open = async (backend: string, count = 1) => {
     wait: () => pass(15_000),
     sleep: async () => {
       // the tombstone of an earlier life keeps a name in memory for some minutes
-      for (let minutes = 0; (await each((name) => shop.whereis(name))).some(Option.isSome); minutes++) {
+      for (let minutes = 0; (await each((name) => shop.running().whereis(name))).some(Option.isSome); minutes++) {
         assert.isBelow(minutes, 15)
         await pass(60_000)
       }

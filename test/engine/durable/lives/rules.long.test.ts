@@ -57,7 +57,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await on(other, (all) => all.whereisOrRegister(NAME, Cart, { owner: "second" })), "ok")
     await cluster.pass(150_000)
     assert.strictEqual(await carts.call(other, "Show"), "second []")
-    const { groups, names } = Option.getOrThrow(await cluster.get(other, (all) => all.entry(NAME)))
+    const { groups, names } = Option.getOrThrow(await cluster.get(other, (all) => all.running().entry(NAME)))
     assert.deepStrictEqual([groups, names], [[], [NAME]])
     assert.strictEqual(await on(other, (all) => all.client(Cart, "old").Show()), "NotRegistered")
   })

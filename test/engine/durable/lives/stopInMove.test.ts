@@ -17,7 +17,7 @@ it.each(backends)(
       // `register` waits for a pending deletion, so only the lookup shows a response that comes too early.
       const renewed = cluster.begin(holder, (all) =>
         all.client(Cart, NAME).Close().pipe(
-          Effect.andThen(all.whereis(NAME)),
+          Effect.andThen(all.running().whereis(NAME)),
           Effect.tap(all.register(NAME, Cart, { owner: `${afterMs}` }))
         ))
       await cluster.pass(afterMs)

@@ -62,7 +62,7 @@ export const startBank = async (options?: Parameters<typeof bankOf>[0], node: { 
       on(at, (bank) => bank.client(Account, "ada").Deposit({ id, cents })),
     balance: (at: string) => on(at, (bank) => bank.client(Account, "ada").Balance()),
     metadata: async (at: string) => {
-      const entry = await on(at, (bank) => bank.entry("ada"))
+      const entry = await on(at, (bank) => bank.running().entry("ada"))
       return entry._tag === "Some" ? entry.value.metadata : undefined
     },
     keepRenewing: (at: string) =>

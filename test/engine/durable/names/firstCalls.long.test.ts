@@ -110,7 +110,7 @@ describe("the first call through `ensure`, made on the new process's home node,"
     hooks.handler = Effect.forkDetach(lamps.join("hall", name), { startImmediately: true })
     await cluster.ended(add("b", name))
     await cluster.pass(TRIP_MS / 2)
-    assert.lengthOf(await cluster.get("b", (lamps) => lamps.members("hall")), 1, `after ${trips.join(" | ")}`)
+    assert.lengthOf(await cluster.get("b", (lamps) => lamps.running().members("hall")), 1, `after ${trips.join(" | ")}`)
   })
 
   it("is interrupted as soon as its caller leaves, before that caller's cleanup", async () => {

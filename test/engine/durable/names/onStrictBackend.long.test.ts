@@ -168,7 +168,10 @@ describe("switching the backend", { timeout: TIMEOUT_MS }, () => {
     Effect.runSync(stores.snapshots.remove("Rooms", "changed"))
     await restart(STRICT, "c")
     await cluster.until("the changed one runs", () => cluster.running().includes("changed on c"))
-    assert.strictEqual(Option.getOrThrow(await cluster.get("c", (rooms) => rooms.entry("changed"))).metadata, "new")
+    assert.strictEqual(
+      Option.getOrThrow(await cluster.get("c", (rooms) => rooms.running().entry("changed"))).metadata,
+      "new"
+    )
     await cluster.always("the ended name doesn't start", () => !cluster.running().includes("ended on c"), 5000)
     assert.deepStrictEqual(await lines("c", "anew"), Exit.succeed(["gossip"]))
     const listed = await cluster.get("c", (rooms) => Stream.runCollect(rooms.list()))

@@ -103,7 +103,10 @@ describe("the stored snapshot of a process", () => {
     IDS.forEach(start)
     await pass(8000)
     assert.strictEqual(await call("a", "Get"), 5)
-    assert.strictEqual(Option.getOrThrow((await on("a", (counters) => counters.entry("x")))!).metadata, "blocked")
+    assert.strictEqual(
+      Option.getOrThrow((await on("a", (counters) => counters.running().entry("x")))!).metadata,
+      "blocked"
+    )
   })
 
   it("accepts collection writes again once a node that uses a different store has left", async () => {

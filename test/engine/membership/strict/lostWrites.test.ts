@@ -58,7 +58,7 @@ it("after the store has lost its data, the nodes stop their processes, wait for 
 
   await pass(LEASE_MS)
   const [lost, renewed] = [names[0]!, names.at(-1)!]
-  expect(await run("a", things.service.use((all) => all.whereis(lost)))).toEqual(Option.none())
+  expect(await run("a", things.service.use((all) => all.running().whereis(lost)))).toEqual(Option.none())
   await run("a", register(renewed, 2))
   expect([await run("a", read(renewed)), await run("b", read(renewed))]).toEqual([2, 2])
 })

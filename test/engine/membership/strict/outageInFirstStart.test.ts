@@ -56,7 +56,7 @@ it("a local call to a process whose registry entry isn't stored yet is answered 
   await cluster.pass(6000)
   const ended = (effect: Effect.Effect<unknown, unknown>) => Effect.map(effect, () => cluster.nowMs)
   const [registeredMs, answeredMs] = await cluster.get("a", (jobs) => {
-    const isClaimed = Effect.repeat(Effect.delay(jobs.whereis(NAME), 1), { until: Option.isSome })
+    const isClaimed = Effect.repeat(Effect.delay(jobs.running().whereis(NAME), 1), { until: Option.isSome })
     const call = Effect.andThen(isClaimed, jobs.client(Job, NAME).Increment())
     return Effect.all([ended(jobs.register(NAME, Job, {})), ended(call)], { concurrency: 2 })
   })

@@ -1,7 +1,7 @@
 /** Tests which fields of a later program's payload an earlier schema drops. */
 import { Option, Schema } from "effect"
 import { expect, it } from "vitest"
-import { describeDroppedFields, droppedFields } from "../../../../src/model/schemas/droppedFields.ts"
+import { droppedFields, whyUnknownFields } from "../../../../src/model/schemas/droppedFields.ts"
 import { plainCodec } from "../../../../src/model/schemas/plainCodec.ts"
 
 const Old = Schema.Struct({ sku: Schema.String })
@@ -42,7 +42,7 @@ it.each([Schema.Unknown, Schema.Json, Schema.Struct({}), Schema.Record(Schema.St
   (schema) => expect(droppedFields(plainCodec(Schema.Struct({ data: schema })), { data: item })).toEqual([])
 )
 
-it("the warning stays short, whatever fields a caller sends", () => {
+it("the rejection stays short, whatever fields a caller sends", () => {
   const paths = Array.from({ length: 1000 }, (_, index) => `${index}`.repeat(1000))
-  expect(describeDroppedFields("Cart", "Add", paths).length).toBeLessThan(800)
+  expect(whyUnknownFields("Cart", "Add", paths).length).toBeLessThan(800)
 })

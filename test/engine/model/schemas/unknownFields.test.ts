@@ -89,7 +89,7 @@ const cases: ReadonlyArray<readonly [what: string, Schema.Top, data: unknown, ex
     () => ({ _tag: "Open" })
   ],
   ["of an optional struct", Schema.Struct({ user: Schema.NullOr(User) }), { user: { name: "a", phone: 1 } }],
-  ["not of array elements", Schema.Array(User), [{ name: "a", phone: 1 }], [{ name: "a" }]],
+  ["not of array elements, which carry their own", Schema.Array(User), [{ name: "a", phone: 1 }], [{ name: "a" }]],
   ["named like __proto__", User, JSON.parse(`{"name":"a","__proto__":{"name":"b"}}`)]
 ]
 

@@ -44,9 +44,14 @@ const waiting = Effect.gen(function* () {
   const placed = Effect.map(a.pins.whereisOrRegister("pin-0", Pin, {}), ({ node }) => node === "c")
   yield* until("c hosts pins", Effect.orElseSucceed(placed, () => false))
   for (let i = 1; i < NAMES; i++) yield* a.pins.register(`pin-${i}`, Pin, {})
-  yield* until("b knows them", Effect.map(b.pins.count(), (count) => count === NAMES))
+  yield* until("b knows them", Effect.map(b.pins.running().count(), (count) => count === NAMES))
   yield* c.stop
-  for (const { pins } of [a, b]) yield* until("none is held", Effect.map(pins.count(), (count) => count === 0))
+  for (const { pins } of [a, b]) {
+    yield* until(
+      "none is held",
+      Effect.map(pins.running().count(), (count) => count === 0)
+    )
+  }
   return { network, a, b }
 })
 
@@ -78,7 +83,7 @@ describe("a process that placement allows on no node", () => {
           assert.isBelow(yield* rate(network), FRAMES_PER_SECOND)
           assert.isBelow(lines() - before, LOG_LINES)
           const d = yield* start(network, "d", ["a"], "pins")
-          yield* until("they run again", Effect.map(a.pins.count("d"), (count) => count === NAMES))
+          yield* until("they run again", Effect.map(a.pins.running().count("d"), (count) => count === NAMES))
           yield* d.stop
         }))
       )
@@ -108,7 +113,7 @@ describe("a process that placement allows on no node", () => {
             const [call] = yield* Fiber.join(fiber)
             assert.deepStrictEqual(call, yield* Effect.exit(Effect.succeed(1)), "a call that waited is answered")
           }
-          assert.isTrue(Option.isSome(yield* a.pins.whereis("pin-0")))
+          assert.isTrue(Option.isSome(yield* a.pins.running().whereis("pin-0")))
           yield* d.stop
         }))
       )

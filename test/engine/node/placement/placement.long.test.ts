@@ -95,7 +95,7 @@ const tally = (homes: ReadonlyArray<string>) => {
   return counts
 }
 
-const homesOf = ({ client }: Started) => Effect.map(client.registered, (refs) => refs.map(({ node }) => node))
+const homesOf = ({ client }: Started) => Effect.map(client.running().registered, (refs) => refs.map(({ node }) => node))
 
 const onNetwork = <A, E>(effect: Effect.Effect<A, E, VirtualNetwork.VirtualNetwork | Scope.Scope>) =>
   Effect.provide(Effect.scoped(effect), VirtualNetwork.layer())
@@ -185,7 +185,7 @@ describe("placement by labels", () => {
         for (const name of names) yield* nodes[0]!.client.register(name, Unit, { start: 0 })
         const zonesOf = (key: number) =>
           Effect.map(
-            nodes[0]!.client.select({ prefix: `doc${key}/` }),
+            nodes[0]!.client.running().select({ prefix: `doc${key}/` }),
             (entries) => entries.map(({ ref }) => zones[ref.node]!).sort()
           )
         for (const key of [0, 1, 2, 3, 4]) assert.deepStrictEqual(yield* zonesOf(key), ["one", "three", "two"])
@@ -210,7 +210,12 @@ describe("placement with a quorum", () => {
         const nodes = yield* cluster(sworm, { a: {}, b: {}, c: {}, d: {}, e: {} })
         const [a, b, c, d, e] = nodes as [Started, Started, Started, Started, Started]
         yield* registerAll(nodes, 40)
-        for (const { client } of nodes) yield* until("all know all", Effect.map(client.count(), (n) => n === 40))
+        for (const { client } of nodes) {
+          yield* until(
+            "all know all",
+            Effect.map(client.running().count(), (n) => n === 40)
+          )
+        }
         network.partition(["a", "b", "c"], ["d", "e"])
         for (const node of [a, b, c]) {
           yield* until(
@@ -219,11 +224,11 @@ describe("placement with a quorum", () => {
           )
         }
         for (const { client, id } of [d, e]) {
-          yield* until(`${id} finds none`, Effect.map(client.registered, (refs) => refs.length === 0))
+          yield* until(`${id} finds none`, Effect.map(client.running().registered, (refs) => refs.length === 0))
           yield* until(`${id} runs none`, Effect.map(client.which(id), (all) => all.length === 0))
           assert.strictEqual((yield* Effect.flip(client.register("new", Unit, { start: 0 })))._tag, "Unavailable")
         }
-        const epochs = yield* Effect.map(a.client.registered, (refs) => refs.map(({ epoch }) => epoch))
+        const epochs = yield* Effect.map(a.client.running().registered, (refs) => refs.map(({ epoch }) => epoch))
         assert.strictEqual(epochs.length, 40)
         yield* a.client.register("on three", Unit, { start: 7 })
         network.heal()
@@ -296,7 +301,7 @@ describe("nodes with different placements", () => {
           yield* [a, b][i % 2]!.client.client(Unit, "torn", { timeout: "20 seconds" }).Add({ by: 1 })
         }
         assert.strictEqual(yield* a.client.client(Unit, "torn", { timeout: "20 seconds" }).Get(), 40)
-        assert.isTrue(Option.isSome(yield* b.client.entry("torn")))
+        assert.isTrue(Option.isSome(yield* b.client.running().entry("torn")))
       }))
   )
 })

@@ -27,7 +27,7 @@ describe("a quorum", () => {
         assert.strictEqual(yield* node.things.client(Thing, "one@a").Get(), 1)
       }
       const agreed = Effect.map(
-        Effect.all([a.things.whereis("one@a"), b.things.whereis("one@a")]),
+        Effect.all([a.things.running().whereis("one@a"), b.things.running().whereis("one@a")]),
         ([onA, onB]) => JSON.stringify(onA) === JSON.stringify(onB)
       )
       yield* until("they agree", agreed)
@@ -76,7 +76,7 @@ describe("a quorum", () => {
       yield* Effect.scoped(a.things.adopt("free"))
       yield* add("c")
       assert.strictEqual(yield* a.things.client(Thing, "other", { timeout: "20 seconds" }).Get(), 1)
-      assert.strictEqual(Option.getOrThrow(yield* a.things.whereis("other")).name, "one@a")
+      assert.strictEqual(Option.getOrThrow(yield* a.things.running().whereis("other")).name, "one@a")
     })
     return Effect.scoped(test)
   })

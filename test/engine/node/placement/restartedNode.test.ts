@@ -14,7 +14,7 @@ it("with `keepMajority`, a node that restarts with its id serves at once, and no
     yield* cluster.advance("10 seconds")
     yield* cluster.add("c")
     expect((yield* timed(cluster, lists.appendToAll(cluster, "a", newNames, 1))).tookMs).toBeLessThan(3000)
-    expect(yield* cluster.client(lists.Lists, "c").count("c")).toBeGreaterThan(0)
+    expect(yield* cluster.client(lists.Lists, "c").running().count("c")).toBeGreaterThan(0)
     yield* cluster.advance("15 seconds")
     const falseAlarms = /is not ready|has lost its majority|no process starts on|roll its deploy back/
     expect(warningsOf(cluster, falseAlarms)).toEqual([])

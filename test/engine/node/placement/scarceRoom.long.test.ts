@@ -17,7 +17,7 @@ describe("a full node", () => {
       }
       yield* add("b", thingsOf(stage, { maxChildren: 1 }))
       const waiting = Effect.map(
-        a.things.registered,
+        a.things.running().registered,
         (refs) => refs.filter(({ name, node }) => homeless.includes(name) && node === "a")
       )
       yield* until("b has one", Effect.map(waiting, (refs) => refs.length === 2))
@@ -71,15 +71,15 @@ describe("a lost node with many processes", () => {
         const { a, b, together } = yield* startCluster(thingsOf(stage), ["a", "b", "c"])
         yield* together
         yield* Effect.forEach(names, (name) => a.things.register(name, Thing, { start: 1 }), { concurrency: 50 })
-        const before = (yield* a.things.registered).filter(({ node }) => node === "a")
+        const before = (yield* a.things.running().registered).filter(({ node }) => node === "a")
         assert.lengthOf(before, 500)
         yield* b.kill
-        const isLost = Effect.map(a.things.registered, (refs) => refs.some(({ node }) => node === "b"))
-        const all = Effect.map(a.things.registered, ({ length }) => length === names.length)
+        const isLost = Effect.map(a.things.running().registered, (refs) => refs.some(({ node }) => node === "b"))
+        const all = Effect.map(a.things.running().registered, ({ length }) => length === names.length)
         // each look lists all names, so it is made seldom
         yield* until("all are there", Effect.delay(Effect.zipWith(all, isLost, (are, is) => are && !is), "500 millis"))
         for (const name of names) assert.strictEqual(yield* a.things.client(Thing, name).Get(), 1)
-        const now = yield* a.things.registered
+        const now = yield* a.things.running().registered
         assert.includeDeepMembers([...now], [...before], "neither started anew nor moved: their epochs are the same")
       })
       return Effect.scoped(test)
@@ -97,7 +97,7 @@ describe("a call through `ensure`", () => {
         assert.instanceOf(error, SwormError.CallError)
         assert.deepInclude(error, { name: "nobody", reason: "NotRegistered" })
         assert.strictEqual(stage.count("asked"), times + 1)
-        assert.isTrue(Option.isSome(yield* a.things.whereis(name)))
+        assert.isTrue(Option.isSome(yield* a.things.running().whereis(name)))
       }
     })
     return Effect.scoped(test)

@@ -41,7 +41,7 @@ describe("a process that closes", () => {
       const again = yield* Effect.forkScoped(
         Effect.andThen(a.things.unregister("one@a"), a.things.register("one@a", Thing, { start: 2 }))
       )
-      yield* until("its name is given up", Effect.map(a.things.whereis("one@a"), Option.isNone))
+      yield* until("its name is given up", Effect.map(a.things.running().whereis("one@a"), Option.isNone))
       assert.strictEqual(stage.count("init one@a"), 1)
       yield* stage.open("closing")
       yield* Fiber.join(again)
@@ -86,7 +86,7 @@ describe("a process that closes", () => {
         assert.strictEqual(error.reason, "Crashed")
         // each message that is handled would be the last
         for (let n = 2; n < 5; n++) assert.strictEqual(yield* a.things.client(Thing, name).Add({ by: 1 }), n)
-        assert.isTrue(Option.isSome(yield* a.things.whereis(name)))
+        assert.isTrue(Option.isSome(yield* a.things.running().whereis(name)))
         assert.strictEqual(stage.count("stop Ended"), 0)
       }
     })
@@ -108,7 +108,7 @@ describe("a process that closes", () => {
       const before = yield* tries
       yield* a.things.unregister("one@b")
       assert.isAtMost((yield* tries) - before, 1, "in the middle of a wait")
-      assert.isTrue(Option.isNone(yield* a.things.whereis("one@b")))
+      assert.isTrue(Option.isNone(yield* a.things.running().whereis("one@b")))
       mayStart = true
       yield* a.things.register("one@b", Thing, { start: 2 })
       assert.strictEqual(yield* a.things.client(Thing, "one@b").Get(), 2)

@@ -109,7 +109,7 @@ const play = async (place: string, fault: Fault) => {
   if (fault === "a sleep") {
     const isInMemory = ({ Subjects }: Program): boolean =>
       world.ready.some((node) =>
-        Option.isSome(world.look(node, Effect.flatMap(Subjects, (all) => all.whereis("subject")))!)
+        Option.isSome(world.look(node, Effect.flatMap(Subjects, (all) => all.running().whereis("subject")))!)
       )
     // a linked process only becomes passive
     if (place === "stop: Followed") await pass(10_000)

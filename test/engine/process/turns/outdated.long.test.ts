@@ -105,7 +105,7 @@ it("an instance takes over the stored groups of a conflicting instance that is l
   cluster.world.crash("b")
   await books.do("a", "+refused")
   await cluster.pass(20_000)
-  assert.lengthOf(await cluster.get("a", (bank) => bank.members("there")), 1)
+  assert.lengthOf(await cluster.get("a", (bank) => bank.running().members("there")), 1)
 })
 
 describe("the survivor of two instances", () => {

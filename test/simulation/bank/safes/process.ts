@@ -127,7 +127,7 @@ export const safesOn = (
         yield* touch(self)
         const { life, puts } = yield* Ref.get(self.state)
         const lines = setup.logs ? yield* Effect.mapError(log.read(self), ({ message }) => message) : undefined
-        const entry = yield* (yield* Registry.Registry).entry(self.sworm, self.name)
+        const entry = yield* (yield* Registry.Registry).running!(self.sworm).entry(self.name)
         if (Option.isNone(entry)) return yield* Effect.fail("its own node has no entry of it")
         const { groups, metadata, names } = entry.value
         return {

@@ -44,15 +44,6 @@ const lostChangeOf = (facts: Facts, name: string, changes: ReadonlyArray<Step>, 
 }
 
 const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
-  id: "stored too late",
-  cites: ["guarantees", "If the store takes longer, Sworm responds first and stores the change later."],
-  applies: (change, { faults, program }) =>
-    program.durable && program.backend !== "strict" &&
-    faults.onProcess(change.target, change, STORE_OUTAGES).some((outage) =>
-      faults.onProcess(change.target, { ...change, endMs: outage.endMs + T.RECOVERY_MS }, [...KILLS, ...STOPPING])
-        .length > 0
-    )
-}, {
   id: "merged after a partition",
   cites: [
     "cluster-reference",
