@@ -20,7 +20,7 @@ import { cannotWait, readSleepingName } from "./inspection/sleepingNames.ts"
 
 type FoundEntry = Entry<unknown, FoundRef>
 
-const CANNOT_WAIT_DETAIL = "the name may be in the store, for which Effect.runSync can't wait. Use Effect.runPromise"
+const CANNOT_WAIT_DETAIL = "a name may be in the store, for which Effect.runSync can't wait. Use Effect.runPromise"
 
 const unavailable = (name: string, detail: string): Unavailable =>
   new Unavailable({ operation: `look for "${name}"`, detail })
@@ -117,13 +117,12 @@ const readAll = <A>(
   fromRegistry: () => A,
   fromListing: (listing: Stream.Stream<RegisteredName, Unavailable>) => Effect.Effect<A, Unavailable>
 ): Effect.Effect<A, Unavailable> =>
-  Effect.flatMap(
-    engine.core.initialSync.untilSyncedOrTimeout,
-    () =>
-      node === undefined && engine.waker.maySleep(sworm)
-        ? fromListing(engine.names.listing.all(sworm, { group, prefix }, "registered"))
-        : Exit.succeed(fromRegistry())
-  )
+  Effect.flatMap(Effect.andThen(engine.core.initialSync.untilSyncedOrTimeout, cannotWait), (isSync) => {
+    if (node !== undefined || !engine.waker.maySleep(sworm)) return Exit.succeed(fromRegistry())
+    return isSync
+      ? Exit.fail(new Unavailable({ operation: `list the names of "${sworm}"`, detail: CANNOT_WAIT_DETAIL }))
+      : fromListing(engine.names.listing.all(sworm, { group, prefix }, "registered"))
+  })
 
 const select = (
   engine: EngineParts,

@@ -19,6 +19,7 @@ export const UNSHARED_STATE: NamesByReason = {
     "src/model/schemas/carriedFields.ts carryingSchema",
     "src/model/schemas/droppedFields.ts checkOf",
     "src/model/schemas/droppedFields.ts checkOfEncoded",
+    "src/model/schemas/encodedStructs.ts mapperOfType",
     "src/model/schemas/masking.ts mayHaveUntraceableSecret",
     "src/model/schemas/plainSchema.ts reorderUnions",
     "src/model/schemas/unionMembers.ts fieldsOf",

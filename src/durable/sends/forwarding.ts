@@ -34,6 +34,8 @@ export interface Forwarding {
   readonly encode: (key: unknown, tag: string, payload: unknown, start: unknown) => ForwardedMessage
   /** Returns the payload, or why this program can't decode the payload or the args. */
   readonly decode: (message: ForwardedMessage) => { readonly payload?: unknown; readonly whyUnreadable?: string }
+  /** Lets the nodes with a client of the forwarding sworm declare the fields of the receiver's messages. */
+  readonly declareFor: (forwarder: ForwardingSworm) => void
   /** Makes `States.check` of the receiver's sworm also check the sworm that forwards these messages. */
   readonly checkWithReceiver: (forwarder: ForwardingSworm) => void
 }
@@ -93,6 +95,7 @@ export const forwardingTo = (to: Pick<Receiver<Process.Any, string>, "sworm" | "
       return { tag, payload, ...start && { start: start.args } }
     },
     decode: (message) => decode(hosted, message),
+    declareFor: (forwarder) => void declaredSworms().get(forwarder.receiver)!.receivers.add(hosted),
     checkWithReceiver: (forwarder) => {
       declaredSworms().get(forwarder.receiver)!.receivers.add(hosted)
       forwardingSworms().set(hosted.type, forwarder)

@@ -1,104 +1,60 @@
 /**
  * Preserves unknown fields where their position doesn't identify them, as in the elements of an array. A decoded struct
  * _carries_ such fields under an enumerable symbol, so they follow it through a filter, a sort or a spread, and encoding
- * writes them back.
+ * writes them back. `lostFields.ts` deals with the copies that drop the symbol.
  */
 import { Exit, Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { mapParts, withChanges } from "./copyAst.ts"
-import { mayDropFields } from "./droppedFields.ts"
+import { CARRIED, type EncodedStruct, joinFields, mapStructs } from "./encodedStructs.ts"
 import { codecOf } from "./plainCodec.ts"
-import { type Fields, isDeclared, matchingStructs, schemasAtKey, type Struct, structsOf } from "./unknownFields.ts"
+import { structsOf } from "./unknownFields.ts"
 
-const CARRIED = Symbol.for("sworm/unknownFields")
+const CARRIED_FIELD = new SchemaAST.PropertySignature(CARRIED, Schema.optionalKey(Schema.Unknown).ast)
 
-/** A struct of an encoded value, whose fields are divided into those that its schema declares and all others. */
-export interface EncodedStruct {
-  readonly schema: Struct
-  readonly declared: Fields
-  readonly unknown: Fields | undefined
-  readonly isInArray: boolean
-}
+const representationOf = ({ annotations }: AST): unknown => Object(annotations?.["representation"]).id
 
-/** Copies an encoded value, and replaces each of its structs, beginning with the innermost. */
-const mapStructs = (
-  types: ReadonlyArray<AST>,
-  value: unknown,
-  isInArray: boolean,
-  replace: (struct: EncodedStruct) => object
-): unknown => {
-  if (typeof value !== "object" || value === null || !types.every(mayDropFields)) return value
-  const fields = value as Fields & { readonly [CARRIED]?: Fields }
-  if (Array.isArray(value)) {
-    return value.map((element, index) => mapStructs(schemasAtKey(types, fields, `${index}`), element, true, replace))
+/**
+ * Declares the symbol in the structs of a schema. The members of a hash set and the keys of a hash map don't get it, since
+ * it would take part in their equality. The function is memoized, because a schema may refer to itself.
+ */
+const carryingSchema = Function.memoize((ast: AST): AST => {
+  if (representationOf(ast) === "effect/schema/HashSet") return ast
+  if (ast._tag === "Declaration" && representationOf(ast) === "effect/schema/HashMap") {
+    const typeParameters = carryingInValue(ast.typeParameters)
+    return withChanges(mapParts(ast, carryingInPairs) as typeof ast, { typeParameters })
   }
-  const structs = matchingStructs(types.flatMap(structsOf), fields)
-  if (structs.length === 0) return value
-  const declared = Object.entries(fields).filter(([key]) => isDeclared(structs, key)).map((
-    [key, field]
-  ) => [key, mapStructs(schemasAtKey(types, fields, key), field, isInArray, replace)])
-  // A struct may have been copied into a schema that declares one of its carried fields. The declared field wins then.
-  const unknown = Object.entries(fields[CARRIED] ?? fields).filter(([key]) => !isDeclared(structs, key))
-  return replace({
-    schema: structs[0]!,
-    declared: Object.fromEntries(declared),
-    unknown: unknown.length === 0 ? undefined : Object.fromEntries(unknown),
-    isInArray
-  })
-}
+  const mapped = mapParts(ast, carryingSchema)
+  return mapped._tag === "Objects" && structsOf(mapped).length > 0
+    ? withChanges(mapped, { propertySignatures: [...mapped.propertySignatures, CARRIED_FIELD] })
+    : mapped
+})
 
-const joinFields = ({ declared, unknown }: EncodedStruct): Fields => ({ ...declared, ...unknown })
+const carryingInValue = ([key, value]: ReadonlyArray<AST>): ReadonlyArray<AST> => [key!, carryingSchema(value!)]
 
-// ---- schemas
-
-const FIELD_OF_STRUCT = new SchemaAST.PropertySignature(CARRIED, Schema.optionalKey(Schema.Unknown).ast)
-const FIELD_OF_CLASS = new SchemaAST.PropertySignature(
-  CARRIED,
-  Schema.optionalKey(Schema.Unknown.annotate({ isOfClass: true })).ast
-)
-
-/** Whether a struct is decoded into an instance of a class. Its constructor drops the symbol from a copy. */
-export const isClass = ({ types }: Struct): boolean => types.get(String(CARRIED))?.annotations?.["isOfClass"] === true
-
-const withField = (ast: AST, field: SchemaAST.PropertySignature): AST =>
-  ast._tag !== "Objects" || structsOf(ast).length === 0 ? ast : withChanges(ast, {
-    propertySignatures: [...ast.propertySignatures.filter(({ name }) => name !== CARRIED), field]
-  })
-
-/** Declares the symbol in all structs of a schema. The function is memoized, because a schema may refer to itself. */
-const carryingSchema = Function.memoize((ast: AST): AST =>
-  ast._tag === "Declaration"
-    ? mapParts(ast, (part) => withField(carryingSchema(part), FIELD_OF_CLASS))
-    : withField(mapParts(ast, carryingSchema), FIELD_OF_STRUCT)
-)
-
-const encodedTypeOf = ({ schema }: PlainCodec): AST => SchemaAST.toEncoded(carryingSchema(schema))
-
-/** Lists the structs that are inside the arrays of an encoded value. */
-export const structsInArrays = (codec: PlainCodec, value: unknown): ReadonlyArray<EncodedStruct> => {
-  const found: Array<EncodedStruct> = []
-  mapStructs([encodedTypeOf(codec)], value, false, (struct) => {
-    if (struct.isInArray) found.push(struct)
-    return struct.declared
-  })
-  return found
-}
-
-// ---- codecs
+/** Declares the symbol in the list of pairs as which a hash map is encoded. */
+const carryingInPairs = (list: AST): AST =>
+  mapParts(
+    list,
+    (pair) =>
+      pair._tag === "Arrays" && pair.elements.length === 2
+        ? withChanges(pair, { elements: carryingInValue(pair.elements) })
+        : pair
+  )
 
 const carryingWhere = (carries: (struct: EncodedStruct) => boolean): (codec: PlainCodec) => PlainCodec => {
   const attach = (struct: EncodedStruct): object =>
     struct.unknown !== undefined && carries(struct)
       ? { ...struct.declared, [CARRIED]: struct.unknown }
       : struct.declared
-  const ofOneVersion = Function.memoize((codec: PlainCodec): PlainCodec => {
-    const { decode, encode } = codecOf(Schema.make(carryingSchema(codec.schema)))
-    const types = [encodedTypeOf(codec)]
+  const ofOneVersion = Function.memoize(({ schema }: PlainCodec): PlainCodec => {
+    const { decode, encode } = codecOf(Schema.make(carryingSchema(schema)))
+    const type = SchemaAST.toEncoded(schema)
     return {
-      schema: codec.schema,
-      decode: (data) => decode(mapStructs(types, data, false, attach)),
-      encode: (value) => Exit.map(encode(value), (data) => mapStructs(types, data, false, joinFields))
+      schema,
+      decode: (data) => decode(mapStructs(type, data, attach)),
+      encode: (value) => Exit.map(encode(value), (data) => mapStructs(type, data, joinFields))
     }
   })
   return (codec) => {

@@ -4,7 +4,7 @@
  * files in this folder merge (`merge.ts`) and encode (`formats.ts`) images, and transfer their deduplication tables
  * (`dedupTable.ts`).
  */
-import type { CarriedFields } from "../../model/schemas/lostFields.ts"
+import type { StructsInArrays } from "../../model/schemas/lostFields.ts"
 import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
 import type { PendingWrite } from "../../durable/collections/rules.ts"
 import type { ResponseCache } from "../../protocol/rules/responseCache.ts"
@@ -45,6 +45,14 @@ export interface Attachments {
    * such writes as separate entries.
    */
   readonly lastWrite?: PendingWrite | undefined
+}
+
+/** What a process knows about the unknown fields in the arrays of its state. */
+export interface CarriedFields {
+  /** The elements of the last encoded state, with which the next change is compared. */
+  readonly structs: StructsInArrays
+  /** The state as it was read, if this program can't encode all of it again. It is written as long as nothing changes. */
+  readonly asRead?: { readonly ownFingerprint: string; readonly value: unknown } | undefined
 }
 
 /** The information that decoding a state drops, and that is needed to encode the state in the same form again. */

@@ -7,7 +7,6 @@ import { stampMillis } from "../../protocol/rules/hybridClock.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { mergedTimers, withIdsOfInit } from "../../protocol/rules/timers.ts"
 import type { ConflictSide } from "../../Process.ts"
-import { NOT_COMPARED } from "../../model/schemas/lostFields.ts"
 import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { ResponseCache } from "../../protocol/rules/responseCache.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
@@ -56,7 +55,7 @@ const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined)
     version: latest.version,
     unknownFields: mergeUnknownFields(latest.unknownFields, other?.unknownFields),
     // A merge can't be rejected, so its result isn't compared with either state.
-    carried: (latest.carried ?? other?.carried) && NOT_COMPARED
+    carried: (latest.carried ?? other?.carried) && { structs: new Map() }
   }
 }
 

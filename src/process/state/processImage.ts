@@ -152,6 +152,8 @@ class ImageHistory {
    * Invariant: `hasInheritedChange` implies that the process is atomic. The flag is set only on arrival.
    */
   hasInheritedChange = false
+  /** The inherited data, if this program can decode its state but not encode it. A restart must not begin from the args. */
+  unencodable: Image | undefined
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = NO_TURNS
   /** The object behind `memoOf`, once the process's code has used it. */
@@ -534,9 +536,8 @@ export abstract class ProcessImage {
    * result lacks are forgotten, unless the program can't have meant to remove them.
    */
   save(): Savepoint | string {
-    const { type } = this.process
-    let saved = savepointOf(type, this.capture(), this.stored?.packed)
-    if (typeof saved !== "string") saved = whyWriteLosesFields(type, this.#parts.form, saved.image.form) ?? saved
+    let saved = savepointOf(this.process.type, this.capture(), this.stored?.packed)
+    if (typeof saved !== "string") saved = whyWriteLosesFields(this.#parts.form, saved.image.form) ?? saved
     this.retainEncodedState(typeof saved === "string" ? undefined : saved.state)
     if (typeof saved !== "string" && saved.image.form !== this.#parts.form) this.set({ form: saved.image.form })
     return saved
@@ -563,8 +564,11 @@ export abstract class ProcessImage {
    */
   rebase(takenMs: number): void {
     const saved = this.save()
-    if (typeof saved === "string") this.replaceStored(this.stored)
-    else this.replaceStored({ image: saved.image, packed: packSavepoint(saved), takenMs })
+    if (typeof saved !== "string") {
+      return this.replaceStored({ image: saved.image, packed: packSavepoint(saved), takenMs })
+    }
+    this.replaceStored(this.stored)
+    this.writableHistory.unencodable = this.capture()
   }
 
   // ---- for the life cycle, moves and merges
@@ -626,7 +630,7 @@ export abstract class ProcessImage {
   recover(): InheritedState | undefined {
     const { type } = this.process
     const { stored } = this
-    const restored = this.decode(stored?.packed)
+    const restored = stored === undefined ? this.#history.unencodable : this.decode(stored.packed)
     this.#initialState = restored === undefined ? NOT_STARTED : STATE_CHANGED
     this.#parts.answers?.running.clear()
     // A process without a state retains its responses, since a crash rolls back nothing that they report.
@@ -637,7 +641,7 @@ export abstract class ProcessImage {
       memo: undefined
     })
     this.recovered(restored)
-    return restored && { ...restored, ageMs: Math.max(0, this.process.wallMs() - stored!.takenMs) }
+    return restored && { ...restored, ageMs: stored && Math.max(0, this.process.wallMs() - stored.takenMs) }
   }
 
   /** Drops the state and the remembered responses before a start from the args. Timers and sends stay. */
@@ -646,6 +650,7 @@ export abstract class ProcessImage {
     this.set({ answers: undefined, lastWrite: undefined, memo: undefined })
     if (this.isStopping && !preservesStop) this.setTimerState({ isStopping: false })
     this.release(Infinity)
+    this.writableHistory.unencodable = undefined
     this.replaceStored(undefined)
   }
 

@@ -43,7 +43,7 @@ const shopOf = (hasCondition: boolean) => {
     timer: Shop.use((shop) => shop.client(Listing, NAME).EditLater())
   }
   const register = Shop.use((shop) => shop.register(NAME, Listing, {}))
-  return { Client: Shop.layerClient, Live, handled, register, ways }
+  return { Client: Shop.layerClient, InboxClient: Edits.layerClient, Live, handled, register, ways }
 }
 
 it("an old node rejects a call and a cast with a new field, and executes neither", () => {
@@ -100,6 +100,18 @@ it.each(STORED)("a %s is handled without a removed field once no member declares
     yield* cluster.eventually(Effect.sync(() => expect(next.handled).toEqual([{ cents: 5 }])))
     yield* cluster.advance("3 minutes")
     expect(next.handled).toHaveLength(1)
+  })
+}, TIMEOUT_MS)
+
+it("a member that has only the client of an inbox declares the fields of its messages", () => {
+  const [old, next] = [shopOf(false), shopOf(true)]
+  return TestCluster.run(old.Live, { nodes: ["a"] }, function* (cluster) {
+    yield* cluster.on("a", old.register)
+    yield* cluster.add("web", { program: next.InboxClient })
+    yield* cluster.on("web", next.ways["inbox message"])
+    yield* cluster.advance("1 minute")
+    yield* cluster.restart("a", { program: next.Live })
+    yield* cluster.eventually(Effect.sync(() => expect([old.handled, next.handled]).toEqual([[], [edit]])))
   })
 }, TIMEOUT_MS)
 

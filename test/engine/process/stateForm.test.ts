@@ -1,5 +1,5 @@
 /** Tests what becomes of the unknown fields of array elements when an earlier program changes a state. */
-import { Effect, Exit, HashMap, Option, Schema, SchemaTransformation } from "effect"
+import { Effect, HashMap, HashSet, Option, Schema, SchemaTransformation } from "effect"
 import { describe, expect, it } from "vitest"
 import { Versions } from "@sworm/sworm"
 import { versionedCodec } from "../../../src/model/schemas/versionedCodec.ts"
@@ -21,7 +21,7 @@ const write = (schema: Schema.Top, data: unknown, changes: ReadonlyArray<Change>
     const state = change(image.state as never)
     data = Effect.runSync(encodeState(type, { ...image, state }))
     const form = formAfterWriting(type, image.form, data)
-    const refusal = whyWriteLosesFields(type, image.form, form)
+    const refusal = whyWriteLosesFields(image.form, form)
     if (refusal !== undefined) return refusal
     image = { state, form }
   }
@@ -55,10 +55,16 @@ describe("the unknown fields of an array's elements", () => {
     ["follow a spread", ([first]: Items) => [{ ...first, count: 7 }, first], [{ ...pen, count: 7 }, pen]],
     ["don't pass to an element that replaces theirs", (items: Items) => items.with(0, cap), [cap, ink]],
     ["end with a cleared array", () => [], []],
-    ["aren't erased by structuredClone", (items: Items) => structuredClone(items), REFUSED],
+    ["survive structuredClone", (items: Items) => structuredClone(items).toReversed(), [ink, pen]],
+    ["survive make", (items: Items) => Schema.Array(Item).make([...items.slice(1), cap]), [ink, cap]],
     [
-      "aren't erased by a copy of each field",
-      (items: Items) => items.map(({ count, sku }) => ({ sku, count })),
+      "aren't erased by a changed clone",
+      ([first, second]: Items) => [second, { ...structuredClone(first), count: 7 }],
+      REFUSED
+    ],
+    [
+      "aren't erased by make after a spread",
+      (items: Items) => Schema.Array(Item).make(items.map((item) => ({ ...item, count: 7 }))),
       REFUSED
     ]
   ])("%s", (_, change, expected) => expect(write(Schema.Array(Item), [pen, ink], [same, change])).toEqual(expected))
@@ -115,6 +121,10 @@ describe("the unknown fields of an array's elements", () => {
 
   it.each<[string, Change, unknown]>([
     ["lets an instance be added", (items: Items) => [...items, new ItemClass(cap)], [pen, cap, cap]],
+    ["lets an instance be replaced", (items: Items) => [...items, new ItemClass({ sku: "nib", count: 9 })].slice(-2), [
+      cap,
+      { sku: "nib", count: 9 }
+    ]],
     ["lets an instance be removed", (items: Items) => items.slice(1), [cap]],
     ["lets an instance without them change", (items: Items) => items.with(1, new ItemClass({ ...cap, count: 7 })), [
       pen,
@@ -130,12 +140,24 @@ describe("the unknown fields of an array's elements", () => {
     (_, change, expected) => expect(write(Schema.Array(ItemClass), [pen, cap], [change])).toEqual(expected)
   )
 
-  it("can be read through a schema's own transformation, but not written", () => {
+  it("survive a schema's own transformation, unless the element changes", () => {
     const Cart = Schema.Array(Transformed)
-    expect(Exit.isSuccess(decodeImage({ state: versionedCodec(Cart, undefined) }, [pen]))).toBe(true)
-    expect(write(Cart, [pen], [same])).toEqual(REFUSED)
+    expect(write(Cart, [pen], [same, (items: Items) => [{ label: "cap", count: 3 }, ...items]])).toEqual([cap, pen])
     expect(write(Cart, [pen], [() => [{ label: "pen", count: 7 }]])).toEqual(REFUSED)
     expect(write(Cart, [pen], [() => []])).toEqual([])
+  })
+
+  it("are never given to another element with the same declared fields", () => {
+    const twins = [pen, { ...pen, note: "for Bob" }]
+    expect(write(Schema.Array(Item), twins, [structuredClone])).toEqual(twins)
+    expect(write(Schema.Array(Item), twins, [(items: Items) => structuredClone(items.slice(1))])).toEqual(REFUSED)
+  })
+
+  it("don't take part in the equality of a hash set's members", () => {
+    const remove = (set: HashSet.HashSet<Item>) => HashSet.remove(set, { sku: "pen", count: 1 })
+    expect(write(Schema.HashSet(Item), [pen, ink], [remove])).toEqual([ink])
+    const twins = [pen, { ...pen, note: "for Bob" }]
+    expect(write(Schema.HashSet(Item), twins, [same, same])).toEqual(twins)
   })
 
   it("survive a migration that has a way down, and end with one that has none", () => {

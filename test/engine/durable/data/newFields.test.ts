@@ -1,5 +1,5 @@
 /** Tests that a stored field survives the turns of a node whose program doesn't declare it yet. */
-import { Effect, Layer, Option, Ref, Schema } from "effect"
+import { Effect, Layer, Option, Ref, Schema, SchemaGetter } from "effect"
 import { Rpc } from "effect/rpc"
 import { expect, it } from "vitest"
 import { Collection, Process, Sworm } from "@sworm/sworm"
@@ -33,7 +33,7 @@ const programOf = (hasNote: boolean) => {
         yield* Ref.update(self.state, (items) => items.map(double))
         yield* saved.set(self, "last", double(Option.getOrThrow(yield* saved.get(self, "last"))))
       }),
-      Clone: (_, self) => Ref.update(self.state, (items) => structuredClone(items)),
+      Clone: (_, self) => Ref.update(self.state, (items) => structuredClone(items).map(double)),
       Get: Effect.fnUntraced(function* (_, self) {
         return [...yield* Ref.get(self.state), ...Option.toArray(yield* saved.get(self, "last"))]
       })
@@ -55,5 +55,41 @@ it("an old program keeps a new field of an element and of a collection's value, 
     yield* cluster.restart("a", { program: next.Live })
     const stored = yield* cluster.on("a", Effect.flatMap(next.cart, (cart) => cart.Get()))
     expect(stored).toEqual([{ ...pen, count: 4 }, { ...pen, count: 4 }])
+  })
+}, TIMEOUT_MS)
+
+/** A program whose schema of the state reads every stored list, but encodes only those for which `canEncode` holds. */
+const programWithTransformation = (hasNote: boolean, canEncode = true) => {
+  const Item = Schema.Struct((hasNote ? fields : { sku: fields.sku, count: fields.count }) as typeof fields)
+  const Items = Schema.Array(Item).pipe(Schema.decodeTo(Schema.Array(Item), {
+    decode: SchemaGetter.transform((items) => structuredClone(items)),
+    encode: SchemaGetter.transform((items) => canEncode ? items : items.map((item) => ({ ...item, count: 0.5 })))
+  }))
+  const Cart = Process.make("Cart", {
+    state: Items,
+    protocol: [Rpc.make("Fill"), Rpc.make("Get", { success: Schema.Array(Item) })]
+  })
+  class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart], durable: true }) {}
+  const CartLayer = Carts.toLayer(Cart, {
+    init: () => Effect.succeed([]),
+    handlers: { Fill: (_, { state }) => Ref.set(state, [pen]), Get: (_, { state }) => Ref.get(state) }
+  })
+  const call = (tag: "Fill" | "Get") =>
+    Carts.use((carts): Effect.Effect<unknown, unknown> => carts.ensure(Cart, "ada", {})[tag]())
+  return { call, Live: Layer.provide(Carts.layer, CartLayer) }
+}
+
+it.each([
+  { what: "whose transformation drops a new field reads the state", canEncode: true, result: "Success" },
+  { what: "that can read a state, but can't encode it, fails its calls", canEncode: false, result: "Failure" }
+])("a program $what, and leaves it as it is", ({ canEncode, result }) => {
+  const [old, next] = [programWithTransformation(false, canEncode), programWithTransformation(true)]
+  return TestCluster.run(next.Live, { nodes: ["a"] }, function* (cluster) {
+    yield* cluster.on("a", next.call("Fill"))
+    yield* cluster.restart("a", { program: old.Live })
+    const exits = yield* Effect.replicateEffect(Effect.exit(cluster.on("a", old.call("Get"))), 3)
+    expect(exits.map(({ _tag }) => _tag)).toEqual([result, result, result])
+    yield* cluster.restart("a", { program: next.Live })
+    expect(yield* cluster.on("a", next.call("Get"))).toEqual([pen])
   })
 }, TIMEOUT_MS)
