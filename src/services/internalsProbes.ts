@@ -1,6 +1,7 @@
 /** Reports the failed probes of Effect's and Deno's internals. `docs/internals/reliances.md` describes each probe. */
 import { Effect } from "effect"
 import { clientMiddlewareProbe } from "../messaging/calls/clientMiddleware.ts"
+import { hashCollectionsProbe } from "../model/schemas/carriedFields.ts"
 import { redactedSchemaProbe } from "../model/schemas/masking.ts"
 import { checkNamesProbe } from "../model/schemas/shapes.ts"
 import { primaryKeyProbe } from "../process/definition/annotations.ts"
@@ -44,6 +45,11 @@ export const NODE_RELIANCES: Readonly<Record<string, Reliance>> = {
   "Redacted schema": {
     probe: redactedSchemaProbe,
     consequence: "Operators see no part of a state that is transformed or can't be decoded, since it may be a secret"
+  },
+  "hash collections": {
+    probe: hashCollectionsProbe,
+    consequence:
+      "During a deploy, old nodes may refuse to change states that have new fields in classes, options or maps"
   },
   "interruptible flag": {
     probe: interruptibleProbe,

@@ -50,6 +50,11 @@ export const ALTERATIONS: ReadonlyArray<Alteration> = [
     probes: ["Redacted schema", "journal secrets"]
   },
   {
+    title: "changes the id of the HashSet schema, states are still stored",
+    edits: [["", /effect\/schema\/HashSet/g, "effect/Set"]],
+    probes: ["hash collections"]
+  },
+  {
     title: "renames the interruptible flag, cleanups still count",
     edits: [["", /\b(this|fiber\d*|parent\w*)\.interruptible\b/g, "$1.canInterrupt"]],
     probes: ["interruptible flag"]

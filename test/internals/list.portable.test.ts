@@ -33,7 +33,12 @@ const SIGNS: ReadonlyArray<readonly [what: string, sign: RegExp, probes: Readonl
   ["a replaced method of a fiber", /Object\.assign\(\w*[fF]iber\b/, ["interruptions"]],
   ["the prototype of a schema", /Schema as \{ readonly prototype/, ["primary keys"]],
   ["the cell of a Ref", /\bref\.ref\b|\.ref\.current\b/, ["Ref writes"]],
-  ["an id of a schema", /\brepresentation\b|=== \w+_SCHEMA_ID/, ["Redacted schema", "check names", "journal secrets"]],
+  ["an id of a schema", /\brepresentation\b|=== \w+_SCHEMA_ID/, [
+    "Redacted schema",
+    "check names",
+    "journal secrets",
+    "hash collections"
+  ]],
   ["a name of Effect's steps", /\b(DurableClock|DurableQueue|raceAll|Activity\\?\.retry)\\?\//, ["step names"]],
   ["a name in a stack trace", /stack\??\.includes\(/, ["error printer"]],
   ["an optional export of Effect", /" in Effect\b/, ["supervisors"]],

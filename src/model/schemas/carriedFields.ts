@@ -5,6 +5,7 @@
  */
 import { Exit, Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
+import { Probe } from "../../util/effect/internalsProbe.ts"
 import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { mapParts, withChanges } from "./copyAst.ts"
 import { CARRIED, type EncodedStruct, joinFields, mapStructs } from "./encodedStructs.ts"
@@ -15,13 +16,21 @@ const CARRIED_FIELD = new SchemaAST.PropertySignature(CARRIED, Schema.optionalKe
 
 const representationOf = ({ annotations }: AST): unknown => Object(annotations?.["representation"]).id
 
+const [HASH_SET, HASH_MAP] = ["effect/schema/HashSet", "effect/schema/HashMap"]
+
+/** Tests that hash sets and hash maps can be recognized in a schema. */
+export const hashCollectionsProbe: Probe = /* @__PURE__ */ new Probe(() =>
+  representationOf(Schema.HashSet(Schema.String).ast) === HASH_SET &&
+  representationOf(Schema.HashMap(Schema.String, Schema.String).ast) === HASH_MAP
+)
+
 /**
  * Declares the symbol in the structs of a schema. The members of a hash set and the keys of a hash map don't get it, since
  * it would take part in their equality. The function is memoized, because a schema may refer to itself.
  */
 const carryingSchema = Function.memoize((ast: AST): AST => {
-  if (representationOf(ast) === "effect/schema/HashSet") return ast
-  if (ast._tag === "Declaration" && representationOf(ast) === "effect/schema/HashMap") {
+  if (ast._tag === "Declaration" && (representationOf(ast) === HASH_SET || !hashCollectionsProbe.passes)) return ast
+  if (ast._tag === "Declaration" && representationOf(ast) === HASH_MAP) {
     const typeParameters = carryingInValue(ast.typeParameters)
     return withChanges(mapParts(ast, carryingInPairs) as typeof ast, { typeParameters })
   }
