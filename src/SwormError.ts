@@ -510,6 +510,8 @@ export type TransportFailure =
   | "Listen"
   /** Nothing is listening at the address. */
   | "Refused"
+  /** The host name doesn't exist. */
+  | "UnknownHost"
   /** The other node did not respond in time. */
   | "Timeout"
   /** The other node has a different cluster name, protocol or hash function, or did not prove that it knows the secret. */
@@ -521,7 +523,16 @@ export type TransportFailure =
   /** An address or an option is invalid. */
   | "Configuration"
 
-const transportFailures = ["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"] as const
+const transportFailures = [
+  "Listen",
+  "Refused",
+  "UnknownHost",
+  "Timeout",
+  "Handshake",
+  "Closed",
+  "Self",
+  "Configuration"
+] as const
 
 const TransportErrorBase: ErrorClass<
   TransportError,

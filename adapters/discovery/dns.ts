@@ -22,7 +22,7 @@ export interface DnsOptions {
  */
 const TIMEOUT_MS = 1000
 const MAX_ATTEMPTS = 2
-/** Deno reports SERVFAIL as a missing name, so the next server may still have the records. */
+/** Deno reports SERVFAIL and REFUSED as `ENODATA`, so there that code doesn't show that the records are absent. */
 const hidesServerFailures = "Deno" in globalThis
 
 /** Runs a query on a separate resolver, so that the query has its own server and limits and can be cancelled. */
@@ -63,15 +63,12 @@ const query = <A>(
       })
     const askEach = (timeout: number): Effect.Effect<A, SourceError> =>
       all.map((server) => ask(server, timeout)).reduce((earlier, next) =>
-        Effect.catch(earlier, (error) => {
-          if (!isAbsentSource(error)) return next
-          return hidesServerFailures ? Effect.mapError(next, () => error) : Effect.fail(error)
-        })
+        Effect.catchIf(earlier, (error) => !isAbsentSource(error), () => next)
       )
     return Effect.catchIf(askEach(TIMEOUT_MS), (error) => !isAbsentSource(error), () => askEach(2 * TIMEOUT_MS))
   })
 
-const noRecordCodes = ["ENODATA", "ENOTFOUND"]
+const noRecordCodes = hidesServerFailures ? ["ENOTFOUND"] : ["ENODATA", "ENOTFOUND"]
 
 /**
  * How long to wait for the second address family once the first family has addresses. Some servers fail or never
@@ -191,7 +188,7 @@ export const host = (name: string, options: Pick<DnsOptions, "port"> = {}): Sour
 }
 
 const reasonByCode: Readonly<Record<string, string>> = {
-  ENODATA: "there are no such records",
+  ENODATA: hidesServerFailures ? "there are no such records, or the server failed" : "there are no such records",
   ENOTFOUND: "there is no such name, or no server knows it",
   ESERVFAIL: "the server failed",
   EREFUSED: "the server refuses to answer",

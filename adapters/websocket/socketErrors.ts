@@ -8,12 +8,11 @@ type DialVerdict = readonly [reason: TransportError["reason"], detail: string]
 const UNRESOLVED_NAME = "the name does not resolve: check it, or give an IP address"
 const FAILED_LOOKUP = "the name does not resolve, because the DNS server fails or does not respond: check that server"
 
-/** The reason decides how gossip counts a dial: only after a `Timeout` may a node still be at the address. */
 const DIAL_FAILURES: { readonly [Failure in NetworkFailure]?: DialVerdict } = {
   Refused: ["Refused", "nobody listens there: check that the node runs, and which address and port it listens on"],
   Timeout: ["Timeout", "no answer in time"],
-  NoSuchName: ["Closed", UNRESOLVED_NAME],
-  LookupFailed: ["Closed", FAILED_LOOKUP],
+  NoSuchName: ["UnknownHost", UNRESOLVED_NAME],
+  LookupFailed: ["Timeout", FAILED_LOOKUP],
   NoRoute: ["Timeout", "there is no route to it: check the address and the network"],
   WrongProtocol: ["Closed", "something other than a node answers there: check the port"]
 }

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import type { Discovery } from "../../../src/Discovery.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import { isVersionMismatch } from "../../../src/protocol/rules/versions.ts"
-import type { TransportError } from "../../../src/SwormError.ts"
+import type { TransportError, TransportFailure } from "../../../src/SwormError.ts"
 import { DialFailures } from "../../../src/messaging/transport/dialFailures.ts"
 import type { Dialler } from "../../../src/messaging/transport/dialler.ts"
 import { SharedAddresses } from "../../../src/messaging/transport/sharedAddresses.ts"
@@ -17,11 +17,17 @@ export const DIAL_TIMEOUT_MS = 2000
 /** Stands for a failed discovery in a list of silent addresses. */
 export const SILENT_DISCOVERY = "its discovery"
 
+/**
+ * The failures of a dial that show that no node of this cluster is at the address. After any other failure, one may be. A
+ * node that rejects the handshake belongs to another cluster.
+ */
+const ANSWERS: ReadonlyArray<TransportFailure> = ["Refused", "UnknownHost", "Handshake", "Self", "Configuration"]
+
 /** The addresses of one round of dials at which a cluster may run, although this node has no connection to it. */
 export interface DialRound {
-  /** The addresses that have timed out, and `SILENT_DISCOVERY` if discovery has failed. */
+  /** The addresses that have given no answer, and `SILENT_DISCOVERY` if discovery has failed. */
   readonly silent: ReadonlyArray<string>
-  /** Whether any of the addresses that discovery lists has timed out. */
+  /** Whether any of the addresses that discovery lists has given no answer. */
   readonly isListedPeerSilent?: boolean
   /** The address of a node whose release can't be in one cluster with this one. */
   readonly otherRelease?: string | undefined
@@ -93,10 +99,10 @@ export const makeDial = (
     for (const [address, error] of ofPeers) {
       if (error.reason !== "Refused" || !hasLeft(address, knownMembers)) yield* logFailure(error)
     }
-    const timedOut = ofPeers.flatMap(([address, { reason }]) => reason === "Timeout" ? address : [])
+    const silent = ofPeers.flatMap(([address, { reason }]) => ANSWERS.includes(reason) ? [] : address)
     return {
-      isListedPeerSilent: timedOut.some((address) => discoveredAddresses.includes(address)),
-      silent: discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...timedOut] : timedOut,
+      isListedPeerSilent: silent.some((address) => discoveredAddresses.includes(address)),
+      silent: discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...silent] : silent,
       otherRelease: ofPeers.find(([, { detail }]) => isVersionMismatch(detail))?.[0]
     }
   })

@@ -64,14 +64,13 @@ describe("[P70] DNS as a source of addresses", () => {
       const { server, servers } = yield* startDns
       server.set("there.example", SRV, srv(1, "a"))
       assert.strictEqual(yield* detailOf(dns("nowhere.example", { servers })), "it has no addresses")
-      assert.strictEqual(yield* detailOf(dns("there.example", { servers })), "it has no addresses")
+      assert.match(yield* detailOf(dns("there.example", { servers })), /it has no addresses|no such records/)
       server.set("there.example", A, ipv4("10.0.0.1"))
       server.isBroken = true
-      // Deno reports a broken server like a missing name
-      assert.match(yield* detailOf(dns("there.example", { servers })), /the server failed|it has no addresses/)
+      assert.match(yield* detailOf(dns("there.example", { servers })), /the server failed/)
       assert.match(
         yield* detailOf(dnsSrv("there.example", { servers })),
-        /the server failed|there are no such records|there is no such name/
+        /the server failed/
       )
     }))
 

@@ -19,9 +19,7 @@ describe("`hasFailed` of a discovery", () => {
       const hasSrvFailed = yield* makeLookup(dnsSrv("_sworm._tcp.example", { servers }))
       expect([yield* hasFailed, yield* hasSrvFailed]).toEqual([false, false])
       server.isBroken = true
-      // Deno reports SERVFAIL as a missing name.
-      const isFailure = !("Deno" in globalThis)
-      expect([yield* hasFailed, yield* hasSrvFailed]).toEqual([isFailure, isFailure])
+      expect([yield* hasFailed, yield* hasSrvFailed]).toEqual([true, true])
       server.isBroken = false
       server.set("nodes.example", A, ipv4("127.0.0.1"))
       expect(yield* hasFailed).toBe(false)

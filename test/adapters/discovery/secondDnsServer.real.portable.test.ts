@@ -39,13 +39,11 @@ describe.concurrent("with two DNS servers", () => {
       expect((yield* Effect.flip(dns("nowhere.example", { servers }).look)).detail).toBe("it has no addresses")
     }))
 
-  // Deno can't tell NXDOMAIN from SERVFAIL, and therefore asks the second server after both.
   it.live(
-    "the second is asked after NXDOMAIN only on Deno",
+    "the second isn't asked after NXDOMAIN",
     () =>
       Effect.gen(function* () {
         const servers = [...(yield* startDns).servers, yield* workingServer]
-        if ("Deno" in globalThis) return expect(yield* dns(HOST, { servers }).look).toHaveLength(1)
         expect((yield* Effect.flip(dns(HOST, { servers }).look)).detail).toBe("it has no addresses")
         expect((yield* Effect.flip(dnsSrv(SERVICE, { servers }).look)).detail).toMatch(/there is no such name/)
       })

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { makeDial } from "../../../adapters/gossip/membership/dialling.ts"
 import { unusedFamily } from "../../../adapters/gossip/membership/addressFamilies.ts"
-import { TransportError } from "../../../src/SwormError.ts"
+import { TransportError, type TransportFailure } from "../../../src/SwormError.ts"
 import { Dialler } from "../../../src/messaging/transport/dialler.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { logged } from "../../support/logged.ts"
@@ -24,13 +24,17 @@ describe("the address family on which no node listens", () => {
   }
 })
 
-/** Returns a node's log lines of several rounds, 10 seconds apart, in which only these addresses answer. */
-const logOf = (addresses: ReadonlyArray<string>, answering: ReadonlyArray<string>, rounds = 3) => {
+/** Returns a round of dials in which only these addresses answer, and its log. Rounds are 10 seconds apart. */
+const dialOf = (
+  addresses: ReadonlyArray<string>,
+  answering: ReadonlyArray<string>,
+  reason: TransportFailure = "Refused"
+) => {
   let nowMs = 0
   const connect = (address: string) =>
     answering.includes(address)
       ? Effect.succeed({ id: address, boot: 1, address })
-      : Effect.fail(new TransportError({ reason: "Refused", address, detail: "nobody listens there" }))
+      : Effect.fail(new TransportError({ reason, address, detail: "nobody listens there" }))
   const transport = { connect, peers: () => [] } as unknown as Transport
   const dial = makeDial({
     self: "me",
@@ -42,7 +46,11 @@ const logOf = (addresses: ReadonlyArray<string>, answering: ReadonlyArray<string
     members: () => [],
     onConnectedPeer: () => {}
   })
-  const { effect, lines } = logged(Effect.tap(dial, () => Effect.sync(() => void (nowMs += 10_000))))
+  return logged(Effect.tap(dial, () => Effect.sync(() => void (nowMs += 10_000))))
+}
+
+const logOf = (addresses: ReadonlyArray<string>, answering: ReadonlyArray<string>, rounds = 3) => {
+  const { effect, lines } = dialOf(addresses, answering)
   return Effect.as(Effect.replicateEffect(effect, rounds), lines)
 }
 
@@ -55,3 +63,15 @@ it.effect("nodes that listen on IPv4 only cause no warning if their host name ha
     assert.lengthOf(other, 1)
     assert.match(other[0]!, /^Cannot reach "10\.0\.0\.2:4100"/)
   }))
+
+it.effect.each(
+  [["Refused", false], ["UnknownHost", false], ["Handshake", false], ["Timeout", true], ["Closed", true]] as const
+)(
+  "after a dial that fails with %s, whether a cluster may run at the address is %s",
+  ([reason, isSilent]) =>
+    Effect.gen(function* () {
+      const { effect } = dialOf(["a.example:4100"], [], reason)
+      const { isListedPeerSilent, silent } = yield* effect
+      assert.deepStrictEqual([isListedPeerSilent, silent], [isSilent, isSilent ? ["a.example:4100"] : []])
+    })
+)

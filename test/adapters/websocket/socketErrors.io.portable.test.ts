@@ -12,13 +12,12 @@ describe("a dial that fails", () => {
   const cases = [
     [errorOf("ECONNREFUSED"), "Refused", /listens/],
     [errorOf("ETIMEDOUT"), "Timeout", /in time/],
-    [errorOf("ENOTFOUND"), "Closed", /resolve/],
+    [errorOf("ENOTFOUND"), "UnknownHost", /resolve/],
     [errorOf("", "an error without a code"), "Closed", /^an error without a code$/],
     [errorOf("HPE_INVALID_CONSTANT"), "Closed", /other than a node/],
     [errorOf("ECONNRESET", "socket\nhang up"), "Closed", /^socket\\nhang up$/],
-    // A first node doesn't wait for peers that are switched off, or whose containers don't exist yet.
     [errorOf("EHOSTUNREACH"), "Timeout", /no route/],
-    [errorOf("EAI_AGAIN", "getaddrinfo EAI_AGAIN peer"), "Closed", /DNS server fails/],
+    [errorOf("EAI_AGAIN", "getaddrinfo EAI_AGAIN peer"), "Timeout", /DNS server fails/],
     [errorOf("EPIPE"), "Closed", /^EPIPE$/]
   ] as const
   for (const [error, reason, why] of cases) {
