@@ -23,7 +23,7 @@ const spread = <On, A, E>(
 const register = Effect.fnUntraced(function* (nodes: ReadonlyArray<Hosting>, server: Server, options: Options) {
   const stores = yield* Effect.forEach(
     nodes,
-    () => Effect.map(openStore(connectToServer([server.url]), { tablePrefix: "raw_" }), ({ store }) => store)
+    () => Effect.map(openStore(connectToServer({ url: server.url }), { tablePrefix: "raw_" }), ({ store }) => store)
   )
   const rounds: Array<readonly [number, number]> = []
   for (let round = 0; round <= roundsOf(options); round++) {

@@ -6,7 +6,7 @@ import process from "node:process"
 import { dropProcesses, undeletedNames } from "../../src/durable/storedProcesses.ts"
 import { asLine } from "../../src/protocol/wire/sanitizeText.ts"
 import { SnapshotStore } from "../../src/SnapshotStore.ts"
-import { layerSqlClient } from "../postgres/mod.ts"
+import { layerToolClient } from "../postgres/sqlClient.ts"
 import { locationOf } from "../sql/location.ts"
 import * as Sql from "../sql/mod.ts"
 import { MustExist } from "../sql/tables.ts"
@@ -33,7 +33,8 @@ const layerStore = (
   const location = locationOf(database)
   if (location._tag === "Postgres") {
     const tables = { prefix, schema: schema ?? (process.env["SWORM_SCHEMA"]?.trim() || undefined) }
-    return Layer.provide(Sql.layer(tables), layerSqlClient({ url: location.url }))
+    const passwordFile = process.env["SWORM_DATABASE_PASSWORD_FILE"]?.trim() || undefined
+    return Layer.provide(Sql.layer(tables), layerToolClient({ url: location.url, passwordFile }))
   }
   if (location._tag !== "Sqlite") return usageError(USAGE)
   if ((prefix ?? schema) !== undefined) return usageError("--prefix and --schema apply only to PostgreSQL")

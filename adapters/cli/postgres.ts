@@ -16,9 +16,9 @@ const SETTINGS = settingsOf({ lockMs: 60_000, statementMs: STATEMENT_MS_MAX, idl
 
 const toStoreError = ({ message }: Error): SnapshotStoreError => new SnapshotStoreError({ detail: message })
 
-/** Opens a session for use by a single fiber. The first statement establishes the connection. */
+/** Opens a session for use by a single fiber. The first statement establishes the connection, which may lead to a standby. */
 export const openDatabaseSession = (address: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> =>
-  Effect.mapBoth(connectToServer([address]), {
+  Effect.mapBoth(connectToServer({ url: address }, "standby"), {
     onFailure: toStoreError,
     onSuccess: ({ changes }): Database => {
       const run = ({ params, sql }: Statement, isRepeatable = false) => {

@@ -8,11 +8,13 @@
  */
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/concurrency/signal.ts"
-import { openReadCommitted, type PgServer } from "./dialling.ts"
+import type { CurrentServer } from "./CurrentServer.ts"
+import { openReadCommitted } from "./dialling.ts"
 import { loadPg, type PgConfig, type PgModule } from "./driver.ts"
 import { findOrphans, queryWithTimeout, retag, terminateAbandoned } from "./orphanedSessions.ts"
 import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./planCaching.ts"
 import { PostgresError } from "./PostgresError.ts"
+import type { PgServer } from "./servers.ts"
 import { type Login, newTag } from "./TaggedSession.ts"
 
 const CONNECT_MS_MAX = 5000
@@ -69,15 +71,15 @@ export class Logins {
   backendRejectedMs: number = -Infinity
   /** Emitted when the stores have no session, and the server rejects their login for lack of connections. */
   readonly storesRejected: Signal = new Signal()
-  /** When the backend sent the latest statement that was lost with its connection, by `performance.now()`. */
+  /** When the node sent the latest statement that was lost with its connection, by `performance.now()`. */
   lostSinceMs: number = -Infinity
   /**
-   * Emitted when the backend has replaced a lost connection. Other connections that have had no response since
+   * Emitted when a connection has turned out to be dead. Other connections that have had no response since
    * `lostSinceMs` are probably dead, too.
    */
-  readonly connectionReplaced: Signal = new Signal()
+  readonly connectionLost: Signal = new Signal()
+  readonly current: CurrentServer
   readonly #pg: PgModule
-  readonly #servers: ReadonlyArray<PgServer>
   readonly #scope: Scope.Scope
   /** Limits the overlapping login attempts of all slots together. */
   readonly #extraAttemptPermits = Semaphore.makeUnsafe(2)
@@ -91,18 +93,24 @@ export class Logins {
   /** Whether the last login reached a connection pooler rather than the server itself. */
   #isBehindPooler = false
 
-  private constructor(pg: PgModule, servers: ReadonlyArray<PgServer>, scope: Scope.Scope) {
+  private constructor(pg: PgModule, current: CurrentServer, scope: Scope.Scope) {
     this.#pg = pg
-    this.#servers = servers
+    this.current = current
     this.#scope = scope
   }
 
-  static make(servers: ReadonlyArray<PgServer>): Effect.Effect<Logins, PostgresError, Scope.Scope> {
+  static make(current: CurrentServer): Effect.Effect<Logins, PostgresError, Scope.Scope> {
     return Effect.gen(function* () {
-      const logins = new Logins(yield* loadPg, servers, yield* Effect.scope)
+      const logins = new Logins(yield* loadPg, current, yield* Effect.scope)
       yield* Effect.forkScoped(Effect.forever(logins.#hasWaitingSlots.whenOpen(logins.#serveWaitingSlots())))
       return logins
     })
+  }
+
+  /** Reports that a statement that was sent at `sentMs` has been lost with its connection. */
+  reportLoss(sentMs: number): void {
+    this.lostSinceMs = Math.max(this.lostSinceMs, sentMs)
+    this.connectionLost.emit()
   }
 
   /**
@@ -110,7 +118,7 @@ export class Logins {
    * checked.
    */
   first(tag: string): PendingLogin {
-    return this.#open(this.#servers, tag)
+    return Effect.suspend(() => this.#open(this.current.servers, tag))
   }
 
   /**
@@ -161,8 +169,8 @@ export class Logins {
       const close = Scope.close(scope, Exit.void)
       const login = Effect.gen({ self: this }, function* () {
         const expectsPooler = this.#isBehindPooler
-        const driver = yield* openReadCommitted(
-          this.#pg,
+        const { session: driver, term } = yield* openReadCommitted(
+          { pg: this.#pg, current: this.current },
           servers,
           (config) => withSessionSettings(config, expectsPooler),
           tag
@@ -175,7 +183,7 @@ export class Logins {
         )
         this.#isBehindPooler = directRows.length === 0
         if (this.#isBehindPooler && !expectsPooler) return yield* Effect.andThen(close, this.#attempt(servers, tag))
-        return { driver, close, isDirect: directRows.length > 0 }
+        return { driver, close, isDirect: directRows.length > 0, term }
       })
       return Effect.onError(Scope.provide(login, scope), () => close)
     })
@@ -194,7 +202,7 @@ export class Logins {
    */
   #serveWaitingSlots(): Effect.Effect<unknown> {
     const serveSlots = Effect.gen({ self: this }, function* () {
-      const spare = yield* this.#open(this.#servers, this.#spareTag)
+      const spare = yield* this.#open(this.current.servers, this.#spareTag)
       // Abandoned transactions are terminated first, because the waiting slots may have timed out on locks that a lost
       // node still holds.
       yield* Effect.onError(terminateAbandoned(spare.driver, this.#spareTag), () => spare.close)

@@ -30,8 +30,16 @@ export interface StoreClientOptions {
 /** The options of `Postgres.layerClient`. */
 export interface ClientBackendOptions extends StoreOptions, StoreClientOptions {}
 
+/** The source of a password that can change. It is read at each login, and replaces any password in the URL. */
+export interface PostgresPassword {
+  /** Returns the current password within 5 seconds, for example an IAM token. Default: the URL's password. */
+  readonly password?: (() => string | Redacted.Redacted | PromiseLike<string | Redacted.Redacted>) | undefined
+  /** The path of a file that contains the current password, such as a mounted secret. Default: none. */
+  readonly passwordFile?: string | undefined
+}
+
 /** The address of the server, and the settings for connecting to it. */
-export interface PostgresServerOptions {
+export interface PostgresServerOptions extends PostgresPassword {
   /**
    * The connection URL in libpq's format, such as `postgres://user:password@10.0.0.9/shop?sslmode=require`.
    *

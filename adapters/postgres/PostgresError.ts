@@ -30,7 +30,7 @@ const reasons = [
  * - `Untrusted`: the server doesn't support TLS, or one side does not trust the other's certificate.
  * - `Unauthenticated`: the server rejects this user.
  * - `PermissionDenied`: the user lacks a privilege.
- * - `ReadOnly`: the server is a standby.
+ * - `ReadOnly`: the server is a standby, or is read-only.
  * - `NoSpace`: the server's disk is full.
  * - `Overloaded`: the server has no connection or memory left.
  * - `Compacted`: the requested changes were deleted.

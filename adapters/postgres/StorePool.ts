@@ -38,13 +38,13 @@ const SWEEP_INTERVAL_MS = 1000
 const YIELD_TO_BACKEND_MS = 10_000
 
 /**
- * After the backend has found one of its connections dead, a session of this pool that is in use gets this long to
+ * After the node has found one of its connections dead, a session of this pool that is in use gets this long to
  * respond before it is closed too.
  */
 const RESPONSE_GRACE_MS = 200
 
 const endsSession = (error: SqlError.SqlError): boolean =>
-  [undefined, READ_ONLY].includes(sqlStateOf(error)) || isConnectionLost(failureOf(error)) ||
+  sqlStateOf(error) === undefined || isConnectionLost(failureOf(error)) ||
   Object(error.reason.cause).severityUnlocalized === "FATAL"
 
 /**
@@ -57,6 +57,7 @@ class SessionLoan implements StoreConnection {
   /** When the oldest statement without a response was sent, or `undefined` if no response is pending. */
   pendingSinceMs: number | undefined
   isBroken = false
+  isReadOnly = false
   hasLockTimeout = false
   /** Whether the pool has closed the session because it did not respond in time. */
   isOverdue = false
@@ -81,6 +82,7 @@ class SessionLoan implements StoreConnection {
         this.pendingSinceMs = undefined
         this.slot.lastResponseMs = performance.now()
         this.isBroken ||= result._tag === "Failure" && endsSession(result.failure)
+        this.isReadOnly ||= result._tag === "Failure" && sqlStateOf(result.failure) === READ_ONLY
         this.hasLockTimeout ||= result._tag === "Failure" && result.failure.reason._tag === "LockTimeoutError"
         return Effect.fromResult(result)
       })
@@ -128,7 +130,7 @@ export class StorePool {
       )
         .unref()
       yield* Effect.addFinalizer(() => Effect.sync(() => clearInterval(timer)))
-      logins.connectionReplaced.listen(() => void fork(pool.#closeUnresponsive()))
+      logins.connectionLost.listen(() => void fork(pool.#closeUnresponsive()))
       return pool
     })
   }
@@ -206,6 +208,7 @@ export class StorePool {
     )
     if (slot === undefined) return undefined
     this.#freeSlots.delete(slot)
+    slot.verifyAfterPause()
     return new SessionLoan(slot, slot.current!)
   }
 
@@ -246,6 +249,7 @@ export class StorePool {
   }
 
   #endLoan(loan: SessionLoan, releaseCount: number): Effect.Effect<unknown> {
+    if (loan.isReadOnly) this.#logins.current.leave(loan.session.term)
     // If the caller was interrupted while its statement is still running, the session returns to the pool only after a
     // trivial query has shown that the statement has finished.
     if (loan.pendingSinceMs !== undefined) return this.#returnToPoolAfter("SELECT 1", loan, releaseCount)

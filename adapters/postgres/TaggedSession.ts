@@ -19,6 +19,8 @@ export interface Login {
   readonly driver: DriverSession
   /** Whether the connection leads to the server without a pooler, and has the settings of `planCaching.ts`. */
   readonly isDirect: boolean
+  /** The term of `CurrentServer` in which the login was admitted. */
+  readonly term: number
   readonly close: Effect.Effect<void>
 }
 
@@ -48,13 +50,15 @@ export class TaggedSession {
   readonly #isPinned: boolean
   readonly #isDirect: boolean
   readonly #planExpiry = new PlanExpiry(performance.now())
+  readonly term: number
   readonly close: Effect.Effect<void>
 
-  private constructor({ close, driver, isDirect }: Login, tag: string, isPinned: boolean) {
+  private constructor({ close, driver, isDirect, term }: Login, tag: string, isPinned: boolean) {
     this.#driver = driver
     this.#tag = tag
     this.#isPinned = isPinned
     this.#isDirect = isDirect
+    this.term = term
     this.close = close
   }
 

@@ -16,12 +16,13 @@ import type { SqlClient, SqlError } from "effect/sql"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import { monotonicMs } from "../../src/util/time/clocks.ts"
 import { Congestion } from "./Congestion.ts"
-import { resolveServers } from "./dialling.ts"
+import { CurrentServer, type ServerRole } from "./CurrentServer.ts"
 import type { PgConfig } from "./driver.ts"
 import { Logins } from "./Logins.ts"
-import type { PostgresAddress, PostgresSsl } from "./Options.ts"
+import type { PostgresServerOptions } from "./Options.ts"
 import { isIsolationError, PostgresError, toPostgresError } from "./PostgresError.ts"
 import { asSqlError, isTooManyConnections } from "./primaryPool.ts"
+import { resolveServers } from "./servers.ts"
 import { SessionSlot } from "./SessionSlot.ts"
 import { loginsByClient } from "./sqlClient.ts"
 import type { Notifications, PgRow, TaggedSession } from "./TaggedSession.ts"
@@ -58,6 +59,8 @@ export interface ServerConnections {
    * `LISTEN`.
    */
   readonly listen: ((channel: string) => Effect.Effect<Notifications, PostgresError, Scope.Scope>) | undefined
+  /** Returns a number that changes whenever the connections have moved to another server. */
+  readonly serverTerm?: (() => number) | undefined
   /** Whether a notification with this server process id comes from the session through which this node writes. */
   readonly isOwnSession?: ((processId: number) => boolean) | undefined
 }
@@ -106,15 +109,18 @@ class DedicatedConnection implements ServerConnection {
   readonly #onReplaced: ((lostSinceMs: number) => void) | undefined
   #lostSinceMs: number | undefined
   readonly #slot: SessionSlot
+  readonly #current: CurrentServer
   readonly #congestion: Congestion
   #pendingRequests = 0
 
   constructor(
     slot: SessionSlot,
+    current: CurrentServer,
     congestion: Congestion,
     onReplaced?: (lostSinceMs: number) => void
   ) {
     this.#onReplaced = onReplaced
+    this.#current = current
     this.#congestion = congestion
     this.#slot = slot
   }
@@ -165,10 +171,11 @@ class DedicatedConnection implements ServerConnection {
       Effect.tapError(({ reason }) =>
         Effect.sync(() => {
           if (reason === "Timeout" || reason === "Unreachable") this.#lostSinceMs ??= sentMs
+          if (reason === "ReadOnly" && usedSession !== undefined) this.#current.leave(usedSession.term)
         })
       ),
       Effect.tapError((error) =>
-        ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isIsolationError(error)
+        ["Timeout", "Unreachable"].includes(error.reason) || isIsolationError(error)
           ? this.#slot.closeSession(usedSession)
           : Effect.void
       ),
@@ -212,21 +219,21 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
     const congestion = new Congestion(monotonicMs(yield* Clock.Clock))
     // After a lost connection has been replaced, the node's other connections are checked too. The connection for
     // writes doesn't trigger this check, because a write may time out on a lock while all connections are healthy.
-    const onReplaced = (lostSinceMs: number): void => {
-      logins.lostSinceMs = Math.max(logins.lostSinceMs, lostSinceMs)
-      logins.connectionReplaced.emit()
-      if (changes.isIdle) fork(changeSlot.closeIfUnresponsive())
-    }
+    const onReplaced = (lostSinceMs: number): void => logins.reportLoss(lostSinceMs)
+    const { current } = logins
     const renewalSlot = yield* SessionSlot.make(logins, { mayListen: true })
-    const renewals = new DedicatedConnection(renewalSlot, congestion, onReplaced)
+    const renewals = new DedicatedConnection(renewalSlot, current, congestion, onReplaced)
     const listenRequest = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
     const changeSlot = yield* SessionSlot.make(logins)
-    const changes = new DedicatedConnection(changeSlot, congestion)
-    const reads = new DedicatedConnection(yield* SessionSlot.make(logins), congestion, (lostSinceMs) => {
+    const changes = new DedicatedConnection(changeSlot, current, congestion)
+    const reads = new DedicatedConnection(yield* SessionSlot.make(logins), current, congestion, (lostSinceMs) => {
       // If a renewal has had a response meanwhile, the server is alive, and the read was only slow.
       if (renewalSlot.lastResponseMs < lostSinceMs) onReplaced(lostSinceMs)
     })
     const fork = Effect.runForkWith(yield* Effect.context<never>())
+    logins.connectionLost.listen(() => {
+      if (changes.isIdle) fork(changeSlot.closeIfUnresponsive())
+    })
     logins.storesRejected.listen(() => {
       const connections = [reads, changes, renewals]
       for (const connection of connections) connection.fallbackSinceMs = performance.now()
@@ -235,21 +242,33 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
     })
     // Writes can wait for locks, which would delay lease renewals. Writes and renewals therefore fall back to each
     // other's connection only as the last resort.
+    const write = withFallback(logins, changes, [reads, renewals]).run
     return {
-      changes: withFallback(logins, changes, [reads, renewals]),
+      // Only this connection has long pauses, since the others poll and renew.
+      changes: {
+        run: (statement) =>
+          Effect.suspend(() => {
+            if (changes.isIdle) changeSlot.verifyAfterPause()
+            return write(statement)
+          })
+      },
       reads: withFallback(logins, reads, [changes, renewals]),
       renewals: withFallback(logins, renewals, [reads, changes]),
       listen: (channel) => renewals.use(listenRequest, (session) => session.listen(channel)),
+      serverTerm: () => current.term,
       isOwnSession: (processId) => changeSlot.current?.processId === processId
     }
   })
 
 /** Connects to an address, or to the primary among several. */
 export const connectToServer = (
-  addresses: ReadonlyArray<PostgresAddress>,
-  ssl?: PostgresSsl | boolean
+  options: PostgresServerOptions,
+  leastRole?: ServerRole
 ): Effect.Effect<ServerConnections, InvalidInput | PostgresError, Scope.Scope> =>
-  resolveServers(addresses, ssl).pipe(Effect.flatMap(Logins.make), Effect.flatMap(makeDedicatedConnections))
+  resolveServers(options).pipe(
+    Effect.flatMap((servers) => Logins.make(new CurrentServer(servers, leastRole))),
+    Effect.flatMap(makeDedicatedConnections)
+  )
 
 // ---- a client that the user provides
 
@@ -265,11 +284,12 @@ export const connectionsOf = (
 ): Effect.Effect<ServerConnections, PostgresError, Scope.Scope> => {
   if (isSqlPgClient(client)) {
     return Effect.flatMap(
-      Logins.make([{ label: "", configs: [Effect.succeed(client.config)] }]),
+      Logins.make(new CurrentServer([{ label: "", configs: [Effect.succeed(client.config)] }])),
       makeDedicatedConnections
     )
   }
   const logins = loginsByClient().get(client)
+  logins?.current.requirePrimary()
   return logins === undefined ? sharePoolOf(client) : makeDedicatedConnections(logins)
 }
 

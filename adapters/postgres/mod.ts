@@ -28,6 +28,7 @@ export type {
   ClientBackendOptions,
   PostgresAddress,
   PostgresBackendOptions,
+  PostgresPassword,
   PostgresServerOptions,
   PostgresSsl,
   SqlClientOptions,
@@ -43,15 +44,10 @@ export type { Services } from "../../src/services/services.ts"
 export const layer = (
   options: PostgresBackendOptions
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport> =>
-  Layer.unwrap(
-    Effect.map(validOptions("Postgres.layer", Known.postgres, options), ({ ssl, url, ...rest }) =>
-      backendLayerOnConnections(
-        Effect.suspend(() =>
-          connectToServer([url].flat(), ssl)
-        ),
-        rest
-      ))
-  )
+  Layer.unwrap(Effect.map(
+    validOptions("Postgres.layer", Known.postgres, options),
+    () => backendLayerOnConnections(connectToServer(options), pickKnownOptions(Known.postgresOnClient, options))
+  ))
 
 /**
  * Provides the PostgreSQL backend on the `SqlClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
@@ -91,7 +87,8 @@ export const layerSqlClient = (
   options: SqlClientOptions
 ): Layer.Layer<SqlClient.SqlClient, InvalidInput | PostgresError> =>
   Layer.effect(SqlClient.SqlClient)(
-    Effect.flatMap(validOptions("Postgres.layerSqlClient", Known.postgresClient, options), makeSqlClient)
+    Effect.flatMap(validOptions("Postgres.layerSqlClient", Known.postgresClient, options), (valid) =>
+      makeSqlClient(valid, "read-only"))
   )
 
 /** Provides a store for `Fenced` values in PostgreSQL, which rejects writes from stale instances of a process. */

@@ -2,13 +2,14 @@
  * The connection pool for the program's own statements. A pool of `@effect/sql-pg` is tied to one server and one
  * configuration, so the pool is replaced when its server is unreachable, doesn't respond, or is no longer the primary.
  */
-import { Effect, RcRef, type Scope, Semaphore, Stream } from "effect"
+import { Effect, RcRef, type Redacted, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { type SqlConnection, SqlError } from "effect/sql"
-import { closingOnError, openPrimary, type PgServer, requirePrimary } from "./dialling.ts"
-import type { PgConfig, PgModule } from "./driver.ts"
+import { admitSession, closingOnError, type Dialler, openPrimary } from "./dialling.ts"
+import type { PgConfig } from "./driver.ts"
 import { probeSession, sessionOf } from "./driverInternals.ts"
 import { type PostgresError, sqlStateOf } from "./PostgresError.ts"
+import { labelOf } from "./servers.ts"
 
 /** The SQLSTATE code of a write on a read-only server. */
 export const READ_ONLY = "25006"
@@ -23,6 +24,7 @@ export const NO_RESPONSE_MS_MAX = 10_000
 const withPoolSettings = (config: PgConfig): PgConfig => ({ keepAlive: "5 seconds", ...config, prepare: false })
 
 interface ServerPool {
+  readonly config: PgConfig
   readonly reserve: SqlConnection.Acquirer
   /** When the first statement since the last response was sent, or `undefined` if no statement has been sent since. */
   pendingSinceMs: number | undefined
@@ -42,10 +44,10 @@ export const isTooManyConnections = (error: SqlError.SqlError): boolean =>
 
 /** Returns an effect that reserves a connection to the current primary. */
 export const makePrimaryPool = Effect.fnUntraced(function* (
-  pg: PgModule,
-  servers: ReadonlyArray<PgServer>,
+  dialler: Dialler,
   maxConnections: number
 ): Effect.fn.Return<SqlConnection.Acquirer, never, Scope.Scope> {
+  const { current, pg } = dialler
   const reactivity = yield* Reactivity.make
   /**
    * The semaphore that limits the connections to each server. The semaphore outlives the server's pools, because
@@ -58,22 +60,26 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
 
   const openPool = Effect.gen(function* () {
     const { config } = primary = yield* Effect.catch(
-      Effect.scoped(openPrimary(pg, servers, withPoolSettings)),
+      Effect.scoped(openPrimary(dialler, current.servers, withPoolSettings)),
       // If the server rejects the login because it has too many connections, the previous primary is used again. That
       // server is still the primary, so statements wait for its connections.
       (error) =>
         primary !== undefined && isTooManyConnections(asSqlError(error)) ? Effect.succeed(primary) : Effect.fail(error)
     )
+    const server = labelOf(config)
+    // The driver's login can't fail with the reader's error. It uses the last password then, and if that is rejected, the
+    // next pool reports the cause.
+    const reader = current.servers.find(({ label }) => label === server)?.password
+    const password = reader && Effect.orElseSucceed(reader, () => config.password as Redacted.Redacted)
     const client = yield* Effect.provideService(
-      pg.make({ ...config, maxConnections }),
+      pg.make({ ...config, password: password ?? config.password, maxConnections }),
       Reactivity.Reactivity,
       reactivity
     )
-    const server = `${config.host}:${config.port}`
     const limit = limitsByServer.get(server) ?? Semaphore.makeUnsafe(maxConnections)
     limitsByServer.set(server, limit)
     const permit = Effect.acquireRelease(limit.take(1), () => limit.release(1), { interruptible: true })
-    currentPool = { reserve: Effect.andThen(permit, client.reserve), pendingSinceMs: undefined }
+    currentPool = { config, reserve: Effect.andThen(permit, client.reserve), pendingSinceMs: undefined }
     return currentPool
   })
   const poolRef = yield* RcRef.make({ acquire: Effect.mapError(openPool, asSqlError), idleTimeToLive: "1 minute" })
@@ -87,20 +93,25 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
       return RcRef.invalidate(poolRef)
     })
 
-  const checkIsPrimary = (connection: SqlConnection.Connection): Effect.Effect<unknown, SqlError.SqlError> =>
+  const fork = Effect.runForkWith(yield* Effect.context<never>())
+  current.left.listen(() => void fork(dropPool(currentPool)))
+
+  const admit = ({ config }: ServerPool) => (connection: SqlConnection.Connection) =>
     checkedSessions.has(sessionOf(connection)) ? Effect.void : Effect.mapBoth(
-      requirePrimary((sql) => connection.executeUnprepared(sql, [], undefined), servers.length > 1),
+      admitSession(current, config, (sql) => connection.executeUnprepared(sql, [], undefined)),
       { onFailure: asSqlError, onSuccess: () => checkedSessions.add(sessionOf(connection)) }
     ).pipe(Effect.andThen(probeSession(connection)))
 
   const reserve = Effect.gen(function* () {
     if (performance.now() - (currentPool?.pendingSinceMs ?? Infinity) > NO_RESPONSE_MS_MAX) yield* dropPool(currentPool)
     const pool = yield* RcRef.get(poolRef)
-    const connection = yield* Effect.tapError(Effect.tap(pool.reserve, checkIsPrimary), () => dropPool(pool))
+    const connection = yield* Effect.tapError(Effect.tap(pool.reserve, admit(pool)), () => dropPool(pool))
+    // The program may have made its own transaction read-only, so only the next login shows whether the server is.
+    const findPrimary = Effect.andThen(Effect.sync(() => current.requirePrimary()), dropPool(pool))
     return withResponseTracking(
       connection,
       pool,
-      (error) => sqlStateOf(error) === READ_ONLY ? dropPool(pool) : Effect.void
+      (error) => sqlStateOf(error) === READ_ONLY ? findPrimary : Effect.void
     )
   })
   return closingOnError(reserve)

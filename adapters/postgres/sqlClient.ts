@@ -1,16 +1,17 @@
 /** A `SqlClient` for the addresses that the backend accepts, with a second pool for Sworm's stores. */
-import { Effect, Schedule, type Scope } from "effect"
+import { Effect, Layer, Schedule, type Scope } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, type SqlError } from "effect/sql"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { ownConnections } from "../sql/storeConnections.ts"
-import { resolveServers } from "./dialling.ts"
+import { CurrentServer, type ServerRole } from "./CurrentServer.ts"
 import { loadPg } from "./driver.ts"
 import { makeCommit } from "./driverInternals.ts"
 import { Logins } from "./Logins.ts"
-import type { SqlClientOptions } from "./Options.ts"
+import type { PostgresServerOptions, SqlClientOptions } from "./Options.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import { isTooManyConnections, makePrimaryPool } from "./primaryPool.ts"
+import { resolveServers } from "./servers.ts"
 import { StorePool } from "./StorePool.ts"
 import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
@@ -23,9 +24,10 @@ export const loginsByClient: () => WeakMap<SqlClient.SqlClient, Logins> = /* @__
 /** How long the stores share the program's pool after the server has rejected a login for lack of connections. */
 const POOL_SHARING_MS = 10 * 60_000
 
-/** Creates the client of `Postgres.layerSqlClient`. */
+/** Creates the client of `Postgres.layerSqlClient`. Until its first write, it can use a single server with `leastRole`. */
 export const makeSqlClient = (
-  { maxConnections = 10, ssl, url }: SqlClientOptions
+  { maxConnections = 10, ...options }: SqlClientOptions,
+  leastRole: ServerRole
 ): Effect.Effect<SqlClient.SqlClient, InvalidInput | PostgresError, Scope.Scope> =>
   Effect.gen(function* () {
     if (!Number.isInteger(maxConnections) || maxConnections < 1) {
@@ -34,11 +36,11 @@ export const makeSqlClient = (
         detail: `${maxConnections} is not a whole number above 0`
       })
     }
-    const servers = yield* resolveServers([url].flat(), ssl)
+    const current = new CurrentServer(yield* resolveServers(options), leastRole)
     const pg = yield* loadPg
     const withReactivity = Effect.provideService(Reactivity.Reactivity, yield* Reactivity.make)
-    const programPool = yield* makePrimaryPool(pg, servers, maxConnections)
-    const logins = yield* Logins.make(servers)
+    const programPool = yield* makePrimaryPool({ pg, current }, maxConnections)
+    const logins = yield* Logins.make(current)
     const storePool = yield* StorePool.make(logins)
     // The stores fall back to the program's pool only if the program has used that pool. An unused pool, as with
     // `Setup`, has no connections to share.
@@ -76,3 +78,9 @@ export const makeSqlClient = (
     })
     return client
   })
+
+/** The client of a tool that runs no node. Such a tool can also read from a standby. */
+export const layerToolClient = (
+  options: PostgresServerOptions
+): Layer.Layer<SqlClient.SqlClient, InvalidInput | PostgresError> =>
+  Layer.effect(SqlClient.SqlClient)(makeSqlClient(options, "standby"))

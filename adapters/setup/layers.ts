@@ -13,7 +13,7 @@ import { listenToCommand } from "../internal/run/ipcChannel.ts"
 import * as Observe from "../observe/mod.ts"
 import { monitorNode } from "../observe/nodeMonitor.ts"
 import { parseAddress } from "../postgres/address.ts"
-import * as Postgres from "../postgres/mod.ts"
+import { layerToolClient } from "../postgres/sqlClient.ts"
 import { shownFile } from "../sql/location.ts"
 import * as Sql from "../sql/mod.ts"
 import { MustExist } from "../sql/tables.ts"
@@ -141,7 +141,7 @@ export const layerConfig: Layer.Layer<SetupServices | SnapshotStore.SnapshotStor
 
 /** Opens the store without starting a node, for use with `States`. Fails if the database contains no Sworm store. */
 export const layerStore = (
-  options: Pick<SetupOptions, "database" | "schema" | "ssl">
+  options: Pick<SetupOptions, "database" | "password" | "passwordFile" | "schema" | "ssl">
 ): Layer.Layer<SnapshotStore.SnapshotStore, SetupError> =>
   Layer.unwrap(
     Effect.gen(function* (): Effect.fn.Return<Layer.Layer<SnapshotStore.SnapshotStore, SetupError>, InvalidInput> {
@@ -150,7 +150,7 @@ export const layerStore = (
       if (database._tag === "Postgres") {
         return Layer.provide(
           Sql.layer({ schema: options.schema }),
-          Postgres.layerSqlClient({ url: database.url, ssl: options.ssl })
+          layerToolClient({ ...options, url: database.url })
         )
       }
       if (database._tag === "Sqlite" && existsSync(database.file)) return Sql.layerSqlite({ file: database.file })

@@ -5,7 +5,7 @@ import type { Source } from "../discovery/Source.ts"
 import type { EtcdOptions } from "../etcd/mod.ts"
 import type { GossipOptions } from "../gossip/mod.ts"
 import type { ServeOptions } from "../observe/mod.ts"
-import type { PostgresBackendOptions } from "../postgres/mod.ts"
+import type { PostgresBackendOptions, PostgresPassword } from "../postgres/mod.ts"
 import type { ImportOptions } from "../sql/mod.ts"
 import type { WebSocketOptions } from "../websocket/mod.ts"
 
@@ -14,6 +14,7 @@ export interface SetupOptions
   extends
     GossipOptions,
     ImportOptions,
+    PostgresPassword,
     Omit<WebSocketOptions, "discovery" | "visitor">,
     Pick<
       PostgresBackendOptions,
@@ -89,7 +90,7 @@ export interface SetupOptions
 /** The options of `Setup.layerWithoutDatabase`: all those of `Setup.layer` that do not concern a database. */
 export type ClusterOptions = Omit<
   SetupOptions,
-  keyof ImportOptions | "database" | "notify" | "pollInterval" | "schema" | "ssl"
+  keyof ImportOptions | keyof PostgresPassword | "database" | "notify" | "pollInterval" | "schema" | "ssl"
 >
 
 /** The options of `Setup.start`. */

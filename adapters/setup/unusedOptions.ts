@@ -13,7 +13,7 @@ const optionGroupsOf = (
   { backend, database }: BackendChoice
 ): ReadonlyArray<readonly [ReadonlyArray<string>, boolean, string]> => [
   [[...TRANSPORT_OPTIONS, "expect"], backend === "alone", "without peers or PostgreSQL, this node runs alone"],
-  [["schema", "ssl"], database._tag !== "Postgres", "the database is not PostgreSQL"],
+  [["password", "passwordFile", "schema", "ssl"], database._tag !== "Postgres", "the database is not PostgreSQL"],
   [["notify", "pollInterval"], backend !== "postgres", "the backend is not PostgreSQL"],
   [["requestTimeout"], backend === "alone" || backend === "gossip", "the backend is neither PostgreSQL nor etcd"],
   [["peers"], backend === "etcd", "nodes find each other in etcd"]

@@ -18,7 +18,14 @@ import { ROW_KEY_SQL, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./
 import { planNames } from "./nameStore.ts"
 import type { Tables } from "./tables.ts"
 import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
-import { type EncodedCommit, IS_CURRENT_WRITER_SQL, lastCommitIdSql, newWriter } from "./encodedRows.ts"
+import {
+  type EncodedCommit,
+  hasServer,
+  IS_CURRENT_WRITER_SQL,
+  isOnServerSql,
+  lastCommitIdSql,
+  newWriter
+} from "./encodedRows.ts"
 import { commitStatements, singleStatementShortcut } from "./singleStatements.ts"
 
 /**
@@ -38,17 +45,21 @@ const upsertRows = (
 ): Statement => {
   const bytesType = BYTES[dialect]
   const hasRecords = rows.some(({ commit }) => commit.record !== undefined)
+  const hasServers = rows.some(hasServer)
   const revision = `(SELECT n.revision FROM ${tables.names} n WHERE n.sworm = v.column1 AND n.name = v.column2${
     dialect === "pg" ? " FOR UPDATE" : ""
   })`
   // `Array.of` avoids an array literal, which V8 would allocate in the old generation after slow writes. Each row would
   // then stay in memory until a full garbage collection.
   const cells = Array.of<PackedCell>()
-  for (const { commit: { data, over, record, version }, id, name, sworm } of rows) {
+  for (const { commit: { data, over, record, server, version }, id, name, sworm } of rows) {
     cells.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over))
     if (hasRecords) cells.push(record === undefined ? null : record.revision - 1)
+    if (hasServers) cells.push(server ?? null)
   }
-  const types = [bytesType, bytesType, bytesType, "BIGINT", bytesType, bytesType, ...hasRecords ? ["BIGINT"] : []]
+  const types = [bytesType, bytesType, bytesType, "BIGINT", bytesType, bytesType]
+  if (hasRecords) types.push("BIGINT")
+  if (hasServers) types.push("BIGINT")
   const { params, sql: values } = dialect === "pg" && rows.length >= MIN_ROWS_TO_PACK
     ? { sql: packedTable(types), params: packedParams(types.length, cells) }
     : { sql: valuesOf(types, rows.length), params: cells }
@@ -62,6 +73,7 @@ const upsertRows = (
         ? `AND (v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${lastCommitIdSql(tables)} = v.column5)`
         : ""
     }
+      ${hasServers ? isOnServerSql(types.length) : ""}
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
       WHERE ${IS_CURRENT_WRITER_SQL}
       RETURNING ${ROW_KEY_SQL[dialect]}`,

@@ -57,3 +57,15 @@ export const lastCommitIdSql = ({ snapshots }: Tables): string =>
  */
 export const IS_CURRENT_WRITER_SQL =
   "s.epoch IS NULL OR excluded.epoch > s.epoch OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))"
+
+/**
+ * Identifies a PostgreSQL server by the time of its start, in milliseconds. A promoted standby is another server, also behind a
+ * pooler that keeps its clients' connections.
+ */
+export const SERVER_SQL = "CAST(floor(extract(epoch FROM pg_postmaster_start_time()) * 1000) AS BIGINT)"
+
+/** The condition that a commit is bound to no server or to this one. Its server is the last of `columnCount` columns. */
+export const isOnServerSql = (columnCount: number): string =>
+  `AND (v.column${columnCount} IS NULL OR v.column${columnCount} = (SELECT ${SERVER_SQL}))`
+
+export const hasServer = ({ commit }: EncodedCommit): boolean => commit.server !== undefined

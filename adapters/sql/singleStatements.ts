@@ -9,11 +9,14 @@ import { type Database, SHARED_LOCK_MS, type Statement } from "./database.ts"
 import {
   type EncodedCommit,
   type EncodedName,
+  hasServer,
   integerOrNull,
   IS_CURRENT_WRITER_SQL,
+  isOnServerSql,
   keysOf,
   lastCommitIdSql,
-  newWriter
+  newWriter,
+  SERVER_SQL
 } from "./encodedRows.ts"
 import type { WriteKind } from "./GroupCommit.ts"
 import { ROW_KEY_SQL, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./nameEncoding.ts"
@@ -82,16 +85,17 @@ const OR_REPLACE_RECORD = `ON CONFLICT (sworm, name) DO UPDATE SET revision = ex
  * the commits that were not rejected. A missing name record can't be locked, so a name's first record is inserted
  * without `ON CONFLICT`: if another transaction inserts that record meanwhile, the whole statement fails.
  */
-const commitSql = (tables: Tables, hasRecords: boolean, hasItems: boolean): string => {
+const commitSql = (tables: Tables, hasRecords: boolean, hasItems: boolean, hasServers: boolean): string => {
   const { names, snapshots } = tables
   const revision = `(SELECT n.revision FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2 FOR UPDATE)`
   const recordIsCurrentSql = `v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${
     lastCommitIdSql(tables)
   } = v.column5`
+  const types = [...ROW_TYPES, "BIGINT", ...hasServers ? ["BIGINT"] : []]
   const rows = `written AS (INSERT INTO ${snapshots} AS s (sworm, name, data, epoch, copy)
-    SELECT v.column1, v.column2, v.column3, v.column4, v.column5 FROM ${packedTable([...ROW_TYPES, "BIGINT"])}
+    SELECT v.column1, v.column2, v.column3, v.column4, v.column5 FROM ${packedTable(types)}
     WHERE (SELECT ${SET_LOCK_TIMEOUT}) AND (v.column6 IS NULL OR ${lastCommitIdSql(tables)} IN (v.column6, v.column5))
-      ${hasRecords ? `AND (${recordIsCurrentSql})` : ""}
+      ${hasRecords ? `AND (${recordIsCurrentSql})` : ""} ${hasServers ? isOnServerSql(types.length) : ""}
     ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
     WHERE ${IS_CURRENT_WRITER_SQL} RETURNING sworm, name)`
   const records = `, records AS (SELECT * FROM ${packedTable(RECORD_TYPES)} WHERE ${HAS_WRITTEN_ROW}),
@@ -109,30 +113,40 @@ const commitSql = (tables: Tables, hasRecords: boolean, hasItems: boolean): stri
  * written.
  */
 export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCommit>) => Statement | undefined => {
-  const updateSql = `UPDATE ${tables.snapshots} SET data = ?, epoch = ?, copy = ?
-    WHERE sworm = ? AND name = ? AND copy IN (?, ?) AND ${SET_LOCK_TIMEOUT} RETURNING ${WAIT_FOR_DISK}`
+  const [updateSql, updateOnServerSql] = ["", `AND CAST(? AS BIGINT) = ${SERVER_SQL}`].map((condition) =>
+    `UPDATE ${tables.snapshots} SET data = ?, epoch = ?, copy = ?
+    WHERE sworm = ? AND name = ? AND copy IN (?, ?) ${condition} AND ${SET_LOCK_TIMEOUT} RETURNING ${WAIT_FOR_DISK}`
+  )
   const sqlCache = new Map<string, string>()
   return (batch) => {
     const { commit: first, id, name, sworm } = batch[0]!
     if (batch.length === 1 && first.over !== undefined && first.record === undefined && first.items.length === 0) {
-      return { sql: updateSql, params: [first.data, first.version, id, sworm, name, toBytes(first.over), id] }
+      const params = [first.data, first.version, id, sworm, name, toBytes(first.over), id]
+      return first.server === undefined
+        ? { sql: updateSql!, params }
+        : { sql: updateOnServerSql!, params: [...params, first.server] }
     }
     if (!batch.every(fitsOneStatement)) return undefined
     // `Array.of` avoids array literals, which V8 would allocate in the old generation after slow writes. Each row would
     // then stay in memory until a full garbage collection.
     const [rows, records, items] = [Array.of<PackedCell>(), Array.of<PackedCell>(), Array.of<PackedCell>()]
+    const hasServers = batch.some(hasServer)
     for (const { commit, id, name, sworm } of sortedByPrimaryKey(batch)) {
       const { data, over, record, version } = commit
       const revisionBefore = record === undefined ? null : record.revision - 1
       rows.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over), revisionBefore)
+      if (hasServers) rows.push(commit.server ?? null)
       if (record !== undefined) records.push(...cellsOfRecord({ sworm, name, record, writer: newWriter() }))
       for (const [key, value] of commit.items) items.push(sworm, name, toBytes(key), value!)
     }
     const [hasRecords, hasItems] = [records.length > 0, items.length > 0]
     return {
-      sql: sqlCache.getOrInsertComputed(`${hasRecords} ${hasItems}`, () => commitSql(tables, hasRecords, hasItems)),
+      sql: sqlCache.getOrInsertComputed(
+        `${hasRecords} ${hasItems} ${hasServers}`,
+        () => commitSql(tables, hasRecords, hasItems, hasServers)
+      ),
       params: [
-        ...packedParams(ROW_TYPES.length + 1, rows),
+        ...packedParams(ROW_TYPES.length + (hasServers ? 2 : 1), rows),
         ...hasRecords ? packedParams(RECORD_TYPES.length, records) : [],
         ...hasItems ? packedParams(ITEM_TYPES.length, items) : []
       ]

@@ -96,10 +96,10 @@ export const sections = (): ReadonlyArray<string> => [
 
   "## PostgreSQL",
   "`Postgres.layer` takes the options of the [strict backends](#strict-backends), and the following options.\n" +
-  "`Postgres.layerClient` takes the same options, except `url` and `ssl`. Clusters can share tables if each has its own\n" +
+  "`Postgres.layerClient` takes the same options, except `url`, `ssl` and the password. Clusters can share tables if each has its own\n" +
   "`prefix`. Give each cluster its own `tablePrefix` to keep the clusters from blocking each other.",
-  tableOf("adapters/postgres/Options.ts", ["PostgresServerOptions", "StoreClientOptions"]),
-  "`Postgres.layerSqlClient` takes `url`, `ssl` and:",
+  tableOf("adapters/postgres/Options.ts", ["PostgresServerOptions", "PostgresPassword", "StoreClientOptions"]),
+  "`Postgres.layerSqlClient` takes `url`, `ssl`, `password`, `passwordFile` and:",
   tableOf("adapters/postgres/Options.ts", ["SqlClientOptions"]),
   "An `ssl` object has the following fields. Certificates and keys are strings in PEM format.",
   tableOf("adapters/postgres/Options.ts", ["PostgresSsl"]),

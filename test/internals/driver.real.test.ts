@@ -3,10 +3,11 @@
 import { Effect } from "effect"
 import type { SqlConnection } from "effect/sql"
 import { expect } from "vitest"
-import { resolveServers } from "../../adapters/postgres/dialling.ts"
+import { CurrentServer } from "../../adapters/postgres/CurrentServer.ts"
 import { loadPg, type PgModule } from "../../adapters/postgres/driver.ts"
 import { makeCommit } from "../../adapters/postgres/driverInternals.ts"
 import { makePrimaryPool } from "../../adapters/postgres/primaryPool.ts"
+import { resolveServers } from "../../adapters/postgres/servers.ts"
 import { logging, onOneServer } from "../adapters/postgres/databases.ts"
 import { withPostgres } from "../adapters/postgres/servers.ts"
 import { needing } from "../support/needs.ts"
@@ -31,8 +32,8 @@ needing(withPostgres).describe("a failed transaction is reported", () => {
     }
     const make: PgModule["make"] = (config) =>
       Effect.map(pg.make(config), (client) => Object.assign(client, { reserve: Effect.map(client.reserve, altered) }))
-    const servers = yield* resolveServers([(yield* aDatabase()).url], undefined)
-    const [reserve, commit] = [yield* makePrimaryPool({ ...pg, make }, servers, 1), makeCommit()]
+    const current = new CurrentServer(yield* resolveServers({ url: (yield* aDatabase()).url }))
+    const [reserve, commit] = [yield* makePrimaryPool({ pg: { ...pg, make }, current }, 1), makeCommit()]
     for (const divisor of [0, 1, 0, 1]) {
       yield* Effect.scoped(Effect.gen(function* () {
         const connection = yield* reserve

@@ -20,7 +20,7 @@ needing(withPostgres).describe("fenced values on PostgreSQL", () => {
 
   it.live("an abandoned write that arrives late doesn't overwrite a newer write of the same instance", () =>
     Effect.scoped(Effect.gen(function* () {
-      const { changes } = yield* connectToServer([server.url])
+      const { changes } = yield* connectToServer({ url: server.url })
       const client = PgClient.layer({ url: Redacted.make(server.url) })
       const layer = layerFencedStore({ tablePrefix: "late_", requestTimeout: "10 seconds" })
       const store = Context.get(yield* Layer.build(layer.pipe(Layer.provide(client))), Fenced.FencedStore)

@@ -19,7 +19,7 @@ const writers = {
     Effect.map(storesOn(ownClient({ url })), ({ snapshots }): Write => snapshots.put("S", "shared", Uint8Array.of(1))),
   backend: (url: string) =>
     Effect.map(
-      connectToServer([url]),
+      connectToServer({ url }),
       ({ changes }): Write =>
         changes.run({ operation: "write", sql: "update shared set n = 2", params: [], limitMs: 2000 })
     )

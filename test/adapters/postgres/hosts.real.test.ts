@@ -15,7 +15,7 @@ const urlOf = (...ports: ReadonlyArray<number>): string =>
 
 const failureAt = (url: string) =>
   Effect.flatMap(
-    connectToServer([url]),
+    connectToServer({ url }),
     ({ reads }) => Effect.flip(reads.run({ operation: "read", sql: "select 1", params: [], limitMs: 20_000 }))
   )
 

@@ -2,15 +2,18 @@
 // Servers, poolers and restarts end sessions that are idle. The next request works.
 import { assert } from "@effect/vitest"
 import { PgClient } from "@effect/sql-pg"
-import { Context, Effect, Layer, Redacted, Ref, Schema } from "effect"
+import { Context, Duration, Effect, Layer, Redacted, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Buffer } from "node:buffer"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import { openDatabaseSession } from "../../../adapters/cli/postgres.ts"
+import { requestMsOf } from "../../../adapters/postgres/Options.ts"
+import { TIMINGS } from "../../../src/util/time/defaultTimings.ts"
 import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { type Administer, clientAt, fencedOn, logging, onOneServer, sharedOn, storesOn, TOKEN } from "./databases.ts"
+import { startRelay } from "./relay.ts"
 import { withPostgres } from "./servers.ts"
 import { wireTo } from "./wire.ts"
 
@@ -57,13 +60,39 @@ needing(withPostgres).describe("when PostgreSQL may end sessions", () => {
 
   logging("a write on an idle, open session takes one round trip", () =>
     Effect.gen(function* () {
-      const { administer, put, sent } = yield* storeOnWire
+      const { administer, put, sent, wire } = yield* storeOnWire
       yield* put("1")
       yield* quiet(administer)
       sent.length = 0
-      yield* put("2")
-      assert.deepStrictEqual(sent, ["write"])
+      yield* wire.fault("silent")
+      yield* Effect.forkScoped(put("2"))
+      yield* waitUntil("the write is sent without a response to the query", () => sent.includes("write"))
+      assert.deepStrictEqual(sent, ["select 1", "write"])
     }))
+
+  for (const isSilent of [false, true]) {
+    logging(
+      `calls after pauses succeed in time if they end ${isSilent ? "silently" : "loudly"} after a second`,
+      () =>
+        Effect.gen(function* () {
+          const { administer, name, url } = yield* aDatabase()
+          const relay = yield* startRelay(url)
+          if (isSilent) relay.forgetAfter(1000)
+          else yield* administer(`alter database ${name} set idle_session_timeout = '1s'`)
+          const node = Bank.layer.pipe(Layer.provide(counters), Layer.provide(Setup.layer({ database: relay.url })))
+          const bank = Context.get(yield* Layer.build(node), Bank)
+          // The pauses are the subject of this test.
+          for (const [round, pauseMs] of [0, 950, 1000, 1050, 1500, 2500].entries()) {
+            yield* Effect.sleep(pauseMs)
+            for (const [name, count] of [["old", round + 1], [`new-${round}`, 1]] as const) {
+              const [duration, added] = yield* Effect.timed(bank.ensure(Counter, name, {}).Add())
+              assert.strictEqual(added, count)
+              assert.isBelow(Duration.toMillis(duration), requestMsOf({ leaseTtl: TIMINGS.leaseTtl }))
+            }
+          }
+        })
+    )
+  }
 
   logging("after losing one, a node starts a process without a warning", (logged) =>
     Effect.gen(function* () {

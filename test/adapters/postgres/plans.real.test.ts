@@ -100,7 +100,7 @@ needing(withPostgres).describe("the query plans of Sworm's own sessions", () => 
         const url = yield* startPooler((yield* aDatabase()).server)
         yield* Effect.forEach(["a", "b"], (yield* open(url)).live)
         // The first session of a node is the one that listens.
-        yield* (yield* connectToServer([url])).listen!("channel")
+        yield* (yield* connectToServer({ url })).listen!("channel")
         // Each open transaction holds another of the pooler's sessions.
         for (const administer of yield* Effect.replicateEffect(administrator(url), 4)) {
           yield* administer("begin")

@@ -17,8 +17,11 @@ export const withPgbouncer: Need = {
   otherwise: 'no "pgbouncer" in PATH: install it ("apt-get install pgbouncer")'
 }
 
-/** Returns its address. */
-export const startPooler = (server: Server): Effect.Effect<string, unknown, Scope.Scope> =>
+/** Returns its address. With `checksPasswords`, it looks up the passwords of the roles on the server. */
+export const startPooler = (
+  server: Pick<Server, "port">,
+  checksPasswords = false
+): Effect.Effect<string, unknown, Scope.Scope> =>
   Effect.gen(function* () {
     const folder = yield* Effect.acquireRelease(
       Effect.sync(() => mkdtempSync(join(tmpdir(), "sworm-pgbouncer-"))),
@@ -31,12 +34,13 @@ export const startPooler = (server: Server): Effect.Effect<string, unknown, Scop
     writeFileSync(
       file,
       `[databases]
-* = host=127.0.0.1 port=${server.port} user=${USER}
+* = host=127.0.0.1 port=${server.port} ${checksPasswords ? "auth_user" : "user"}=${USER}
 [pgbouncer]
 listen_addr = 127.0.0.1
 listen_port = ${port}
 unix_socket_dir =
-auth_type = any
+auth_type = ${checksPasswords ? "scram-sha-256" : "any"}
+server_login_retry = 1
 pool_mode = transaction
 max_client_conn = 400
 `,

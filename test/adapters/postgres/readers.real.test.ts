@@ -16,7 +16,7 @@ needing(withPostgres).describe("the check of a server", () => {
       const server = yield* startServer({ settings: ["wal_level=logical"] })
       const administer = yield* administrator(server.url)
       yield* administer("create role app login")
-      const { reads } = yield* connectToServer([server.url.replace("postgres@", "app@")])
+      const { reads } = yield* connectToServer({ url: server.url.replace("postgres@", "app@") })
       const checkWith = (readers: number) =>
         waitUntil(
           "they read",

@@ -11,13 +11,19 @@ export const startRelay = Effect.fnUntraced(function* (url: string) {
   let missingBytes = Infinity
   let isSilent = false
   let losses = 0
+  let idleMsMax = Infinity
   const cut = Effect.sync(() => sockets.forEach((socket) => socket.destroy()))
   yield* Effect.addFinalizer(() => cut)
   const port = yield* serve((near) => {
     const far = connect(Number(target), "127.0.0.1").on("error", () => {})
     sockets.push(near, far)
     const before = losses
-    const isLost = () => isSilent || losses > before
+    let [usedMs, isForgotten] = [performance.now(), false]
+    const isLost = (): boolean => {
+      isForgotten ||= performance.now() - usedMs > idleMsMax
+      usedMs = performance.now()
+      return isSilent || isForgotten || losses > before
+    }
     far.on("data", (data) => isLost() || near.write(data)).on("end", () => isLost() || near.end())
     near.on("end", () => isLost() || far.end()).on("data", (data: Buffer) => {
       const isLast = last !== undefined && data.includes(last)
@@ -31,6 +37,10 @@ export const startRelay = Effect.fnUntraced(function* (url: string) {
     url: url.replace(target, `${port}`),
     cut,
     isSilent: () => isSilent,
+    /** Leads new connections to this port. */
+    pointTo: (next: number) => void (target = `${next}`),
+    /** Silences each connection that has been idle for this long, as a NAT gateway does. */
+    forgetAfter: (ms: number) => void (idleMsMax = ms),
     /** Silences the open connections for good. New ones lead to this port. */
     lose: (next: number) => {
       losses++

@@ -21,7 +21,7 @@ import { startStandby } from "./standby.ts"
 
 const open = (urls: ReadonlyArray<string>, options: StoreClientOptions = {}) =>
   Effect.map(
-    openStore(connectToServer(urls), { requestTimeout: "1 second", ...options }),
+    openStore(connectToServer({ url: urls }), { requestTimeout: "1 second", ...options }),
     (opened) => ({
       store: opened.store,
       check: warnAboutServer(opened),

@@ -154,7 +154,7 @@ const cases = (): void => {
     Effect.gen(function* () {
       const { url } = yield* startServer()
       const locker = yield* administrator(url)
-      const { connections: { renewals } } = yield* openStore(connectToServer([url]), PATIENT)
+      const { connections: { renewals } } = yield* openStore(connectToServer({ url }), PATIENT)
       const run = (sql: string, limitMs: number) => renewals.run({ operation: "renew", sql, params: [], limitMs })
       const channels = Effect.orElseSucceed(run("select pg_listening_channels()", 20_000), () => [])
       const listens = waitUntil("it listens", Effect.map(channels, ({ length }) => length === 1))

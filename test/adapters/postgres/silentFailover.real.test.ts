@@ -51,14 +51,14 @@ needing(withPostgres).describe("without a response from PostgreSQL", () => {
   it.live("a later login overtakes those that hang, and they are closed", () =>
     Effect.gen(function* () {
       const gate = yield* startGate(yield* aDatabase, (index) => index >= 3)
-      yield* (yield* connectToServer([gate.url])).renewals.run(PID)
+      yield* (yield* connectToServer({ url: gate.url })).renewals.run(PID)
       yield* gate.hasOpen(1)
     }))
 
   it.live("a slow login still succeeds, and the later ones are closed", () =>
     Effect.gen(function* () {
       const gate = yield* startGate(yield* aDatabase, () => false)
-      const asked = yield* Effect.forkScoped((yield* connectToServer([gate.url])).renewals.run(PID))
+      const asked = yield* Effect.forkScoped((yield* connectToServer({ url: gate.url })).renewals.run(PID))
       yield* waitUntil("logins overlap", () => gate.logins.length >= 3)
       gate.logins[0]!.admit()
       yield* Fiber.join(asked)
@@ -69,7 +69,7 @@ needing(withPostgres).describe("without a response from PostgreSQL", () => {
     Effect.gen(function* () {
       const gate = yield* startGate(yield* aDatabase, () => false)
       yield* Effect.scoped(Effect.gen(function* () {
-        yield* Effect.forkScoped((yield* connectToServer([gate.url])).renewals.run(PID))
+        yield* Effect.forkScoped((yield* connectToServer({ url: gate.url })).renewals.run(PID))
         yield* waitUntil("logins overlap", () => gate.logins.length >= 2)
       }))
       yield* gate.hasOpen(0)

@@ -38,7 +38,7 @@ export const soak = ({ minutes, seed }: { readonly minutes: number; readonly see
   Effect.gen(function* () {
     const dice = diceOf(seed)
     const server = yield* startServer()
-    const { store } = yield* openStore(connectToServer([server.url]), {})
+    const { store } = yield* openStore(connectToServer({ url: server.url }), {})
     // the process writes only over a lower epoch
     yield* store.txn({ then: [{ put: KEY, value: pad(0) }] })
     const scope = yield* Effect.scope

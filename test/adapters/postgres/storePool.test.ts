@@ -1,6 +1,7 @@
 // The pool of the stores, with scripted sessions. `pools.real.test.ts` has a server.
 import { describe, expect } from "@effect/vitest"
 import { Effect } from "effect"
+import { CurrentServer } from "../../../adapters/postgres/CurrentServer.ts"
 import type { Logins } from "../../../adapters/postgres/Logins.ts"
 import { toPostgresError } from "../../../adapters/postgres/PostgresError.ts"
 import { StorePool } from "../../../adapters/postgres/StorePool.ts"
@@ -10,6 +11,7 @@ import { driverError } from "./driverErrors.ts"
 /** Each statement takes 100 ms, and returns the number of its session. A parameter is the error code to fail with. */
 const openPool = Effect.fnUntraced(function* ({ backendRejectedMs = -Infinity, maxSessions = Infinity } = {}) {
   const open = new Set<number>()
+  const current = new CurrentServer([])
   let count = 0
   const login = () =>
     Effect.suspend(() => {
@@ -18,10 +20,17 @@ const openPool = Effect.fnUntraced(function* ({ backendRejectedMs = -Infinity, m
       open.add(session)
       const query = (_: string, [code]: ReadonlyArray<string>) =>
         Effect.delay(code === undefined ? Effect.succeed({ rows: [{ session }] }) : Effect.fail(driverError(code)), 100)
-      return Effect.succeed({ driver: { query }, close: Effect.sync(() => open.delete(session)) })
+      return Effect.succeed({ driver: { query }, term: current.term, close: Effect.sync(() => open.delete(session)) })
     })
   const signal = { listen: () => {}, emit: () => {} }
-  const logins = { first: login, next: login, backendRejectedMs, connectionReplaced: signal, storesRejected: signal }
+  const logins = {
+    first: login,
+    next: login,
+    current,
+    backendRejectedMs,
+    connectionLost: signal,
+    storesRejected: signal
+  }
   const pool = yield* StorePool.make(logins as unknown as Logins)
   const run = (...params: ReadonlyArray<string>) =>
     Effect.scoped(

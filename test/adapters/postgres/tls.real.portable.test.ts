@@ -51,7 +51,7 @@ const likeLibpq: ReadonlyArray<readonly [who: string, query: string, outcome: st
 
 const outcomeOf = (url: string, ssl?: Postgres.PostgresSsl | boolean) =>
   Effect.scoped(Effect.flatMap(
-    connectToServer([url], ssl),
+    connectToServer({ url, ssl }),
     ({ reads }) => reads.run({ operation: "look", sql: IS_ENCRYPTED, params: [], limitMs: 20_000 })
   )).pipe(Effect.match({
     onSuccess: ([row]) => String(row!["way"]),
@@ -136,7 +136,7 @@ needing(withPostgres, withOpenssl).describe("TLS to PostgreSQL", () => {
     "a file that can't be used fails immediately, and what has no effect is logged",
     (logged) =>
       Effect.gen(function* () {
-        const open = (query: string) => connectToServer([urlOf("postgres@127.0.0.1", query)])
+        const open = (query: string) => connectToServer({ url: urlOf("postgres@127.0.0.1", query) })
         const failureOf = (query: string) => Effect.map(Effect.flip(open(query)), ({ message }) => message)
         assert.match(yield* failureOf("sslmode=require&sslrootcert={missing.pem}"), /missing.pem\) can't be read/)
         assert.include(yield* failureOf("sslmode=verify-ca&sslrootcert={ext}"), "must be in the PEM format")
