@@ -49,11 +49,6 @@ export interface EtcdClient {
   readonly status: Effect.Effect<T.Status, EtcdError>
   /** The status of every endpoint that responds. A custom client may omit this member. */
   readonly statuses?: Effect.Effect<ReadonlyArray<T.Status>>
-  /**
-   * Completes with a description when the client next finds that etcd has lost writes. Requests that are in flight then
-   * fail with `FutureRevision`, and later ones use etcd as it is. A custom client may omit this member.
-   */
-  readonly nextLoss?: Effect.Effect<string>
 }
 
 /**

@@ -62,6 +62,9 @@ const TimeToLiveResponse = Schema.Struct({
   keys: arrayField(Schema.StringFromBase64)
 })
 const AuthenticatedResponse = Schema.Struct({ token: Schema.String })
+const MemberListResponse = Schema.Struct({
+  members: arrayField(Schema.Struct({ clientURLs: arrayField(Schema.String) }))
+})
 const StatusResponse = Schema.Struct({ header: Header, version: Schema.String, leader: id, dbSize: int64Field })
 
 const toKeyValue = (kv: typeof KeyValueSchema.Type): T.KeyValue => ({
@@ -138,6 +141,10 @@ export const decodeTimeToLive: Decode<T.LeaseState> = makeDecoder(TimeToLiveResp
   keys: response.keys
 }))
 export const decodeToken: Decode<string> = makeDecoder(AuthenticatedResponse, ({ token }) => token)
+export const decodeMemberUrls: Decode<ReadonlyArray<string>> = makeDecoder(
+  MemberListResponse,
+  ({ members }) => members.flatMap(({ clientURLs }) => clientURLs)
+)
 export const decodeNothing: Decode<void> = () => Effect.void
 export const decodeStatus = (endpoint: () => string): Decode<T.Status> =>
   makeDecoder(StatusResponse, ({ dbSize, header, leader, version }) => ({

@@ -106,8 +106,7 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
         (state) => state.ttlSeconds >= 0 ? Effect.succeed(state) : failLeaseNotFound(operation)
       )
     },
-    watch: (keys, options) =>
-      watch(session, limits, keys, options, Effect.asVoid(Effect.suspend(() => range(keys, { limit: 1 })))),
+    watch: (keys, options) => watch(session, limits, keys, options),
     compact: (revision) =>
       session.sendRequest({
         ...notIdempotent,
@@ -116,7 +115,6 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
         body: { revision: String(revision) },
         decode: M.decodeNothing
       }),
-    nextLoss: session.nextLoss,
     status: Effect.suspend(() => session.sendRequest(statusRequest(() => session.endpoint))),
     statuses: Effect.suspend(() => session.sendToAll((endpoint) => statusRequest(() => endpoint)))
   }

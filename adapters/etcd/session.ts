@@ -22,8 +22,8 @@ import {
 } from "./errorMapping.ts"
 import { EtcdError } from "./EtcdError.ts"
 import type { Gateway, GatewayFailure } from "./gateway.ts"
-import { type Break, EtcdHistory, type Position, positionOf } from "./history.ts"
-import { type Decode, decodeNothing, decodeToken } from "./messages.ts"
+import { type Break, EtcdHistory, MINORITY_ADVICE, type Position, positionOf } from "./history.ts"
+import { type Decode, decodeMemberUrls, decodeNothing, decodeToken } from "./messages.ts"
 import { Rejections } from "./rejections.ts"
 
 const LOG_EVERY_MS = 30_000
@@ -91,7 +91,10 @@ export class Session {
     this.#endpoints = endpoints
     this.#options = options
     this.#nowMs = monotonicMs(clock)
-    this.#history = new EtcdHistory(endpoints.all, (...args) => this.#askPosition(...args), this.#nowMs)
+    this.#history = new EtcdHistory(endpoints.all, {
+      position: (...args) => this.#askPosition(...args),
+      memberUrls: (endpoint) => this.#askMemberUrls(endpoint)
+    })
     this.#logLimit = new RateLimit(LOG_EVERY_MS, this.#nowMs)
   }
 
@@ -105,10 +108,6 @@ export class Session {
 
   nowMs(): number {
     return this.#nowMs()
-  }
-
-  get nextLoss(): Effect.Effect<string> {
-    return this.#history.nextLoss
   }
 
   newRejections(): Rejections {
@@ -135,7 +134,7 @@ export class Session {
         const isOutOfTime = this.#nowMs() + waitMs - startMs >= this.#options.retryForMs
         if (error.isUnknown || isOutOfTime) {
           if (hasUntriedEndpoint) yield* this.warnOfEndpoints(rejections)
-          return yield* error
+          return yield* withMinority(error, rejections)
         }
         if (rejections.areAll || (rejections.areMost && !hasUntriedEndpoint)) return yield* rejections.errors[0]!
         if (waitMs > 0) yield* Effect.sleep(waitMs)
@@ -324,6 +323,18 @@ export class Session {
     })
   }
 
+  #askMemberUrls(endpoint: string): Effect.Effect<ReadonlyArray<string>> {
+    const request = {
+      operation: "list the members",
+      path: "/v3/cluster/member/list",
+      body: {},
+      decode: decodeMemberUrls,
+      isRepeatable: true,
+      needsLeader: false
+    }
+    return Effect.match(this.#exchange(endpoint, request), { onFailure: () => [], onSuccess: ([urls]) => urls })
+  }
+
   #withTimeout<A>(
     effect: Effect.Effect<A, EtcdError>,
     info: RequestInfo,
@@ -376,6 +387,14 @@ export class Session {
     if (this.#token === token) this.#token = undefined
     return true
   }
+}
+
+/** Adds to the error of a silent endpoint why the endpoint that does respond isn't used. */
+const withMinority = (error: EtcdError, { errors }: Rejections): EtcdError => {
+  const minority = errors.find(({ detail }) => detail.endsWith(MINORITY_ADVICE))
+  return minority === undefined || minority.endpoint === error.endpoint
+    ? error
+    : new EtcdError({ ...error, detail: `${error.detail}. ${minority.endpoint} responds, but ${minority.detail}` })
 }
 
 const headersOf = (token: string | undefined, needsLeader: boolean): Record<string, string> => ({

@@ -8,7 +8,6 @@ import type { EtcdClient } from "./EtcdClient.ts"
  */
 export const storeOf = (client: EtcdClient): SharedStore => ({
   name: "etcd",
-  nextLoss: client.nextLoss,
   grant: (ttlSeconds) => client.grant(ttlSeconds),
   keepAlive: (lease) => client.keepAlive(lease),
   revoke: (lease) => client.revoke(lease),

@@ -2,6 +2,7 @@
  * The types of the etcd client's requests and results. Revisions are integers, and lease ids are strings because they
  * have 64 bits.
  */
+import type { Effect } from "effect"
 
 /**
  * Selects one key, all keys with a prefix, or a range of keys that excludes its end. The empty prefix selects all keys.
@@ -142,6 +143,8 @@ export interface WatchOptions {
   readonly from?: number | undefined
   /** Include the previous value with each event. Default `false`. */
   readonly previous?: boolean | undefined
+  /** Runs each time that the watch has reconnected, before further events. If it fails, the connection counts as broken. */
+  readonly onReconnect?: Effect.Effect<unknown, { readonly message: string }> | undefined
 }
 
 /** A write or a deletion of a watched key. @internal */

@@ -24,16 +24,14 @@ export interface WatchLimits {
   readonly watchRetryForMs: number
 }
 
-/** `read` is a linearizable read of the keys, which fails if etcd has lost writes. */
 export const watch = (
   session: Session,
   limits: WatchLimits,
   keys: Keys,
-  options: WatchOptions = {},
-  read: Effect.Effect<void, EtcdError> = Effect.void
+  options: WatchOptions = {}
 ): Stream.Stream<WatchBatch, EtcdError> =>
   Stream.callback<WatchBatch, EtcdError>(
-    (queue) => new ResumingWatch(session, limits, keys, options, read, queue).run(),
+    (queue) => new ResumingWatch(session, limits, keys, options, queue).run(),
     { bufferSize: MAX_BUFFERED_BATCHES, strategy: "suspend" }
   )
 
@@ -45,7 +43,6 @@ class ResumingWatch {
   readonly #limits: WatchLimits
   readonly #keys: Keys
   readonly #options: WatchOptions
-  readonly #read: Effect.Effect<void, EtcdError>
   readonly #queue: Queue.Enqueue<WatchBatch, EtcdError>
   readonly #operation: string
   /** The first revision that was not delivered yet. */
@@ -56,6 +53,7 @@ class ResumingWatch {
   /** The endpoints that have rejected the watch since it last worked. */
   #rejections: Rejections
   #hasTriedNewToken = false
+  #isReconnecting = false
   #connection: WatchConnection | undefined
 
   constructor(
@@ -63,14 +61,12 @@ class ResumingWatch {
     limits: WatchLimits,
     keys: Keys,
     options: WatchOptions,
-    read: Effect.Effect<void, EtcdError>,
     queue: Queue.Enqueue<WatchBatch, EtcdError>
   ) {
     this.#session = session
     this.#limits = limits
     this.#keys = keys
     this.#options = options
-    this.#read = read
     this.#rejections = session.newRejections()
     this.#queue = queue
     this.#operation = `watch ${describeKeys(keys)}`
@@ -78,19 +74,13 @@ class ResumingWatch {
   }
 
   run(): Effect.Effect<never, EtcdError> {
-    const follow = Effect.gen({ self: this }, function* () {
+    return Effect.gen({ self: this }, function* () {
       while (true) {
         const error = yield* Effect.flip(Effect.scoped(this.#connect()))
-        if (error === "idle") continue
-        yield* this.#recover(error)
+        this.#isReconnecting = true
+        if (error !== "idle") yield* this.#recover(error)
       }
     })
-    // After a loss, the revisions that the watch has delivered are used again for other events.
-    const failAtLoss = Effect.flatMap(this.#session.nextLoss, (detail) => {
-      const info = { operation: this.#operation, endpoint: this.#session.endpoint, isRepeatable: true }
-      return Effect.fail(this.#error(info, "FutureRevision", detail))
-    })
-    return Effect.raceFirst(follow, failAtLoss)
   }
 
   /**
@@ -133,7 +123,7 @@ class ResumingWatch {
             (error) =>
               this.#error(info, "Unexpected", `the message does not look like etcd's: ${error.message.slice(0, 200)}`)
           )
-          if (!isOpen && decoded.canceled === undefined) yield* this.#onOpened(decoded)
+          if (!isOpen && decoded.canceled === undefined) yield* this.#onOpened(info)
           yield* this.#onMessage(decoded, info)
           isOpen = true
         }
@@ -141,9 +131,9 @@ class ResumingWatch {
     })
   }
 
-  /** A member that is behind the watch either lags, or etcd has lost writes. Only a linearizable read can tell which. */
-  #onOpened({ revision }: WatchMessage): Effect.Effect<void, EtcdError> {
-    return Effect.flatMap(revision + 1 < (this.#nextRevision ?? 0) ? this.#read : Effect.void, () => {
+  #onOpened(info: RequestInfo): Effect.Effect<void, EtcdError> {
+    const check = this.#isReconnecting ? this.#options.onReconnect ?? Effect.void : Effect.void
+    return Effect.flatMap(Effect.mapError(check, ({ message }) => this.#error(info, "Unreachable", message)), () => {
       const rejections = this.#rejections
       this.#rejections = this.#session.newRejections()
       return this.#session.warnOfEndpoints(rejections)

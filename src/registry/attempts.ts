@@ -11,14 +11,14 @@ import type { NoResponse } from "../messaging/requests/requests.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
 import { RETRY, tryAgain } from "../node/retries.ts"
-import type { RegistrationId, SectionId } from "../protocol/rules/ids.ts"
+import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { type RegisterError, Unavailable } from "../SwormError.ts"
 import { isSuccessExit } from "../util/effect/exits.ts"
 import { registerTimeoutMillis } from "./limits.ts"
 import { LostResponses } from "./lostResponses.ts"
 import type { Registrar } from "./registrar.ts"
-import { registrarOf } from "./registrarOf.ts"
+import { isCutOff, registrarOf } from "./registrarOf.ts"
 import { mayBeOutdated, requestWithCatchUp } from "./requestWithCatchUp.ts"
 import type { StartAttempt } from "../kinds/startCommand.ts"
 
@@ -66,7 +66,7 @@ export class RegistrationAttempts {
   begin(pending: PendingRegistration, firstResponse?: FirstResponse): StartAttempt {
     const { reg, registration } = pending
     const { members, node } = this.#core.parts
-    const registrar = firstResponse?.node ?? this.#registrarOf(registration.name)
+    const registrar = firstResponse?.node ?? this.#registrarOf(pending)
     if (registrar === undefined) return this.#retryUnlessAllLeave(pending)
     const view = firstResponse?.body.view ?? members.view().hash
     if (registrar === node.id) return this.#registrar.serve({ view, reg, registration, caller: node.section })
@@ -119,11 +119,17 @@ export class RegistrationAttempts {
 
   /**
    * Selects the registrar of a name. Returns `undefined` until this node is synced, since its list of members may be
-   * incomplete.
+   * incomplete. This node stands in for a registrar that is cut off, unless the name's holder is cut off too: that node
+   * may have died while it was deleting the process.
    */
-  #registrarOf(name: string): string | undefined {
-    const { members, sections } = this.#core.parts
-    return sections.synced && members.self().synced ? registrarOf(members, name) : undefined
+  #registrarOf({ reg, registration: { name, sworm } }: PendingRegistration): string | undefined {
+    const { directory, members, node, sections } = this.#core.parts
+    const registrar = sections.synced && members.self().synced ? registrarOf(members, name) : undefined
+    if (!isCutOff(members, registrar)) return registrar
+    const top = directory.slot(sworm, name)?.top
+    const awaitsHolder = top !== undefined && isCutOff(members, nodeOf(top.section)) &&
+      !top.claim.registrations.includes(reg)
+    return awaitsHolder ? registrar : node.id
   }
 
   /**
@@ -132,7 +138,7 @@ export class RegistrationAttempts {
    */
   firstRequest(pending: PendingRegistration): SingleRequest<RegisterRequest> | undefined {
     const { members, node } = this.#core.parts
-    const registrar = this.#registrarOf(pending.registration.name)
+    const registrar = this.#registrarOf(pending)
     return registrar === undefined || registrar === node.id
       ? undefined
       : this.#buildRequest(registrar, members.view().hash, pending)

@@ -2,9 +2,11 @@
 import { Effect, Exit } from "effect"
 import type { NoResponse } from "../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
+import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import { whyNoHostIsDurable } from "../node/placement/durableHosts.ts"
 import { QUICK_REQUEST_TIMEOUT_MS, RETRY } from "../node/retries.ts"
+import { isCutOff } from "./registrarOf.ts"
 import { requestWithCatchUp } from "./requestWithCatchUp.ts"
 
 const NOWHERE = "nowhere" as const
@@ -14,12 +16,22 @@ export class HostPicker {
 
   constructor(core: Core) {
     this.#core = core
-    core.parts.requests.answer(Method.home, ({ caller, name, refused, sworm, type }) => {
-      const hosted = core.parts.processes.hosted(sworm)
+    core.parts.requests.answer(Method.home, (request) => {
+      const hosted = core.parts.processes.hosted(request.sworm)
       return hosted === undefined || core.quorum.isWaiting(hosted)
         ? Exit.succeed({ isHost: false, target: undefined })
-        : Exit.succeed({ isHost: true, target: core.nodeSelector.target(hosted, name, type, caller, refused)?.id })
+        : Exit.succeed({ isHost: true, target: this.#pick(hosted, request) })
     })
+  }
+
+  /** A host that is cut off from this node is picked only if the placement has no other choice. */
+  #pick(hosted: Hosted, { caller, name, refused, type }: BodyOf<typeof Method.home>): string | undefined {
+    const { nodeSelector, parts: { members } } = this.#core
+    const cutOffIds = members.cutOff?.ids()
+    const reachable = cutOffIds === undefined || cutOffIds.length === 0
+      ? undefined
+      : nodeSelector.target(hosted, name, type, caller, [...refused, ...cutOffIds])
+    return (reachable ?? nodeSelector.target(hosted, name, type, caller, refused))?.id
   }
 
   /**
@@ -27,15 +39,16 @@ export class HostPicker {
    * host the sworm asks a host.
    */
   of(request: BodyOf<typeof Method.home>): Effect.Effect<string | typeof RETRY | undefined> {
-    const { caller, name, refused, sworm, type } = request
+    const { sworm } = request
     const { members, node, processes, requests } = this.#core.parts
     const hosted = processes.hosted(sworm)
     if (hosted !== undefined) {
       // The registration waits until the processes of a dead node have certainly stopped.
       if (this.#core.quorum.isWaiting(hosted)) return Effect.succeed(RETRY)
-      return Effect.succeed(this.#core.nodeSelector.target(hosted, name, type, caller, refused)?.id)
+      return Effect.succeed(this.#pick(hosted, request))
     }
-    const host = this.#core.hosts.of(sworm).find(({ id }) => id !== node.id)
+    const hosts = this.#core.hosts.of(sworm).filter(({ id }) => id !== node.id)
+    const host = hosts.find(({ id }) => !isCutOff(members, id)) ?? hosts[0]
     if (host === undefined) {
       // When nodes start together, the first host may be a member that is still joining.
       const isAnyJoining = members.view().present.some(({ status, synced }) => status === "alive" && !synced)

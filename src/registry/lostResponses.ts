@@ -13,6 +13,7 @@ import type { Core } from "../node/core.ts"
 import { pollUntil, QUICK_REQUEST_TIMEOUT_MS, RETRY, tryAgain, tryQuickRequest } from "../node/retries.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { NameTaken, type ProcessRef, Unavailable } from "../SwormError.ts"
+import { isCutOff } from "./registrarOf.ts"
 import { knownOutcomeOf } from "./registrationOutcome.ts"
 
 /** Finds out whether a registration has succeeded although the response to it was lost. */
@@ -146,7 +147,12 @@ export class LostResponses {
    */
   #findRegistrationAtRegistrar(section: SectionId): Effect.Effect<Registered | undefined> {
     const { name, sworm } = this.#registration
-    if (this.#core.parts.members.isGone(section)) return Effect.undefined
+    const { members } = this.#core.parts
+    if (members.isGone(section)) return Effect.undefined
+    // Whatever such a registrar has done is in the store, which is checked next.
+    if (isCutOff(members, nodeOf(section))) {
+      return Effect.as(Effect.sync(() => this.#silentRegistrars?.delete(section)), undefined)
+    }
     const response = tryQuickRequest(this.#core, nodeOf(section), Method.reserved, {
       sworm,
       name,

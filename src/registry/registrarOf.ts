@@ -8,3 +8,10 @@ import type { Members } from "../membership/backend.ts"
  */
 export const registrarOf = (members: Members, name: string, active = members.view().active): string | undefined =>
   rendezvous(hash32(name), active)?.id
+
+/**
+ * Whether this node has to do without a member. Only a strict backend has such members, and there the store grants each
+ * name, so any node can stand in for a registrar.
+ */
+export const isCutOff = ({ cutOff }: Members, id: string | undefined): boolean =>
+  id !== undefined && cutOff?.ids().includes(id) === true

@@ -11,6 +11,7 @@ import type { Core } from "../node/core.ts"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../node/retries.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
+import { isCutOff } from "./registrarOf.ts"
 
 /** How long a search waits for a host. */
 export const SEARCH_TIMEOUT_MS = 1000
@@ -90,7 +91,8 @@ export class TimedOutStarts {
     const { claims, deletedIds } = directory.view(sworm, name)
     const isOutcomeKnown = deletedIds.includes(start.reg) ||
       claims.some(({ claim }) => claim.registrations.includes(start.reg))
-    if (!isOutcomeKnown && !members.isGone(start.section) && nowMs() < start.untilMs) return start
+    const isAwaited = !members.isGone(start.section) && !isCutOff(members, nodeOf(start.section))
+    if (!isOutcomeKnown && isAwaited && nowMs() < start.untilMs) return start
     this.#starts.delete(key)
     return undefined
   }

@@ -106,8 +106,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit(
         "src/registry/attempts.ts",
-        "return sections.synced && members.self().synced ?",
-        "return sections !== undefined ?"
+        "registrar = sections.synced && members.self().synced ?",
+        "registrar = sections !== undefined ?"
       ),
       ...edit(
         "src/registry/registrar.ts",

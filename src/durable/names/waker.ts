@@ -124,9 +124,13 @@ export class Waker implements SleepingNames {
     return this.#unreadableNames.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#lastFailures.get(sworm)
   }
 
-  /** Returns the host that looks this name up in the store on behalf of all nodes. */
+  /** Returns the host that looks this name up in the store on behalf of all nodes that can reach it. */
   wakingHostOfName(sworm: string, name: string): Host | undefined {
-    return rendezvous(hash32(name), this.#durable.storeHostsOf(sworm))
+    const hosts = this.#durable.storeHostsOf(sworm)
+    const waker = rendezvous(hash32(name), hosts)
+    const cutOffIds = this.#core.parts.members.cutOff?.ids()
+    if (waker === undefined || cutOffIds?.includes(waker.id) !== true) return waker
+    return rendezvous(hash32(name), hosts.filter(({ id }) => !cutOffIds.includes(id))) ?? waker
   }
 
   /** True if this node is reading the record of a name for a caller, or waking its process. */

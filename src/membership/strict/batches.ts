@@ -50,8 +50,8 @@ export const takeBatch = <Change extends BatchedChange>(
 ): ReadonlyArray<Change> => {
   const batch: Array<Change> = []
   const touchedKeys = new Set<string>()
-  // Every transaction has one condition on this node's member key.
-  let conditions = 1
+  // Every transaction has the two conditions of `LossCheck`.
+  let conditions = 2
   let steps = 0
   let bytes = 0
   let index = 0

@@ -8,20 +8,21 @@ import { TransportError } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { warn } from "../../util/log.ts"
 import type { Members } from "../backend.ts"
+import { CUT_OFF_MS, type CutOffs } from "./cutOffs.ts"
 
 export const REDIAL_MS = 1000
 const DIAL_TIMEOUT_MS = 2000
-/**
- * How long a member must be unreachable before that is logged. This exceeds the stall that a node survives by default. With
- * the time for a dial or a ping, the line appears within ten seconds.
- */
-const LOG_DELAY_MS = 5000
 
 /** A member that refuses connections has usually been killed, and its lease is about to expire. */
-const logDelayFor = ({ reason }: TransportError): number => reason === "Refused" ? MEMBER_LOG_DELAY_MS : LOG_DELAY_MS
+const logDelayFor = ({ reason }: TransportError): number => reason === "Refused" ? MEMBER_LOG_DELAY_MS : CUT_OFF_MS
 
 /** Returns an effect that dials every member to which this node has no connection. */
-export const makeDial = (transport: Transport, members: Members, nowMs: () => number): Effect.Effect<void> => {
+export const makeDial = (
+  transport: Transport,
+  members: Members,
+  cutOff: CutOffs,
+  nowMs: () => number
+): Effect.Effect<void> => {
   const dialler = new Dialler(transport, nowMs, REDIAL_MS)
   const sharedAddresses = new SharedAddresses()
   const failures = new DialFailures(nowMs)
@@ -36,7 +37,7 @@ export const makeDial = (transport: Transport, members: Members, nowMs: () => nu
 
   /** An open connection can be silent for longer than ten seconds before the transport closes it. */
   const checkConnection = ({ address, id }: Peer): Effect.Effect<void> => {
-    if ((transport.silentMs?.(id) ?? 0) < LOG_DELAY_MS) return Effect.sync(() => failures.reached(address))
+    if ((transport.silentMs?.(id) ?? 0) < CUT_OFF_MS) return Effect.sync(() => failures.reached(address))
     const error = new TransportError({ reason: "Timeout", address, detail: "no data gets through its connection" })
     return members.view().present.some((member) => member.id === id)
       ? failures.failed(error, 0, consequenceFor(id))
@@ -45,6 +46,7 @@ export const makeDial = (transport: Transport, members: Members, nowMs: () => nu
 
   return Effect.gen(function* () {
     const { present } = members.view()
+    cutOff.update(present.flatMap(({ id }) => id === members.self().id ? [] : id))
     const peers = transport.peers()
     for (const peer of peers) yield* checkConnection(peer)
     const connectedIds = new Set(peers.map(({ id }) => id)).add(members.self().id)

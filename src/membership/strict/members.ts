@@ -23,6 +23,7 @@ const BACKSTOP_MS = 5000
 export interface MembersParts {
   readonly self: Omit<MemberRecord, "hash">
   readonly outside: Contract["outside"]
+  readonly cutOff: Contract["cutOff"]
   readonly joinGraceMs: number
   readonly nowMs: () => number
   readonly onChange: EngineEvents["onChange"]
@@ -41,6 +42,7 @@ export class StoreMembers implements Contract {
   readonly #views: MemberViews
   readonly changes: Stream.Stream<MemberChange>
   readonly outside: Contract["outside"]
+  readonly cutOff: Contract["cutOff"]
   readonly backstopMs: number = BACKSTOP_MS
   #self: MemberRecord
   /** Whether the members have been read from the store. Until then, no member counts as gone. */
@@ -49,6 +51,7 @@ export class StoreMembers implements Contract {
   constructor(parts: MembersParts) {
     this.#parts = parts
     this.outside = parts.outside
+    this.cutOff = parts.cutOff
     this.#self = { ...parts.self, hash: hash32(parts.self.id) }
     this.#membersById.set(this.#self.id, this.#self)
     this.#views = new MemberViews([this.#self], parts.joinGraceMs, parts.nowMs)

@@ -15,12 +15,13 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 import { warn } from "../../util/log.ts"
 import { backOff } from "../../util/time/backOff.ts"
 import type { StoreAuthority } from "./authority.ts"
-import type { Commits, MemberKey } from "./commits.ts"
+import type { Commits } from "./commits.ts"
 import type { Eviction } from "./eviction.ts"
 import type { JoinAdmission } from "./joinAdmission.ts"
 import { encodeMember, type KeyLayout } from "./keyLayout.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import { listAll } from "./listAll.ts"
+import type { LossCheck } from "./lossCheck.ts"
 import type { StoreMembers } from "./members.ts"
 import type { StoreSections } from "./sections.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
@@ -31,6 +32,7 @@ export interface SessionParts {
   readonly layout: KeyLayout
   readonly mirror: StoreMirror
   readonly commits: Commits
+  readonly lossCheck: LossCheck
   readonly sections: StoreSections
   readonly authority: StoreAuthority
   readonly members: StoreMembers
@@ -65,7 +67,7 @@ const RESTARTED_WATCH_MS = 5000
 export class StoreSession {
   readonly #parts: SessionParts
   #lease: string | undefined
-  #memberKey: MemberKey | undefined
+  #hasMemberKey = false
   #leaseLost = Deferred.makeUnsafe<void>()
   readonly #hasAnnouncement = Latch.makeUnsafe(false)
   #hasLeft = false
@@ -78,9 +80,8 @@ export class StoreSession {
     this.#parts = parts
   }
 
-  /** This node's member key, or `undefined` while the node may not write. */
-  get memberKey(): MemberKey | undefined {
-    return this.#parts.leaseClock.holds() ? this.#memberKey : undefined
+  get mayWrite(): boolean {
+    return this.#parts.leaseClock.holds() && this.#hasMemberKey
   }
 
   /** Ends the session, because the member key or the lease is gone. */
@@ -95,22 +96,18 @@ export class StoreSession {
     if (this.#parts.members.self().status === "left") this.end()
   }
 
-  /** Ends the session whenever the store has lost writes. This effect must run beside `drive`. */
-  readonly watchForLosses: Effect.Effect<void> = Effect.suspend(() => {
-    const { authority, leaseClock, store: { nextLoss }, ttlSeconds } = this.#parts
-    if (nextLoss === undefined) return Effect.void
-    const onLoss = (cause: string): Effect.Effect<void> => {
-      this.#lossMs = leaseClock.now().monotonicMs
-      authority.hasLostWrites = true
-      authority.lastFailure = { text: cause, atMs: this.#lossMs }
-      this.end()
-      return warn(
-        `${cause}. This node stops its processes, and rejoins in ${ttlSeconds} seconds, when the other nodes have stopped ` +
-          "theirs. Names that the store has lost are no longer registered, unless they are durable"
-      )
-    }
-    return Effect.forever(Effect.flatMap(nextLoss, onLoss), { disableYield: true })
-  })
+  /** Ends the session, because the store has lost writes. */
+  onLoss(cause: string): Effect.Effect<void> {
+    const { authority, leaseClock, ttlSeconds } = this.#parts
+    if (this.#lossMs !== undefined) return Effect.void
+    this.#lossMs = leaseClock.now().monotonicMs
+    authority.hasLostWrites = true
+    authority.lastFailure = { text: cause, atMs: this.#lossMs }
+    const text =
+      `${cause}. This node stops its processes, and rejoins in ${ttlSeconds} seconds, when the other nodes have ` +
+      "stopped theirs. Names that the store has lost are no longer registered, unless they are durable"
+    return Effect.map(warn(text), () => this.end())
+  }
 
   /**
    * Waits for one lease after the store has lost writes, since other nodes may still run processes under leases that the
@@ -148,6 +145,8 @@ export class StoreSession {
     const { store, members, admission, authority, onChange, sections, leaseClock, ttlSeconds } = this.#parts
     return Effect.gen({ self: this }, function* () {
       yield* admission.untilAdmitted
+      // A loss may be the reason why the previous session has ended.
+      if (this.#isLeaseHeld !== undefined && this.#lossMs === undefined) yield* this.#parts.lossCheck.verify
       if (this.#lossMs !== undefined) yield* this.#waitOutLoss
       this.#leaseLost = Deferred.makeUnsafe<void>()
       // The previous lease is revoked first. That lease may still exist, and any keys that are bound to it would
@@ -162,7 +161,7 @@ export class StoreSession {
     }).pipe(Effect.ensuring(Effect.sync(() => {
       leaseClock.end()
       if (sections.synced) authority.hasLostWrites = this.#lossMs !== undefined
-      this.#memberKey = undefined
+      this.#hasMemberKey = false
       sections.synced = false
       sections.abandonPendingWrites()
       authority.resetSession()
@@ -194,7 +193,8 @@ export class StoreSession {
       // Only a node that joins for the first time checks that the other members use the same store. A node that rejoins
       // after an outage must not wait for members that are still disconnected.
       if (!members.self().synced) yield* this.#parts.admission.confirmStore(put.revision)
-      this.#memberKey = { revision: put.revision }
+      this.#hasMemberKey = true
+      this.#parts.lossCheck.beginSession(put.revision)
       commits.clear()
       authority.resetSession()
       const listed = yield* listAll(store, layout.watched)
@@ -278,23 +278,27 @@ export class StoreSession {
     })
   }
 
-  /** Applies the changes of other nodes. If events were lost, the whole store is read again. */
+  /**
+   * Applies the changes of other nodes. If events were lost, the whole store is read again. Each reconnection checks that
+   * the store has lost no writes meanwhile.
+   */
   readonly #watch: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
-    const { store, layout, mirror, onError } = this.#parts
+    const { store, layout, lossCheck, mirror, onError } = this.#parts
+    const verify = Effect.map(lossCheck.verify, (ownKeys) => ownKeys === "ended" ? this.end() : undefined)
     let watchCount = 0
     const followChanges = Effect.forever(
       Effect.suspend(() => {
         mirror.stalled.closeUnsafe()
-        const batches = store.watch(layout.watched, { from: mirror.deliveredRevision + 1 })
+        const batches = store.watch(layout.watched, { from: mirror.deliveredRevision + 1, onReconnect: verify })
         const following = Stream.runForEach(batches, (batch) => Effect.sync(() => mirror.apply(batch)))
         const stalled = watchCount++ === 0
           ? mirror.stalled.await
           : Effect.delay(mirror.stalled.await, RESTARTED_WATCH_MS)
-        return Effect.andThen(Effect.raceFirst(following, stalled), backOff(0))
+        return Effect.raceFirst(following, stalled).pipe(Effect.andThen(backOff(0)), Effect.andThen(verify))
       }),
       { disableYield: true }
     )
-    const reloadStore = Effect.map(listAll(store, layout.watched), (all) => mirror.reset(all))
+    const reloadStore = Effect.map(Effect.andThen(verify, listAll(store, layout.watched)), (all) => mirror.reset(all))
     for (let failures = 0;; yield* backOff(failures++)) {
       onError(yield* Effect.flip(failures === 0 ? followChanges : Effect.andThen(reloadStore, followChanges)))
     }

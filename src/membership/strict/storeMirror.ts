@@ -63,6 +63,8 @@ export class StoreMirror {
   readonly members = new Map<SectionId, MemberRecord>()
   readonly presences = new Map<SectionId, StoredPresence>()
   readonly names = new Map<string, KnownName>()
+  /** The revision at which each section's version key was last written. */
+  readonly versionRevisions = new Map<SectionId, number>()
   /** Opens when the watch must be restarted, because it is late in delivering a revision that other nodes have seen. */
   readonly stalled: Latch.Latch = Latch.makeUnsafe()
   /** The aliases of each name. */
@@ -213,6 +215,7 @@ export class StoreMirror {
         return
       }
       case "Version":
+        this.versionRevisions.set(parsedKey.section, kv.modRevision)
         changesOf(changes, parsedKey.section).version = decodeVersion(kv.value) ?? 0
     }
   }
@@ -238,6 +241,7 @@ export class StoreMirror {
       case "Entry":
         return void changesOf(changes, parsedKey.section).erased.push(parsedKey.key)
       case "Version":
+        this.versionRevisions.delete(parsedKey.section)
         deletedSections.push(parsedKey.section)
     }
   }
@@ -274,6 +278,7 @@ export class StoreMirror {
   reset({ kvs, revision }: RangeResult): void {
     const changes = new Map<SectionId, SectionChanges>()
     this.presences.clear()
+    this.versionRevisions.clear()
     this.#freedRevisions.fill(revision)
     const unlistedNames = new Set(this.names.keys())
     const unlistedMembers = new Set(this.members.keys())

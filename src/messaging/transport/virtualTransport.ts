@@ -1,9 +1,10 @@
 /** The transport of one node on a virtual network. It dials in the same way as a transport on sockets. */
-import { Effect, type Scope } from "effect"
+import { Clock, Effect, type Scope } from "effect"
 import type { Node } from "../../Node.ts"
 import { type Run, sameIdReason } from "../../protocol/rules/duplicateNodeIds.ts"
 import { TransportError, type TransportFailure } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
+import { monotonicMs } from "../../util/time/clocks.ts"
 import { SCHEME, type VirtualEndpoint, type VirtualFrame, type VirtualLinks } from "./virtualLinks.ts"
 
 const DIAL_TIMEOUT_MS = 1000
@@ -31,11 +32,20 @@ export const attach = (
       return station
     }),
     (station) => Effect.sync(() => links.depart(station))
-  ).pipe(Effect.map((station) => transportOf(links, station, maxFrameBytes)))
+  ).pipe(Effect.flatMap((station) =>
+    Effect.map(Clock.Clock, (clock) => transportOf(links, station, maxFrameBytes, monotonicMs(clock)))
+  ))
 
-const transportOf = (links: VirtualLinks, station: VirtualEndpoint, maxFrameBytes: number): Transport => {
+const transportOf = (
+  links: VirtualLinks,
+  station: VirtualEndpoint,
+  maxFrameBytes: number,
+  nowMs: () => number
+): Transport => {
   const { host, peer } = station
   const dialling = new Map<string, Array<VirtualFrame>>()
+  /** When each connection was first found silent. Each question stands for a ping. */
+  const silentSinceMs = new WeakMap<object, number>()
   const dial = (to: string): void => {
     const address = station.addresses.get(to) ?? SCHEME + to
     const target = links.stations.get(address)
@@ -91,6 +101,12 @@ const transportOf = (links: VirtualLinks, station: VirtualEndpoint, maxFrameByte
       if (link !== undefined) links.close(station, link.to)
     },
     peers: () => [...station.links.values()].map(({ to }) => to.peer),
+    silentMs: (other) => {
+      const link = station.links.get(other)
+      if (link === undefined) return 0
+      if (!links.isUnreachable(host, link.to.host)) return (silentSinceMs.delete(link), 0)
+      return nowMs() - silentSinceMs.getOrInsert(link, nowMs())
+    },
     present: (run) => present(links, station, run)
   }
 }

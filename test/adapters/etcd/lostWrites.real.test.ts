@@ -12,7 +12,7 @@ import { TOKEN } from "../../support/secrets.ts"
 import { planServers, startAll, withEtcd } from "./servers.ts"
 import { LEASE_MS, namesOf, Note, TabsCluster } from "./tabs.ts"
 
-const LOSS = /etcd has lost writes.* its revision has gone back/
+const LOSS = /etcd has lost writes.* (its revision has gone back|it lacks the write)/
 
 const names = namesOf("tab", 6)
 const all = (count: number): ReadonlyArray<number> => names.map(() => count)
@@ -31,6 +31,20 @@ const assertSafeTakeover = ({ doubledNames, starts }: TabsCluster, lossMs: numbe
   assert.isAtLeast(Math.min(...delays), LEASE_MS)
   assert.deepStrictEqual(doubledNames, [])
 }
+
+needing(withEtcd).describe("a new client that reaches one of three endpoints", () => {
+  it.live("uses it only if the others are in its list of members", () =>
+    Effect.gen(function* () {
+      const [{ endpoints, servers }, absent] = [yield* planServers(3), yield* planServers(2)]
+      yield* startAll(servers)
+      yield* Effect.forEach(servers.slice(1), ({ erase }) => erase)
+      const statusAt = (endpoints: ReadonlyArray<string>) =>
+        Effect.flatMap(make({ endpoints, retryFor: "1 second" }), ({ status }) => status)
+      assert.strictEqual((yield* statusAt(endpoints)).endpoint, endpoints[0])
+      const { message } = yield* Effect.flip(statusAt([endpoints[0]!, ...absent.endpoints]))
+      assert.include(message, "After a restore to one member, list only that member")
+    }))
+})
 
 needing(withEtcd).describe("the cluster recovers", () => {
   it.live("after three servers were emptied, and reports the cause and the lost states", () =>

@@ -7,6 +7,8 @@ import type { Call, Gateway, GatewayFailure } from "../../../adapters/etcd/gatew
 export interface StubCluster {
   readonly id: string
   revision: number
+  /** The client URLs in its list of members. Default: none, as if the members advertised other addresses. */
+  memberUrls?: ReadonlyArray<string>
 }
 
 /** The result of a request, or the first message of a watch. */
@@ -45,6 +47,9 @@ export class StubMember {
     const revision = this.cluster.revision - (isLinearizable ? 0 : this.lag)
     const header = { cluster_id: this.cluster.id, revision: String(revision) }
     if (path === "/v3/lease/keepalive") return Effect.succeed({ result: { header, ID: "1", TTL: "5" } })
+    if (path === "/v3/cluster/member/list") {
+      return Effect.succeed({ header, members: this.cluster.memberUrls?.map((url) => ({ clientURLs: [url] })) })
+    }
     if (path === "/v3/lease/grant") return Effect.succeed({ header, ID: "1", TTL: "5" })
     return Effect.succeed(path === "/v3/watch" ? { header, created: true } : { header, version: "3.6.9" })
   }

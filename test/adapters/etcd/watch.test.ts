@@ -23,7 +23,6 @@ const watchThrough = (...connections: Array<Stream.Stream<unknown>>) =>
       endpoint: "stub",
       requestTimeoutMs: 100,
       failed: () => Effect.void,
-      nextLoss: Effect.never,
       newRejections: () => undefined,
       warnOfEndpoints: () => Effect.void
     }

@@ -10,6 +10,7 @@ import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { StrictStore } from "../../../../src/testing/simulation/StrictStore.ts"
 import { Timeline } from "../../../../src/testing/simulation/Timeline.ts"
+import { lossCheckOf } from "./lossCheckOf.ts"
 
 const SELF = sectionId("a", 1)
 const KIB = 1024
@@ -45,8 +46,17 @@ const write = Effect.fnUntraced(function* (changes: ReadonlyArray<StoreChange>, 
   const ignore = () => {}
   const hooks = { onMember: ignore, onName: ignore, onRevisionApplied: ignore }
   const mirror = new StoreMirror(layout, new Replica(SELF, ignore), hooks)
-  const memberKey = () => ({ revision })
-  const commits = new Commits({ store, layout, mirror, self: SELF, memberKey, onLost: ignore, onError: ignore })
+  const lossCheck = lossCheckOf(store, layout, mirror, SELF, revision)
+  const commits = new Commits({
+    store,
+    layout,
+    mirror,
+    self: SELF,
+    lossCheck,
+    mayWrite: () => true,
+    onLost: ignore,
+    onError: ignore
+  })
   const accepted: Array<number> = []
   const finished = yield* Deferred.make<void>()
   for (const [index, change] of changes.entries()) {

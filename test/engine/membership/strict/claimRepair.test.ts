@@ -28,6 +28,7 @@ import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { claim, entry, prepared, released, tombstone } from "../../../protocol/support.ts"
 import { makeDeadlines } from "./deadlines.ts"
 import { Alarms } from "../../../../src/util/time/alarms.ts"
+import { lossCheckOf } from "./lossCheckOf.ts"
 
 const layout = new KeyLayout("test/")
 const SELF = sectionId("a", 1)
@@ -69,7 +70,8 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
     layout,
     mirror,
     self: SELF,
-    memberKey: () => undefined,
+    lossCheck: lossCheckOf({} as SharedStore, layout, mirror, SELF, 0),
+    mayWrite: () => false,
     onLost: nothing,
     onError: nothing
   })

@@ -4,7 +4,7 @@ import { Effect, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import type { EtcdClient } from "../../../../adapters/etcd/EtcdClient.ts"
 import { EtcdError } from "../../../../adapters/etcd/EtcdError.ts"
-import { Commits, type MemberKey, type StoreChange } from "../../../../src/membership/strict/commits.ts"
+import { Commits, type StoreChange } from "../../../../src/membership/strict/commits.ts"
 import type { NameRequest } from "../../../../src/membership/strict/nameRules.ts"
 import * as Memory from "../../../../adapters/etcd/memory.ts"
 import { storeOf } from "../../../../adapters/etcd/store.ts"
@@ -24,6 +24,7 @@ import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { adjustUntil } from "../../../support/testClock.ts"
 import { firstEpochOf } from "../../../../src/membership/strict/epochs.ts"
+import { lossCheckOf } from "./lossCheckOf.ts"
 
 const SELF = sectionId("a", 1)
 const OTHER = sectionId("b", 1)
@@ -59,7 +60,7 @@ interface Bed {
   readonly told: Told
   readonly troubles: Array<StoreError>
   readonly counts: { transactions: number; lost: number }
-  readonly standing: { now: MemberKey | undefined }
+  readonly standing: { now: boolean }
   /** Happens before each transaction. */
   readonly meanwhile: { now: () => void }
   readonly add: (id: string, change: Partial<StoreChange>) => void
@@ -93,17 +94,18 @@ const open = ({ drives = true, watches = true } = {}): Effect.Effect<Bed, EtcdEr
     yield* other.put(layout.member(OTHER), member("b"))
     const { revision } = yield* other.put(layout.member(SELF), member("a"))
     mirror.reset(yield* other.range(layout.watched))
-    const standing: Bed["standing"] = { now: { revision } }
+    const standing: Bed["standing"] = { now: true }
     const troubles: Array<StoreError> = []
     const commits = new Commits({
       store: storeOf(client),
       layout,
       mirror,
       self: SELF,
-      memberKey: () => standing.now,
+      lossCheck: lossCheckOf(storeOf(client), layout, mirror, SELF, revision),
+      mayWrite: () => standing.now,
       onLost: () => {
         counts.lost++
-        standing.now = undefined
+        standing.now = false
       },
       onError: (error) => void troubles.push(error)
     })

@@ -25,6 +25,7 @@ import { LeaseClock } from "../../../../src/membership/strict/leaseClock.ts"
 import { StoreSections } from "../../../../src/membership/strict/sections.ts"
 import { claim, entry, tombstone } from "../../../protocol/support.ts"
 import { makeDeadlines } from "./deadlines.ts"
+import { lossCheckOf } from "./lossCheckOf.ts"
 
 const layout = new KeyLayout("test/")
 const SELF = sectionId("a", 1)
@@ -68,7 +69,8 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
       layout,
       mirror,
       self: SELF,
-      memberKey: () => ({ revision }),
+      lossCheck: lossCheckOf(store, layout, mirror, SELF, revision),
+      mayWrite: () => true,
       onLost: nothing,
       onError: nothing
     })

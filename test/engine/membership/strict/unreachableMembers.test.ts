@@ -48,7 +48,7 @@ describe("an open WebSocket connection with the `silenceTimeout` of `Setup`", ()
     const liveness = new LivenessCheck(TIMINGS.silenceTimeout, TICK_MS, nowMs, true)
     const transport = stub<Transport>({ peers: () => [PEER], silentMs: () => liveness.silentMs })
     const members = stub<Members>({ view: () => ({ present: isMember ? [PEER] : [] }), self: () => ({ id: "a" }) })
-    const { effect: dial, lines } = logged(makeDial(transport, members, () => nowMs))
+    const { effect: dial, lines } = logged(makeDial(transport, members, stub({ update: () => {} }), () => nowMs))
     let lastPing: string | undefined
     let loggedAfterMs = Infinity
     for (; nowMs < fromMs + 15_000; nowMs += 250) {
